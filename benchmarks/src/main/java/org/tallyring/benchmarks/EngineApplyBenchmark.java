@@ -81,9 +81,7 @@ public class EngineApplyBenchmark {
   private RangeEngine engine = new RangeEngine(0);
   private int next;
 
-  /**
-   * Generates the stream and counts every key once.
-   */
+  /** Generates the stream and counts every key once. */
   @Setup(Level.Trial)
   public void setUp() {
     Random random = new Random(1);
@@ -129,9 +127,7 @@ public class EngineApplyBenchmark {
     return engine.publish(NOW, K);
   }
 
-  /**
-   * Validates one batch.
-   */
+  /** Validates one batch. */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public @Nullable BatchViolation validate() {

@@ -61,9 +61,7 @@ public class EngineSpanBenchmark {
   private final RangeEngine engine = new RangeEngine(0);
   private byte[] key = new byte[0];
 
-  /**
-   * Loads 26 hours of increments.
-   */
+  /** Loads 26 hours of increments. */
   @Setup(Level.Trial)
   public void setUp() {
     Random random = new Random(1);
@@ -75,9 +73,7 @@ public class EngineSpanBenchmark {
     }
   }
 
-  /**
-   * The top 1,000 keys.
-   */
+  /** The top 1,000 keys. */
   @Benchmark
   public Ranking ranking() {
     return engine.ranking(1, "clicks", SPAN, 1_000);

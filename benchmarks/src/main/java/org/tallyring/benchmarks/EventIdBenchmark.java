@@ -54,9 +54,7 @@ public class EventIdBenchmark {
   private static final long START = 1_709_208_000_000L;
   private static final long HORIZON_MILLIS = 3_600_000;
 
-  /**
-   * The number of ids in the deduplication window.
-   */
+  /** The number of ids in the deduplication window. */
   @Param({"150000", "2000000"})
   public int liveIds;
 
@@ -103,9 +101,7 @@ public class EventIdBenchmark {
     return engine.increments();
   }
 
-  /**
-   * Applies a batch whose ids are all duplicates.
-   */
+  /** Applies a batch whose ids are all duplicates. */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public long repeatedIds() {
@@ -113,9 +109,7 @@ public class EventIdBenchmark {
     return engine.increments();
   }
 
-  /**
-   * Checks for event id conflicts, as admission does, with no batch in flight.
-   */
+  /** Checks for event id conflicts, as admission does, with no batch in flight. */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public int admission() throws InvalidProtocolBufferException {
@@ -128,9 +122,7 @@ public class EventIdBenchmark {
     return conflicts;
   }
 
-  /**
-   * Only builds a batch with new ids, as a baseline.
-   */
+  /** Only builds a batch with new ids, as a baseline. */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public JournalEntry makingIds() {

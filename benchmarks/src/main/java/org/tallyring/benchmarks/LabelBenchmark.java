@@ -67,9 +67,7 @@ public class LabelBenchmark {
   private final List<JournalEntry> entries = new ArrayList<>();
   private int next;
 
-  /**
-   * Generates the stream and applies it once.
-   */
+  /** Generates the stream and applies it once. */
   @Setup(Level.Trial)
   public void setUp() {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("clicks");
@@ -94,9 +92,7 @@ public class LabelBenchmark {
     }
   }
 
-  /**
-   * Prints the memory use and the batch size.
-   */
+  /** Prints the memory use and the batch size. */
   @TearDown(Level.Trial)
   public void printSizes() {
     System.out.println(

@@ -59,9 +59,7 @@ public class RankBenchmark {
   private static final int ROWS = 1_000;
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
 
-  /**
-   * The number of distinct keys in the range; a cluster with 64 ranges has 64 times as many.
-   */
+  /** The number of distinct keys in the range; a cluster with 64 ranges has 64 times as many. */
   @Param({"16000", "156000"})
   public int keys;
 

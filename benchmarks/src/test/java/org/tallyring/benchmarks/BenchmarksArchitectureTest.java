@@ -7,17 +7,13 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/**
- * Restricts the dependencies of the load driver.
- */
+/** Restricts the dependencies of the load driver. */
 @AnalyzeClasses(
     packages = {"org.tallyring.benchmarks", "org.tallyring.load"},
     importOptions = DoNotIncludeTests.class)
 final class BenchmarksArchitectureTest {
 
-  /**
-   * The CLI ships the driver without JMH, and the driver is an ordinary client.
-   */
+  /** The CLI ships the driver without JMH, and the driver is an ordinary client. */
   @ArchTest
   static final ArchRule driverDoesNotDependOnJmhOrServers =
       noClasses()

@@ -17,9 +17,7 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 
-/**
- * Tests the commands that call a cluster, against a fake that counts in a map.
- */
+/** Tests the commands that call a cluster, against a fake that counts in a map. */
 final class CommandsTest {
 
   private static final String DEFAULT_RETENTION = "minute=26h,hour=40d,day=400d";
@@ -49,7 +47,7 @@ final class CommandsTest {
 
   @Test
   void retriesAnIncrementUntilAcknowledgedAndCountsItOnce() {
-    cluster.answerUnavailable(2);
+    cluster.failRecordCalls(2);
 
     Shell.Outcome outcome = run("record", "a", "--output", "tsv");
 
@@ -405,7 +403,7 @@ final class CommandsTest {
 
   @Test
   void listsDisconnectedShardsWithAWarning() {
-    cluster.loseTouch();
+    cluster.disconnectFromZooKeeper();
 
     Shell.Outcome outcome = run("shards", "--output", "tsv");
 

@@ -196,12 +196,12 @@ final class FakeCluster implements AutoCloseable {
   }
 
   /** Makes the next Record calls return UNAVAILABLE, after they are applied or deduplicated. */
-  synchronized void answerUnavailable(int times) {
+  synchronized void failRecordCalls(int times) {
     unavailableResponses = times;
   }
 
   /** Makes the topology report that the shard is disconnected from ZooKeeper. */
-  void loseTouch() {
+  void disconnectFromZooKeeper() {
     outOfTouch = true;
   }
 

@@ -78,9 +78,7 @@ final class UndoneRows {
     return concerned(stored);
   }
 
-  /**
-   * Returns the reason why the rows cannot be undone, or null if they can.
-   */
+  /** Returns the reason why the rows cannot be undone, or null if they can. */
   @Nullable String mismatch() {
     for (CountedRows rows : concerned()) {
       if (!rows.hasFingerprint()) {
@@ -101,9 +99,7 @@ final class UndoneRows {
     return null;
   }
 
-  /**
-   * Returns the part's identity for undo batches, with the positions up to which rows are sent.
-   */
+  /** Returns the part's identity for undo batches, with the positions up to which rows are sent. */
   SourceSection section(String source, String part) {
     SourcePart identity =
         SourcePart.newBuilder()

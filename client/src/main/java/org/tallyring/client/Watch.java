@@ -30,6 +30,7 @@ final class Watch<R, A> {
 
   /**
    * A streaming call.
+   *
    * @param call starts the call
    * @param reading converts a message; returns empty if the result is unchanged
    */
@@ -94,15 +95,14 @@ final class Watch<R, A> {
     CancellableContext context = Context.ROOT.withCancellation();
     call = context;
     try {
-      context.run(() -> subscription.call().accept(channels.channel(address), new ResponseObserver()));
+      context.run(
+          () -> subscription.call().accept(channels.channel(address), new ResponseObserver()));
     } catch (IllegalStateException closed) {
       close();
     }
   }
 
-  /**
-   * Receives the messages of one call, on the transport thread.
-   */
+  /** Receives the messages of one call, on the transport thread. */
   private final class ResponseObserver implements StreamObserver<R> {
     @Override
     public void onNext(R response) {

@@ -36,9 +36,7 @@ import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.window.WindowLevel;
 
-/**
- * Tests the public API with real threads and a real clock.
- */
+/** Tests the public API with real threads and a real clock. */
 final class TallyringClientTest {
 
   private final EventLoop clusterLoop = NetworkLoop.start("fake-cluster");

@@ -29,7 +29,7 @@ import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
 import org.tallyring.systemtests.dataset.Generators;
 import org.tallyring.systemtests.dataset.PublicDataSet;
-import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
+import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.LineFeed;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
@@ -233,7 +233,7 @@ final class LabelsIT {
 
   private static JsonNode response(Standalone cluster, String path) {
     // Ranges may still be opening after a restart.
-    RestAnswer response =
+    RestResponse response =
         await()
             .atMost(Duration.ofSeconds(30))
             .until(

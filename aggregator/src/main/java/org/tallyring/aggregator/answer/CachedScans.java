@@ -46,6 +46,7 @@ final class CachedScans {
   /**
    * Runs a scan. Scans for named keys, ranks and pages are never cached, so that a count includes
    * every write acknowledged before the request.
+   *
    * @param endMillis the end of the last bucket that is read
    * @return fails with {@link ExpiredBucketsException} if a range lacks buckets
    */

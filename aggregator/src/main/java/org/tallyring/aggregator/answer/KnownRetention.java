@@ -24,16 +24,12 @@ import org.tallyring.topology.window.KeptBuckets;
  */
 final class KnownRetention {
 
-  /**
-   * Time to live of an entry.
-   */
+  /** Time to live of an entry. */
   static final Duration LIFETIME = Duration.ofSeconds(10);
 
   private static final long MAX_ENTRIES = 10_000;
 
-  /**
-   * The cache key. It holds whole definitions because retention depends on the strategy.
-   */
+  /** The cache key. It holds whole definitions because retention depends on the strategy. */
   private record Metrics(long namespaceUid, List<MetricDefinition> definitions) {
     Metrics(QueryPlan plan) {
       this(plan.namespace().getUid(), plan.metrics());
@@ -44,6 +40,7 @@ final class KnownRetention {
 
   /**
    * Creates an empty cache.
+   *
    * @param ticker a monotonic clock, in nanoseconds
    */
   KnownRetention(Ticker ticker) {
@@ -56,17 +53,13 @@ final class KnownRetention {
             .build();
   }
 
-  /**
-   * Returns the cached retention of the plan's metrics; assumes full retention on a miss.
-   */
+  /** Returns the cached retention of the plan's metrics; assumes full retention on a miss. */
   KeptBuckets of(QueryPlan plan) {
     @Nullable KeptBuckets kept = known.getIfPresent(new Metrics(plan));
     return kept == null ? KeptBuckets.EVERYTHING : kept;
   }
 
-  /**
-   * Merges cutoffs reported by ranges into the cache.
-   */
+  /** Merges cutoffs reported by ranges into the cache. */
   void learn(QueryPlan plan, KeptBuckets kept) {
     known.asMap().merge(new Metrics(plan), kept, KeptBuckets::and);
   }

@@ -48,12 +48,13 @@ public final class Queries {
   private final OpenWindowPlan openWindows;
   private final ShardCalls calls;
   private final CachedScans scans;
-  private final AnswerMetrics metrics;
+  private final QueryMetrics metrics;
   private final KnownRetention retention = new KnownRetention(System::nanoTime);
   private final SecureRandom random = new SecureRandom();
 
   /**
    * Creates the query executor.
+   *
    * @param clock decides which windows are open and which are final
    */
   public Queries(
@@ -64,7 +65,7 @@ public final class Queries {
       ShardCalls calls,
       ClusterScans scans,
       AnswerCache cache,
-      AnswerMetrics metrics) {
+      QueryMetrics metrics) {
     this.clock = clock;
     this.namespaces = namespaces;
     this.collected = collected;
@@ -80,7 +81,7 @@ public final class Queries {
    * @return fails with a {@link io.grpc.StatusRuntimeException} that carries a reason
    */
   public <R> CompletableFuture<R> run(QueryRequest request, Function<QueryResponse, R> conversion) {
-    AnswerMetrics.Sample sample = metrics.begin();
+    QueryMetrics.Sample sample = metrics.begin();
     // The released histogram covers only rankings, because alerts rely on their latency.
     boolean measured =
         request.getRankKeys()
@@ -113,15 +114,13 @@ public final class Queries {
     return run(request, metrics.begin(), new CompletableFuture<>());
   }
 
-  /**
-   * Returns the cached definition of a namespace that has been queried.
-   */
+  /** Returns the cached definition of a namespace that has been queried. */
   NamespaceDefinition namespace(String name) {
     return namespaces.known(name);
   }
 
   private CompletableFuture<QueryResponse> run(
-      QueryRequest request, AnswerMetrics.Sample sample, CompletableFuture<?> abandoned) {
+      QueryRequest request, QueryMetrics.Sample sample, CompletableFuture<?> abandoned) {
     return CompletableFuture.completedFuture(request)
         .thenCompose(this::plan)
         .thenCompose(
@@ -196,7 +195,7 @@ public final class Queries {
   }
 
   private CompletableFuture<QueryResponse> scan(
-      QueryPlan plan, AnswerMetrics.Sample sample, CompletableFuture<?> abandoned, int rounds) {
+      QueryPlan plan, QueryMetrics.Sample sample, CompletableFuture<?> abandoned, int rounds) {
     boolean firstPage = plan.request().getPageToken().isEmpty();
     PageCursor cursor = firstPage ? PageCursor.getDefaultInstance() : PageTokens.read(plan);
     long now = firstPage ? clock.millis() : cursor.getNowMillis();

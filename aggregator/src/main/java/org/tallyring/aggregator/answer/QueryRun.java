@@ -420,9 +420,7 @@ final class QueryRun {
                     .setEqualTies(plan.hasEqualTies())));
   }
 
-  /**
-   * Returns the retryable error for a temporarily incomplete result.
-   */
+  /** Returns the retryable error for a temporarily incomplete result. */
   static RuntimeException incomplete(String message) {
     return Errors.retryable(
         Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_INCOMPLETE, message, RETRY_DELAY);

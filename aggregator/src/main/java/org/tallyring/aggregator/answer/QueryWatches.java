@@ -24,14 +24,10 @@ import org.tallyring.proto.v1.QueryResponse;
  */
 public final class QueryWatches {
 
-  /**
-   * The polling interval of a query, equal to the interval of ranking collection.
-   */
+  /** The polling interval of a query, equal to the interval of ranking collection. */
   static final Duration PERIOD = Duration.ofMillis(250);
 
-  /**
-   * Maximum number of concurrent watchers.
-   */
+  /** Maximum number of concurrent watchers. */
   static final int MAX_WATCHERS = 10_000;
 
   /**
@@ -40,31 +36,22 @@ public final class QueryWatches {
    */
   static final int MAX_NOTIFIED_PER_RESULT = 1_000;
 
-  /**
-   * Watchers are notified in batches because a batch delays ranking queries of all namespaces.
-   */
+  /** Watchers are notified in batches because a batch delays ranking queries of all namespaces. */
   private static final int NOTIFY_BATCH_SIZE = 100;
 
-  /**
-   * The delay between batches, short enough to deliver a result before the next one arrives.
-   */
-  private static final Duration NOTIFY_BATCH_DELAY = PERIOD.dividedBy(MAX_NOTIFIED_PER_RESULT / NOTIFY_BATCH_SIZE + 1);
+  /** The delay between batches, short enough to deliver a result before the next one arrives. */
+  private static final Duration NOTIFY_BATCH_DELAY =
+      PERIOD.dividedBy(MAX_NOTIFIED_PER_RESULT / NOTIFY_BATCH_SIZE + 1);
 
   private static final Duration FULL_RETRY_DELAY = Duration.ofSeconds(5);
 
-  /**
-   * Receives query results. Callbacks run on shared threads and must not block.
-   */
+  /** Receives query results. Callbacks run on shared threads and must not block. */
   public interface Watcher {
 
-    /**
-     * Receives the current result, which may equal the previous one.
-     */
+    /** Receives the current result, which may equal the previous one. */
     void answered(QueryResponse result);
 
-    /**
-     * Reports that the latest run of the query failed.
-     */
+    /** Reports that the latest run of the query failed. */
     void failed(Throwable failure);
   }
 
@@ -81,8 +68,9 @@ public final class QueryWatches {
 
   /**
    * Subscribes a watcher to a query.
+   *
    * @throws io.grpc.StatusRuntimeException RESOURCE_EXHAUSTED if the aggregator or the namespace
-   * has reached its watcher limit
+   *     has reached its watcher limit
    */
   public synchronized void begin(QueryRequest request, Watcher watcher) {
     if (watchers >= MAX_WATCHERS) {
@@ -109,9 +97,7 @@ public final class QueryWatches {
     subscription.watchers.add(watcher);
   }
 
-  /**
-   * Unsubscribes a watcher; does nothing if it is not subscribed.
-   */
+  /** Unsubscribes a watcher; does nothing if it is not subscribed. */
   public synchronized void end(QueryRequest request, Watcher watcher) {
     Subscription subscription = subscriptions.get(request);
     if (subscription != null && subscription.watchers.remove(watcher)) {
@@ -122,9 +108,7 @@ public final class QueryWatches {
     }
   }
 
-  /**
-   * Adds this aggregator's watchers to the namespace usage that the shards reported.
-   */
+  /** Adds this aggregator's watchers to the namespace usage that the shards reported. */
   public synchronized GetNamespaceUseResponse added(
       String namespace, GetNamespaceUseResponse used) {
     int here = byNamespace.getOrDefault(queries.namespace(namespace).getName(), 0);
@@ -144,9 +128,7 @@ public final class QueryWatches {
     private final QueryRequest request;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
 
-    /**
-     * The round-robin position among the watchers.
-     */
+    /** The round-robin position among the watchers. */
     private Iterator<Watcher> next = Collections.emptyIterator();
 
     Subscription(QueryRequest request) {

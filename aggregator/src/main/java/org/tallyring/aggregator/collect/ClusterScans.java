@@ -57,13 +57,13 @@ public final class ClusterScans {
   private final Cluster cluster;
   private final ShardCalls calls;
   private final EventLoop loop;
-  private final WholeAnswers wholeAnswers;
+  private final WholeAnswers movingRangeRetries;
 
   public ClusterScans(Cluster cluster, ShardCalls calls, EventLoop loop) {
     this.cluster = cluster;
     this.calls = calls;
     this.loop = loop;
-    this.wholeAnswers = new WholeAnswers(loop::schedule);
+    this.movingRangeRetries = new WholeAnswers(loop::schedule);
   }
 
   /**
@@ -76,7 +76,7 @@ public final class ClusterScans {
    */
   public CompletableFuture<Result> run(ScanRequest request, CompletableFuture<?> abandoned) {
     ScatterGather scan = new ScatterGather(request, abandoned);
-    return wholeAnswers
+    return movingRangeRetries
         .ask(() -> scan.round(MAX_RESTARTS), done -> done)
         .thenApply(done -> scan.result());
   }

@@ -120,7 +120,7 @@ public final class CollectedRankings {
         (rangeId, held) -> {
           if (held.shardId().equals(shardId) && !received.containsKey(rangeId)) {
             ownershipChanges++;
-            return held.leftBehind();
+            return held.withoutOwner();
           }
           return held;
         });

@@ -16,11 +16,12 @@ import org.tallyring.topology.window.WindowKey;
 
 /**
  * The open windows of one range, as its owner published them. Immutable.
+ *
  * @param shardId the publishing owner; empty once that shard no longer owns the range
  * @param version the range id, the owner's epoch and the publication number
  * @param publishedAtMillis the publication time, in epoch milliseconds
  * @param confirmedAtNanos when the owner last confirmed this as its latest publication, on the
- * local monotonic clock
+ *     local monotonic clock
  * @param completeAtNanos when the owner last sent a full publication rather than a delta
  * @param rankings the rankings of the open windows
  * @param nothing the empty part returned for a window without counts
@@ -38,9 +39,7 @@ record RangePublication(
 
   record Metric(long namespaceUid, String name) {}
 
-  /**
-   * Creates a publication from a full collection response.
-   */
+  /** Creates a publication from a full collection response. */
   static RangePublication complete(String shardId, CollectedRange collected, long nowNanos) {
     return new RangePublication(
         shardId,
@@ -59,9 +58,7 @@ record RangePublication(
         corrections(collected));
   }
 
-  /**
-   * Returns a copy with a delta from the same owner applied.
-   */
+  /** Returns a copy with a delta from the same owner applied. */
   RangePublication changed(CollectedRange collected, long nowNanos) {
     return new RangePublication(
         shardId,
@@ -74,10 +71,8 @@ record RangePublication(
         corrections(collected));
   }
 
-  /**
-   * Returns a copy marking that the publishing shard no longer owns the range.
-   */
-  RangePublication leftBehind() {
+  /** Returns a copy marking that the publishing shard no longer owns the range. */
+  RangePublication withoutOwner() {
     return new RangePublication(
         "",
         version,
@@ -125,6 +120,7 @@ record RangePublication(
 
   /**
    * Decodes a received ranking.
+   *
    * @throws IllegalArgumentException if the ranking's columns are corrupt
    */
   private static RangePart part(int rangeId, long epoch, RangeRanking received) {

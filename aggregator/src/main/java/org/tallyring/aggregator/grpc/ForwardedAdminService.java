@@ -308,9 +308,7 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
     UnaryReply.of(forward(AdminServiceGrpc.getDeleteSnapshotMethod(), request), observer);
   }
 
-  /**
-   * A restore replaces the namespace, so the directory must reload it.
-   */
+  /** A restore replaces the namespace, so the directory must reload it. */
   @Override
   public void restoreSnapshot(
       RestoreSnapshotRequest request, StreamObserver<RestoreSnapshotResponse> observer) {
@@ -343,13 +341,11 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
     return stream.producerSide();
   }
 
-  /**
-   * Forwards a server-streaming call.
-   */
+  /** Forwards a server-streaming call. */
   private <Q, R> void responses(
       StreamObserver<R> observer, BiConsumer<AdminServiceStub, ClientResponseObserver<Q, R>> call) {
     ForwardedStream<Q, R> stream =
-        ForwardedStream.ofAnswers((ServerCallStreamObserver<R>) observer);
+        ForwardedStream.serverStreamingCall((ServerCallStreamObserver<R>) observer);
     connect(stream, shard -> call.accept(shard, stream.shardSide()));
   }
 

@@ -40,7 +40,7 @@ final class ForwardedStream<Q, R> {
   }
 
   /** Creates a proxy for a server-streaming call, whose only request was already received. */
-  static <Q, R> ForwardedStream<Q, R> ofAnswers(ServerCallStreamObserver<R> watcher) {
+  static <Q, R> ForwardedStream<Q, R> serverStreamingCall(ServerCallStreamObserver<R> watcher) {
     ForwardedStream<Q, R> stream = new ForwardedStream<>(watcher);
     stream.awaitingProducer = true;
     return stream;

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
-import org.tallyring.aggregator.answer.AnswerMetrics;
 import org.tallyring.aggregator.answer.Queries;
+import org.tallyring.aggregator.answer.QueryMetrics;
 import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.cache.AnswerCache;
 import org.tallyring.aggregator.collect.ClusterScans;
@@ -93,7 +93,7 @@ public final class AggregatorServices implements AutoCloseable {
             calls,
             new ClusterScans(cluster, calls, loop),
             new AnswerCache(System::nanoTime, config.metrics()),
-            new AnswerMetrics(config.metrics()));
+            new QueryMetrics(config.metrics()));
     watches = new QueryWatches(queries, loop);
   }
 

@@ -150,9 +150,7 @@ final class QueryResource {
     return keyed(context, QueryForm.COUNT, namespace, metric);
   }
 
-  /**
-   * The count of the key in the parameter {@code key}.
-   */
+  /** The count of the key in the parameter {@code key}. */
   @Get(KEYED + "/counts$")
   public CompletableFuture<HttpResponse> countOfParameter(
       ServiceRequestContext context,
@@ -170,9 +168,7 @@ final class QueryResource {
     return keyed(context, QueryForm.RANK, namespace, metric);
   }
 
-  /**
-   * The rank of the key in the parameter {@code key}.
-   */
+  /** The rank of the key in the parameter {@code key}. */
   @Get(KEYED + "/ranks$")
   public CompletableFuture<HttpResponse> rankOfParameter(
       ServiceRequestContext context,
@@ -236,7 +232,11 @@ final class QueryResource {
       ServiceRequestContext context, QueryForm form, List<String> extraParameters) {
     return new Parameters(
         context,
-        ImmutableList.<String>builder().addAll(extraParameters).addAll(form.parameters()).add(FORMAT).build());
+        ImmutableList.<String>builder()
+            .addAll(extraParameters)
+            .addAll(form.parameters())
+            .add(FORMAT)
+            .build());
   }
 
   private CompletableFuture<HttpResponse> respond(

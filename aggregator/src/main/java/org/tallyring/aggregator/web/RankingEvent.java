@@ -10,8 +10,9 @@ import org.tallyring.query.text.ResultDocument;
 
 /**
  * A query result encoded as server-sent events.
+ *
  * @param id identifies the ranking and its metadata except {@code as_of}. It is the same on every
- * aggregator, so a reconnecting client is not sent a ranking it already has
+ *     aggregator, so a reconnecting client is not sent a ranking it already has
  * @param ranking the event with the {@code top-k} response document
  * @param label the event with only the response metadata
  */
@@ -25,16 +26,12 @@ record RankingEvent(String id, HttpData ranking, HttpData label) {
         id, event("ranking", id, reply.bytes(document)), event("label", id, reply.bytes(label)));
   }
 
-  /**
-   * Encodes an error as a {@code failure} event.
-   */
+  /** Encodes an error as a {@code failure} event. */
   static HttpData failure(Throwable failure) {
     return event("failure", "", Json.bytes(RestErrors.describe(failure)));
   }
 
-  /**
-   * Jackson writes a document on one line, as the {@code data} field requires.
-   */
+  /** Jackson writes a document on one line, as the {@code data} field requires. */
   private static HttpData event(String name, String id, byte[] document) {
     String head = "event: " + name + "\n" + (id.isEmpty() ? "" : "id: " + id + "\n") + "data: ";
     return HttpData.ofUtf8(head + new String(document, StandardCharsets.UTF_8) + "\n\n");

@@ -18,9 +18,7 @@ final class TopKStream implements QueryWatches.Watcher {
 
   private static final long LABEL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * Non-retryable errors, which close the stream.
-   */
+  /** Non-retryable errors, which close the stream. */
   private static final Set<Status.Code> PERMANENT_ERRORS =
       Set.of(
           Status.Code.INVALID_ARGUMENT,
@@ -33,13 +31,12 @@ final class TopKStream implements QueryWatches.Watcher {
   private String sentId;
   private long sentAtNanos;
 
-  /**
-   * Whether the last event has not been consumed yet.
-   */
+  /** Whether the last event has not been consumed yet. */
   private boolean inFlight;
 
   /**
    * Creates a stream.
+   *
    * @param events encodes a result
    * @param knownId the id of the ranking that the client already has; empty if it has none
    */

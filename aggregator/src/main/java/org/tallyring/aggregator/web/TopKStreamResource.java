@@ -19,19 +19,13 @@ import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.QueryForm;
 
-/**
- * Streams a ranking as server-sent events, resending it whenever it changes.
- */
+/** Streams a ranking as server-sent events, resending it whenever it changes. */
 final class TopKStreamResource {
 
-  /**
-   * The header in which a reconnecting browser sends the id of its last ranking.
-   */
+  /** The header in which a reconnecting browser sends the id of its last ranking. */
   static final String LAST_EVENT_ID = "last-event-id";
 
-  /**
-   * The response headers of an event stream.
-   */
+  /** The response headers of an event stream. */
   static final ResponseHeaders STREAM =
       ResponseHeaders.builder(HttpStatus.OK)
           .contentType(MediaType.EVENT_STREAM)
@@ -44,14 +38,10 @@ final class TopKStreamResource {
   private final QueryWatches watches;
   private final StreamLifetime lifetime;
 
-  /**
-   * All watchers of a query share one result, so it is encoded only once.
-   */
+  /** All watchers of a query share one result, so it is encoded only once. */
   private final Cache<QueryResponse, RankingEvent> events = events();
 
-  /**
-   * Like {@link #events}, for clients that request counts as strings.
-   */
+  /** Like {@link #events}, for clients that request counts as strings. */
   private final Cache<QueryResponse, RankingEvent> eventsWithStringCounts = events();
 
   TopKStreamResource(Queries queries, QueryWatches watches, StreamLifetime lifetime) {
@@ -85,7 +75,8 @@ final class TopKStreamResource {
 
   private HttpResponse begin(
       ServiceRequestContext context, QueryRequest request, QueryResponse first, Reply reply) {
-    Cache<QueryResponse, RankingEvent> encoded = reply.countsAsTexts() ? eventsWithStringCounts : events;
+    Cache<QueryResponse, RankingEvent> encoded =
+        reply.countsAsTexts() ? eventsWithStringCounts : events;
     HttpResponseWriter response = HttpResponse.streaming();
     TopKStream stream =
         new TopKStream(

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
-import org.tallyring.aggregator.fake.HandTurnedLoop;
+import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -46,7 +46,7 @@ final class ClusterScansTest {
 
   private final CompletableFuture<Void> abandoned = new CompletableFuture<>();
 
-  private final HandTurnedLoop loop = new HandTurnedLoop();
+  private final ManualEventLoop loop = new ManualEventLoop();
   private final FakeShards shards = new FakeShards(CLOCK, RANGES, "shard-1", "shard-2");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");
   private final ClusterScans scans = new ClusterScans(cluster, new ShardCalls(cluster), loop);

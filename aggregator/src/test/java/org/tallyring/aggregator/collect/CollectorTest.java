@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
-import org.tallyring.aggregator.fake.HandTurnedLoop;
+import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.merge.MergedTopK;
 import org.tallyring.aggregator.merge.RangeMerge;
 import org.tallyring.proto.error.Errors;
@@ -37,7 +37,7 @@ final class CollectorTest {
   /** The K-th highest count in {@link #collectWithAFloor}. */
   private static final long FLOOR = 10 + 2 * OpenRankings.K;
 
-  private final HandTurnedLoop loop = new HandTurnedLoop();
+  private final ManualEventLoop loop = new ManualEventLoop();
   private final InstantSource clock = () -> NOW.plusNanos(loop.nanoTime());
   private final FakeShards shards = new FakeShards(clock, RANGES, "shard-1", "shard-2");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
-import org.tallyring.aggregator.fake.HandTurnedLoop;
+import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
@@ -20,7 +20,7 @@ final class NamespaceDirectoryTest {
   private static final InstantSource CLOCK = InstantSource.fixed(Instant.EPOCH);
   private static final Duration PERIOD = Duration.ofSeconds(1);
 
-  private final HandTurnedLoop loop = new HandTurnedLoop();
+  private final ManualEventLoop loop = new ManualEventLoop();
   private final FakeShards shards = new FakeShards(CLOCK, 4, "shard-1");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1");
   private final NamespaceDirectory namespaces =

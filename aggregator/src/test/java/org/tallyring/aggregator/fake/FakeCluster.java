@@ -15,9 +15,7 @@ import java.util.function.Consumer;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.TopologySnapshot;
 
-/**
- * Serves {@link FakeShards} over in-process channels. Calls complete synchronously.
- */
+/** Serves {@link FakeShards} over in-process channels. Calls complete synchronously. */
 public final class FakeCluster implements Cluster, AutoCloseable {
 
   private final FakeShards shards;
@@ -27,9 +25,7 @@ public final class FakeCluster implements Cluster, AutoCloseable {
   private TopologySnapshot picture = TopologySnapshot.UNKNOWN;
   private int doubts;
 
-  /**
-   * Starts the given shards and publishes the topology.
-   */
+  /** Starts the given shards and publishes the topology. */
   public FakeCluster(FakeShards shards, String... shardIds) {
     this.shards = shards;
     for (String shardId : shardIds) {
@@ -38,9 +34,7 @@ public final class FakeCluster implements Cluster, AutoCloseable {
     publish();
   }
 
-  /**
-   * Starts a shard; {@link #publish()} adds it to the topology snapshot.
-   */
+  /** Starts a shard; {@link #publish()} adds it to the topology snapshot. */
   public void start(String shardId) {
     String address = InProcessServerBuilder.generateName();
     InProcessServerBuilder builder = InProcessServerBuilder.forName(address).directExecutor();
@@ -53,9 +47,7 @@ public final class FakeCluster implements Cluster, AutoCloseable {
     shards.join(shardId, address);
   }
 
-  /**
-   * Stops a shard without updating the topology snapshot.
-   */
+  /** Stops a shard without updating the topology snapshot. */
   public void stop(String shardId) {
     Server server = servers.remove(shardId);
     if (server != null) {
@@ -63,17 +55,13 @@ public final class FakeCluster implements Cluster, AutoCloseable {
     }
   }
 
-  /**
-   * Publishes the current topology to the listeners.
-   */
+  /** Publishes the current topology to the listeners. */
   public void publish() {
     picture = TopologySnapshot.of(shards.topology());
     listeners.forEach(listener -> listener.accept(picture));
   }
 
-  /**
-   * Returns how often the topology snapshot was reported as possibly stale.
-   */
+  /** Returns how often the topology snapshot was reported as possibly stale. */
   public int doubts() {
     return doubts;
   }

@@ -31,9 +31,7 @@ import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
-/**
- * A fake range that holds its counts in maps. Not thread-safe; {@link FakeShards} guards it.
- */
+/** A fake range that holds its counts in maps. Not thread-safe; {@link FakeShards} guards it. */
 final class FakeRange {
 
   private static final Comparator<Map.Entry<ByteString, Long>> ORDER =
@@ -81,9 +79,7 @@ final class FakeRange {
     lateCorrections++;
   }
 
-  /**
-   * Sets the error bounds of a window's counts.
-   */
+  /** Sets the error bounds of a window's counts. */
   void quality(WindowKey window, CountQuality quality) {
     windows.computeIfAbsent(window, w -> new Counts()).quality = quality;
   }
@@ -144,23 +140,17 @@ final class FakeRange {
         .build();
   }
 
-  /**
-   * Sets the retention cutoffs of all metrics.
-   */
+  /** Sets the retention cutoffs of all metrics. */
   void keep(KeptBuckets newer) {
     kept = newer;
   }
 
-  /**
-   * Sets the retention cutoffs of one metric.
-   */
+  /** Sets the retention cutoffs of one metric. */
   void keep(String metric, KeptBuckets newer) {
     keptByMetric.put(metric, newer);
   }
 
-  /**
-   * Returns the buckets retained for all of the given metrics.
-   */
+  /** Returns the buckets retained for all of the given metrics. */
   KeptBuckets kept(Collection<String> metrics) {
     return metrics.stream()
         .map(metric -> keptByMetric.getOrDefault(metric, KeptBuckets.EVERYTHING))
@@ -183,9 +173,7 @@ final class FakeRange {
     return Intervals.toProto(id, reported);
   }
 
-  /**
-   * Sorts all counts and returns the top {@code k}.
-   */
+  /** Sorts all counts and returns the top {@code k}. */
   private RangeRanking ranking(WindowKey window, int k) {
     Counts counts = windows.getOrDefault(window, new Counts());
     RankingRows rows =

@@ -108,24 +108,16 @@ public final class FakeShards {
   private final Map<String, NamespaceDefinition> namespaces = new TreeMap<>();
   private final List<StreamObserver<WatchTopologyResponse>> watchers = new ArrayList<>();
 
-  /**
-   * The number of events sent to the latest watch.
-   */
+  /** The number of events sent to the latest watch. */
   public final AtomicLong eventsSent = new AtomicLong();
 
-  /**
-   * The number of cancelled event watches.
-   */
+  /** The number of cancelled event watches. */
   public final AtomicLong watchesEnded = new AtomicLong();
 
-  /**
-   * Whether {@code ListNamespaces} gets no response, as from a hung shard.
-   */
+  /** Whether {@code ListNamespaces} gets no response, as from a hung shard. */
   public volatile boolean silentOnNamespaces;
 
-  /**
-   * The number of {@code ListNamespaces} calls.
-   */
+  /** The number of {@code ListNamespaces} calls. */
   public final AtomicLong namespacesListed = new AtomicLong();
 
   private final Map<String, List<CollectTopKRequest>> collections = new HashMap<>();
@@ -133,9 +125,7 @@ public final class FakeShards {
   private final List<RecordRequest> recorded = new ArrayList<>();
   private int queries;
 
-  /**
-   * The rankings pinned by first pages, by shard and reading id.
-   */
+  /** The rankings pinned by first pages, by shard and reading id. */
   private final Map<String, Map<RangeVersion, RankedView>> pinned = new HashMap<>();
 
   /** Whether scans get no response. */
@@ -156,9 +146,7 @@ public final class FakeShards {
   /** How many scans without a response were cancelled. */
   public final AtomicLong scansCancelled = new AtomicLong();
 
-  /**
-   * Assigns the ranges to the given shards round-robin.
-   */
+  /** Assigns the ranges to the given shards round-robin. */
   public FakeShards(InstantSource clock, int rangeCount, String... shardIds) {
     this.clock = clock;
     table = new RangeTable(rangeCount);
@@ -173,9 +161,7 @@ public final class FakeShards {
             .build());
   }
 
-  /**
-   * Returns the window of "default"/"clicks" that contains a time, at the given level.
-   */
+  /** Returns the window of "default"/"clicks" that contains a time, at the given level. */
   public static WindowKey window(WindowLevel level, long timeMillis) {
     return new WindowKey(UID, "clicks", level, level.start(timeMillis));
   }
@@ -185,9 +171,7 @@ public final class FakeShards {
     return new WindowKey(UID, metric, window.level(), window.startMillis());
   }
 
-  /**
-   * Drops the pinned views that later pages read.
-   */
+  /** Drops the pinned views that later pages read. */
   public synchronized void expireViews() {
     pinned.clear();
   }
@@ -197,37 +181,27 @@ public final class FakeShards {
     return table.rangeOf(new KeyHash("default").hash(ByteString.copyFromUtf8(key).toByteArray()));
   }
 
-  /**
-   * Adds a delta to a key in one window.
-   */
+  /** Adds a delta to a key in one window. */
   public synchronized void count(WindowKey window, String key, long delta) {
     ranges.get(rangeOf(key)).count(window, ByteString.copyFromUtf8(key), delta);
   }
 
-  /**
-   * Applies a late correction to a final window.
-   */
+  /** Applies a late correction to a final window. */
   public synchronized void correct(WindowKey window, String key, long delta) {
     ranges.get(rangeOf(key)).correct(window, ByteString.copyFromUtf8(key), delta);
   }
 
-  /**
-   * Sets the error bounds of a range's counts in a window.
-   */
+  /** Sets the error bounds of a range's counts in a window. */
   public synchronized void quality(int rangeId, WindowKey window, CountQuality quality) {
     ranges.get(rangeId).quality(window, quality);
   }
 
-  /**
-   * Sets a range's retention cutoffs for one metric.
-   */
+  /** Sets a range's retention cutoffs for one metric. */
   public synchronized void keep(int rangeId, String metric, KeptBuckets kept) {
     ranges.get(rangeId).keep(metric, kept);
   }
 
-  /**
-   * Sets a range's retention cutoffs for all metrics.
-   */
+  /** Sets a range's retention cutoffs for all metrics. */
   public synchronized void keep(int rangeId, KeptBuckets kept) {
     ranges.get(rangeId).keep(kept);
   }
@@ -237,25 +211,19 @@ public final class FakeShards {
     ranges.get(rangeId).moveTo(newOwner);
   }
 
-  /**
-   * Reverts a range to its previous owner and epoch, simulating a stale owner.
-   */
+  /** Reverts a range to its previous owner and epoch, simulating a stale owner. */
   public synchronized void revert(int rangeId, String oldOwner) {
     ranges.get(rangeId).owner = oldOwner;
     ranges.get(rangeId).epoch--;
   }
 
-  /**
-   * Adds a shard to the topology.
-   */
+  /** Adds a shard to the topology. */
   public synchronized void join(String shardId, String address) {
     addresses.put(shardId, address);
     tellWatchers();
   }
 
-  /**
-   * Removes a shard from the topology.
-   */
+  /** Removes a shard from the topology. */
   public synchronized void leave(String shardId) {
     addresses.remove(shardId);
     tellWatchers();
@@ -266,9 +234,7 @@ public final class FakeShards {
     namespaces.put(namespace.getName(), namespace);
   }
 
-  /**
-   * Sends the current topology to all watchers.
-   */
+  /** Sends the current topology to all watchers. */
   public synchronized void tellWatchers() {
     watchers.forEach(watcher -> watcher.onNext(topologyResponse()));
   }
@@ -296,23 +262,17 @@ public final class FakeShards {
     return topology.build();
   }
 
-  /**
-   * Returns the collection requests that a shard received, oldest first.
-   */
+  /** Returns the collection requests that a shard received, oldest first. */
   public synchronized List<CollectTopKRequest> collections(String shardId) {
     return List.copyOf(collections.getOrDefault(shardId, List.of()));
   }
 
-  /**
-   * Returns the number of scans served by all shards.
-   */
+  /** Returns the number of scans served by all shards. */
   public synchronized int queries() {
     return queries;
   }
 
-  /**
-   * Returns the {@code Record} requests received. Their increments are not counted.
-   */
+  /** Returns the {@code Record} requests received. Their increments are not counted. */
   public synchronized List<RecordRequest> recorded() {
     return List.copyOf(recorded);
   }
@@ -335,9 +295,7 @@ public final class FakeShards {
         "session: LOST (expected: CONNECTED)");
   }
 
-  /**
-   * Returns a shard's response to a collection request.
-   */
+  /** Returns a shard's response to a collection request. */
   public synchronized CollectTopKResponse collect(String shardId, CollectTopKRequest request) {
     collections.computeIfAbsent(shardId, id -> new ArrayList<>()).add(request);
     CollectTopKResponse.Builder response = CollectTopKResponse.newBuilder().setShardId(shardId);
@@ -372,7 +330,11 @@ public final class FakeShards {
   /** The services of one shard. */
   public List<BindableService> services(String shardId) {
     return List.of(
-        new Ranges(shardId), new Scans(shardId), new Counters(), new Admin(), new TopologyWatches());
+        new Ranges(shardId),
+        new Scans(shardId),
+        new Counters(),
+        new Admin(),
+        new TopologyWatches());
   }
 
   private final class Ranges extends RangeServiceGrpc.RangeServiceImplBase {
@@ -670,9 +632,7 @@ public final class FakeShards {
       }
     }
 
-    /**
-     * Sends numbered events without end, subject to flow control.
-     */
+    /** Sends numbered events without end, subject to flow control. */
     @Override
     public void watchEvents(
         WatchEventsRequest request, StreamObserver<WatchEventsResponse> observer) {

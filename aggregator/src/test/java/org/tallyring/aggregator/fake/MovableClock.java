@@ -4,16 +4,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 
-/**
- * A wall clock that the test advances manually. Thread-safe.
- */
+/** A wall clock that the test advances manually. Thread-safe. */
 public final class MovableClock implements InstantSource {
 
   private volatile Instant now;
 
-  /**
-   * Starts at an ISO-8601 instant.
-   */
+  /** Starts at an ISO-8601 instant. */
   public MovableClock(String now) {
     this.now = Instant.parse(now);
   }

@@ -21,9 +21,7 @@ public final class TcpShards implements AutoCloseable {
   private final Map<String, Server> servers = new LinkedHashMap<>();
   private final List<String> addresses = new ArrayList<>();
 
-  /**
-   * Starts a server for each shard.
-   */
+  /** Starts a server for each shard. */
   public TcpShards(FakeShards shards, String... shardIds) throws IOException {
     this.shards = shards;
     for (String shardId : shardIds) {
@@ -43,17 +41,13 @@ public final class TcpShards implements AutoCloseable {
     return List.copyOf(addresses);
   }
 
-  /**
-   * Simulates a crash: closes the shard's connections and removes it from the topology.
-   */
+  /** Simulates a crash: closes the shard's connections and removes it from the topology. */
   public void kill(String shardId) {
     stop(shardId);
     shards.leave(shardId);
   }
 
-  /**
-   * Closes a shard's connections without updating the topology.
-   */
+  /** Closes a shard's connections without updating the topology. */
   public void stop(String shardId) {
     Server server = servers.remove(shardId);
     if (server != null) {

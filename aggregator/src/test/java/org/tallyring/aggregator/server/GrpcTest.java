@@ -164,9 +164,7 @@ final class GrpcTest {
         .hasMessageContaining("k: 0 (expected: 1..1000)");
   }
 
-  /**
-   * Watchers are notified round-robin, and none is skipped.
-   */
+  /** Watchers are notified round-robin, and none is skipped. */
   @Test
   void notifiesAllWatchersBeyondThePerResultLimit() throws InterruptedException {
     running.shards.count(HOUR, "a", 3);

@@ -28,9 +28,7 @@ final class TopKStreamTest {
 
   private RunningAggregator running;
 
-  /**
-   * A received server-sent event.
-   */
+  /** A received server-sent event. */
   private record Event(String name, String id, JsonNode data) {}
 
   /** A stream that is read event by event. */
@@ -178,8 +176,7 @@ final class TopKStreamTest {
     "clicks/top-k/stream?windw=all, 400, BAD_PARAMETER",
     "sales/top-k/stream?window=all, 404, METRIC_NOT_FOUND",
   })
-  void reportsAnInvalidQueryByHttpStatus(String route, int status, String reason)
-      throws Exception {
+  void reportsAnInvalidQueryByHttpStatus(String route, int status, String reason) throws Exception {
     HttpResponse<String> rejected = running.get("/v1/namespaces/default/metrics/" + route);
 
     assertThat(rejected.statusCode()).as(rejected.body()).isEqualTo(status);

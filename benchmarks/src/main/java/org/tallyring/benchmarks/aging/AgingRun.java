@@ -253,9 +253,7 @@ public final class AgingRun implements Callable<Integer> {
     return differences;
   }
 
-  /**
-   * Resends the events. A missed duplicate shows up as a difference in the counts.
-   */
+  /** Resends the events. A missed duplicate shows up as a difference in the counts. */
   private void resend(TallyringClient client) {
     long before = sent;
     long started = System.nanoTime();

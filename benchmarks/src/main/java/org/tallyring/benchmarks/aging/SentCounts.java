@@ -34,9 +34,7 @@ final class SentCounts {
   private final long[] inSpan = new long[Workload.KEYS];
   private final long[] countries = new long[Workload.COUNTRY_COUNT];
 
-  /**
-   * Daily totals, indexed by the number of days before the end.
-   */
+  /** Daily totals, indexed by the number of days before the end. */
   private final long[] days;
 
   SentCounts(long endMillis, int dayCount) {
@@ -68,6 +66,7 @@ final class SentCounts {
 
   /**
    * The last year, or the whole run if that is shorter.
+   *
    * @param daysShorter days to remove from the span, to avoid cached results
    */
   WindowSelection span(int daysShorter) {
@@ -93,7 +92,8 @@ final class SentCounts {
     for (int daysLeft = 0; daysLeft < Math.min(SPAN_DAYS, days.length); daysLeft++) {
       Instant day = Instant.ofEpochMilli(endMillis - (daysLeft + 1) * Workload.Day.MILLIS);
       TopK ofDay = client.topK(METRIC, WindowSelection.at(WindowLevel.DAY, day), 1);
-      compareValue("total of " + day, ofDay.totalCount(), OptionalLong.of(days[daysLeft]), differences);
+      compareValue(
+          "total of " + day, ofDay.totalCount(), OptionalLong.of(days[daysLeft]), differences);
     }
     if (countries[0] > 0) {
       Map<String, Long> expected = new TreeMap<>();
@@ -124,7 +124,8 @@ final class SentCounts {
     }
   }
 
-  private static void compareValue(String what, Object counted, Object expected, List<String> differences) {
+  private static void compareValue(
+      String what, Object counted, Object expected, List<String> differences) {
     if (!counted.equals(expected)) {
       differences.add(what + ": " + counted + " (expected: " + expected + ")");
     }

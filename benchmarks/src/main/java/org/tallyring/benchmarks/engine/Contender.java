@@ -8,19 +8,13 @@ import com.google.protobuf.InvalidProtocolBufferException;
  */
 interface Contender {
 
-  /**
-   * The number of ranked keys per window.
-   */
+  /** The number of ranked keys per window. */
   int K = 1_000;
 
-  /**
-   * The name shown in the results.
-   */
+  /** The name shown in the results. */
   String name();
 
-  /**
-   * Applies a serialized batch at an event time.
-   */
+  /** Applies a serialized batch at an event time. */
   void apply(byte[] batch, long timeMillis) throws InvalidProtocolBufferException;
 
   /**
@@ -32,6 +26,7 @@ interface Contender {
 
   /**
    * Runs the part of a snapshot that blocks the writer.
+   *
    * @return the remaining work, to run concurrently with the writer
    */
   Runnable snapshot();

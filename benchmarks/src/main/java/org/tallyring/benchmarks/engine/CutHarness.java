@@ -27,7 +27,7 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.SlidingWindow;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -117,9 +117,7 @@ public final class CutHarness implements Callable<Integer> {
   private final RangeEngine engine = new RangeEngine(0);
   private long applied;
 
-  /**
-   * Runs the benchmark.
-   */
+  /** Runs the benchmark. */
   public static void main(String[] arguments) {
     System.exit(new CommandLine(new CutHarness()).execute(arguments));
   }
@@ -142,7 +140,7 @@ public final class CutHarness implements Callable<Integer> {
     ExecutorService background = Executors.newSingleThreadExecutor();
     for (int i = 0; i < CUTS; i++) {
       long started = threads.getCurrentThreadCpuTime();
-      SnapshotCut cut = engine.cut(CHUNK_BYTES);
+      CapturedSnapshot cut = engine.cut(CHUNK_BYTES);
       cuts.recordValue(threads.getCurrentThreadCpuTime() - started);
       long writeStarted = System.nanoTime();
       Future<Long> finished =
@@ -168,9 +166,7 @@ public final class CutHarness implements Callable<Integer> {
     return 0;
   }
 
-  /**
-   * Keeps class loading out of the measurement.
-   */
+  /** Keeps class loading out of the measurement. */
   private void warmUp() {
     engine.cut(CHUNK_BYTES).write();
     engine.accounts();

@@ -40,9 +40,7 @@ import picocli.CommandLine.Option;
     description = "One engine against a HashMap<String, long[]>, at the same work.")
 public final class EngineHarness implements Callable<Integer> {
 
-  /**
-   * The interval between rankings.
-   */
+  /** The interval between rankings. */
   private static final long RANKING_MILLIS = 250;
 
   private static final int SNAPSHOTS = 3;
@@ -95,9 +93,7 @@ public final class EngineHarness implements Callable<Integer> {
       (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
   private final PrintStream out = System.out;
 
-  /**
-   * Runs the benchmark.
-   */
+  /** Runs the benchmark. */
   public static void main(String[] arguments) {
     System.exit(new CommandLine(new EngineHarness()).execute(arguments));
   }
@@ -126,9 +122,7 @@ public final class EngineHarness implements Callable<Integer> {
     return 0;
   }
 
-  /**
-   * Measures a contender, and returns its nanoseconds per increment.
-   */
+  /** Measures a contender, and returns its nanoseconds per increment. */
   private double measure(Contender contender, KeyStream stream) throws Exception {
     long before = heapInUse();
     for (int i = 0; i < stream.batchesOfAllKeys(); i++) {
@@ -159,9 +153,7 @@ public final class EngineHarness implements Callable<Integer> {
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
-  /**
-   * One warm-up or measurement phase.
-   */
+  /** One warm-up or measurement phase. */
   private final class Run {
 
     private final Contender contender;
@@ -205,9 +197,7 @@ public final class EngineHarness implements Callable<Integer> {
       processNanos = process.getProcessCpuTime() - processStarted;
     }
 
-    /**
-     * Takes snapshots while applying batches, and records only the duration of each step.
-     */
+    /** Takes snapshots while applying batches, and records only the duration of each step. */
     void runWithSnapshots() throws InvalidProtocolBufferException, InterruptedException {
       ExecutorService background = Executors.newSingleThreadExecutor();
       for (int i = 0; i < SNAPSHOTS; i++) {

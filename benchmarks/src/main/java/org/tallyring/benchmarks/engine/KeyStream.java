@@ -26,6 +26,7 @@ final class KeyStream {
 
   /**
    * Generates {@code batches} batches, deterministically for a seed.
+   *
    * @param combined whether a key's increments in a batch share one row
    */
   KeyStream(int keys, int batches, boolean combined, long seed) {
@@ -43,30 +44,22 @@ final class KeyStream {
     }
   }
 
-  /**
-   * The number of increments per batch.
-   */
+  /** The number of increments per batch. */
   static int increments() {
     return INCREMENTS;
   }
 
-  /**
-   * The mean number of rows per batch.
-   */
+  /** The mean number of rows per batch. */
   double rows() {
     return (double) rows / batches.length;
   }
 
-  /**
-   * Returns a batch, wrapping around at the end of the stream.
-   */
+  /** Returns a batch, wrapping around at the end of the stream. */
   byte[] batch(long number) {
     return batches[(int) (number % batches.length)];
   }
 
-  /**
-   * The number of batches needed to hold every key once.
-   */
+  /** The number of batches needed to hold every key once. */
   int batchesOfAllKeys() {
     return (keys + INCREMENTS - 1) / INCREMENTS;
   }

@@ -7,7 +7,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 
 /** One range's engine, which holds all keys. */
 final class TallyringContender implements Contender {
@@ -43,7 +43,7 @@ final class TallyringContender implements Contender {
 
   @Override
   public Runnable snapshot() {
-    SnapshotCut cut = engine.cut(CHUNK_BYTES);
+    CapturedSnapshot cut = engine.cut(CHUNK_BYTES);
     return cut::write;
   }
 }

@@ -21,6 +21,7 @@ final class IncrementTemplate {
 
   /**
    * Encodes the commands of a recipe.
+   *
    * @param scriptHash the hash of {@link Recipe#script}
    */
   IncrementTemplate(Recipe recipe, String scriptHash) {
@@ -71,6 +72,7 @@ final class IncrementTemplate {
 
   /**
    * Returns the commands of an increment, in an array that the next call reuses.
+   *
    * @param member 16 bytes
    * @param event the event number
    */

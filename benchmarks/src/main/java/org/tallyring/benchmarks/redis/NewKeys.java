@@ -15,9 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/**
- * Measures throughput, CPU time and memory for many keys that are each incremented once.
- */
+/** Measures throughput, CPU time and memory for many keys that are each incremented once. */
 @Command(
     name = "new-keys",
     sortOptions = false,
@@ -29,9 +27,7 @@ import picocli.CommandLine.ParentCommand;
     })
 final class NewKeys implements Callable<Integer> {
 
-  /**
-   * The number of keys sent between progress updates.
-   */
+  /** The number of keys sent between progress updates. */
   private static final int STEP = 1_000;
 
   /**
@@ -65,15 +61,11 @@ final class NewKeys implements Callable<Integer> {
       description = "Into how many ranges its keys are cut. Default: ${DEFAULT-VALUE}.")
   private int ranges = 8;
 
-  /**
-   * Sends the increments of one step, and returns the total acknowledged so far.
-   */
+  /** Sends the increments of one step, and returns the total acknowledged so far. */
   private interface Sender {
     long send(long from, long until) throws IOException;
 
-    /**
-     * Waits for the increments in flight.
-     */
+    /** Waits for the increments in flight. */
     void finish() throws IOException;
   }
 
@@ -163,9 +155,7 @@ final class NewKeys implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns the throughput in keys per second.
-   */
+  /** Returns the throughput in keys per second. */
   private double measure(String system, ServerProcess server, Sender sender) throws IOException {
     LoadProgress progress = comparison.progress();
     progress.phase(system, Duration.ZERO);

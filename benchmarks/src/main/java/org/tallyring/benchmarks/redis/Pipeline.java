@@ -29,6 +29,7 @@ final class Pipeline implements AutoCloseable {
 
   /**
    * Creates a pipeline.
+   *
    * @param depth the maximum number of increments in flight
    * @param acknowledged the counter of successful increments
    */
@@ -49,9 +50,7 @@ final class Pipeline implements AutoCloseable {
     sampled = new boolean[depth];
   }
 
-  /**
-   * Sends an increment, first waiting for replies if the pipeline is full.
-   */
+  /** Sends an increment, first waiting for replies if the pipeline is full. */
   void send(byte[] member, int rank, long event, long dueNanos, boolean isSampled)
       throws IOException {
     if (sent - completed == due.length) {
@@ -68,9 +67,7 @@ final class Pipeline implements AutoCloseable {
     }
   }
 
-  /**
-   * Flushes the buffer and reads the replies that have arrived.
-   */
+  /** Flushes the buffer and reads the replies that have arrived. */
   void idle() throws IOException {
     connection.flush();
     while (completed < sent && connection.hasReply()) {
@@ -78,9 +75,7 @@ final class Pipeline implements AutoCloseable {
     }
   }
 
-  /**
-   * Waits until at most {@code maxInFlight} increments are in flight.
-   */
+  /** Waits until at most {@code maxInFlight} increments are in flight. */
   void awaitAtMost(int maxInFlight) throws IOException {
     connection.flush();
     while (sent - completed > maxInFlight) {

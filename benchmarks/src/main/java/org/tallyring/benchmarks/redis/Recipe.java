@@ -4,9 +4,7 @@ import java.util.List;
 
 /** How an increment is counted in Redis: in one sorted set for each window. */
 enum Recipe {
-  /**
-   * One {@code ZINCRBY} per window. A retry counts twice.
-   */
+  /** One {@code ZINCRBY} per window. A retry counts twice. */
   SORTED_SETS,
   /** The same commands in one script. */
   SCRIPTED,
@@ -20,9 +18,7 @@ enum Recipe {
   static final List<String> SETS =
       List.of("hits:hour:2026-01-01T00", "hits:day:2026-01-01", "hits:month:2026-01", "hits:all");
 
-  /**
-   * The TTL of an event key in seconds, equal to Tallyring's default deduplication window.
-   */
+  /** The TTL of an event key in seconds, equal to Tallyring's default deduplication window. */
   static final String EVENT_TTL_SECONDS = "3600";
 
   private static final String COUNTING_SCRIPT =
@@ -51,9 +47,7 @@ enum Recipe {
     return this == IDEMPOTENT ? IDEMPOTENT_SCRIPT : COUNTING_SCRIPT;
   }
 
-  /**
-   * The number of replies per increment.
-   */
+  /** The number of replies per increment. */
   int replies() {
     return this == SORTED_SETS ? SETS.size() : 1;
   }

@@ -26,9 +26,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * Runs the same load against Tallyring and Redis, alternating between them.
- */
+/** Runs the same load against Tallyring and Redis, alternating between them. */
 @Command(
     name = "compare",
     sortOptions = false,
@@ -40,9 +38,7 @@ import picocli.CommandLine.Option;
     })
 public final class RedisComparison implements Callable<Integer> {
 
-  /**
-   * Deep enough to hide network and disk latency.
-   */
+  /** Deep enough to hide network and disk latency. */
   private static final int PIPELINE_DEPTH = 1_000;
 
   private static final int SAMPLING = 100;
@@ -148,15 +144,11 @@ public final class RedisComparison implements Callable<Integer> {
 
   private final PrintStream out = System.out;
 
-  /**
-   * The launcher script reports whether stderr is a terminal, which Java 17 cannot detect.
-   */
+  /** The launcher script reports whether stderr is a terminal, which Java 17 cannot detect. */
   private final LoadProgress progress =
       new LoadProgress(Boolean.getBoolean("tally.terminal.err"), System.err);
 
-  /**
-   * Runs the comparison.
-   */
+  /** Runs the comparison. */
   public static void main(String[] arguments) {
     System.exit(
         new CommandLine(new RedisComparison())
@@ -191,9 +183,7 @@ public final class RedisComparison implements Callable<Integer> {
         tallyJar.toAbsolutePath(), heap, List.of(), shards, ranges, false, data);
   }
 
-  /**
-   * Starts Redis with {@code members} members in each sorted set.
-   */
+  /** Starts Redis with {@code members} members in each sorted set. */
   RedisServer redis(RedisServer.Fsync fsync, int members) throws IOException, InterruptedException {
     return RedisServer.start(redisServer, fsync, members, data);
   }

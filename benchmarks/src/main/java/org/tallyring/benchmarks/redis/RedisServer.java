@@ -15,13 +15,9 @@ import org.tallyring.load.process.ServerProcess;
  */
 final class RedisServer implements AutoCloseable {
 
-  /**
-   * When the append-only file is fsynced.
-   */
+  /** When the append-only file is fsynced. */
   enum Fsync {
-    /**
-     * Once per second, so the last second of acknowledged writes can be lost.
-     */
+    /** Once per second, so the last second of acknowledged writes can be lost. */
     EVERYSEC,
     /** Before each acknowledgement. */
     ALWAYS
@@ -40,6 +36,7 @@ final class RedisServer implements AutoCloseable {
 
   /**
    * Starts a server, preloads every member into every set, then sets the fsync policy.
+   *
    * @param program the path or name of {@code redis-server}
    * @param parent the parent of its data directory; null for the system's temporary directory
    */

@@ -15,9 +15,7 @@ import org.tallyring.load.Shares;
 import org.tallyring.load.Target;
 import org.tallyring.load.keys.ZipfKeys;
 
-/**
- * Adapts a Redis server to the load generator.
- */
+/** Adapts a Redis server to the load generator. */
 final class RedisTarget implements Target {
 
   private final RedisServer server;
@@ -39,6 +37,7 @@ final class RedisTarget implements Target {
 
   /**
    * Opens the connections.
+   *
    * @param depth the maximum number of increments in flight per connection
    */
   static RedisTarget open(
@@ -103,9 +102,7 @@ final class RedisTarget implements Target {
     }
   }
 
-  /**
-   * Sends round-robin over one sender's connections.
-   */
+  /** Sends round-robin over one sender's connections. */
   private final class PipelineProducer implements Producer {
 
     private final List<Pipeline> assigned;

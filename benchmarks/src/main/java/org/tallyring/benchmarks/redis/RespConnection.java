@@ -36,9 +36,7 @@ final class RespConnection implements AutoCloseable {
     return new RespConnection(socket);
   }
 
-  /**
-   * Encodes a command.
-   */
+  /** Encodes a command. */
   static byte[] encode(String... words) {
     StringBuilder command = new StringBuilder("*" + words.length + "\r\n");
     for (String word : words) {
@@ -47,9 +45,7 @@ final class RespConnection implements AutoCloseable {
     return command.toString().getBytes(US_ASCII);
   }
 
-  /**
-   * Sends a command and waits for its reply. No other command may be in flight.
-   */
+  /** Sends a command and waits for its reply. No other command may be in flight. */
   String call(String... words) throws IOException {
     write(encode(words));
     flush();
@@ -60,9 +56,7 @@ final class RespConnection implements AutoCloseable {
     return reply;
   }
 
-  /**
-   * Buffers encoded commands. A full buffer is sent.
-   */
+  /** Buffers encoded commands. A full buffer is sent. */
   void write(byte[] bytes) throws IOException {
     out.write(bytes);
   }
@@ -79,6 +73,7 @@ final class RespConnection implements AutoCloseable {
   /**
    * Reads the next reply: a status, integer or bulk string, or an error with its leading minus
    * sign.
+   *
    * @throws IOException if the connection is lost, or the reply is an array
    */
   String reply() throws IOException {

@@ -17,9 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.load.Outcomes;
 import org.tallyring.load.keys.ZipfKeys;
 
-/**
- * Tests the protocol against a socket that fakes Redis.
- */
+/** Tests the protocol against a socket that fakes Redis. */
 final class PipelineTest {
 
   private static final byte[] MEMBER = ZipfKeys.key(1).getBytes(US_ASCII);

@@ -289,7 +289,7 @@ public final class ThresholdCommand {
               .setName(NameChecks.checked("name", name))
               .build();
       ask(stub -> stub.deleteThreshold(request));
-      sayDeleted(name);
+      printDeleted(name);
     }
   }
 }

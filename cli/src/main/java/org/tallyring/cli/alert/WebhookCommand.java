@@ -192,7 +192,7 @@ public final class WebhookCommand {
               .setName(NameChecks.checked("name", name))
               .build();
       ask(stub -> stub.deleteWebhook(request));
-      sayDeleted(name);
+      printDeleted(name);
     }
   }
 }

@@ -43,7 +43,8 @@ import picocli.CommandLine.Parameters;
     })
 public final class LogCommand implements Callable<Integer> {
 
-  private static final Pattern POSITION = Pattern.compile("(\\d{1,18}):(\\d{1,18})(?:\\.(\\d{1,9}))?");
+  private static final Pattern POSITION =
+      Pattern.compile("(\\d{1,18}):(\\d{1,18})(?:\\.(\\d{1,9}))?");
 
   private final Console console;
 
@@ -162,9 +163,7 @@ public final class LogCommand implements Callable<Integer> {
         failure -> console.note(failure.getMessage() + "; reconnecting"));
   }
 
-  /**
-   * Advances the request past an entry, so that a reconnect resumes after it.
-   */
+  /** Advances the request past an entry, so that a reconnect resumes after it. */
   private static void resumeAfter(ReadLogRequest.Builder next, LogEntry entry) {
     JournalPosition place = entry.getPosition();
     next.setFrom(place.toBuilder().setPart(place.getPart() + 1));

@@ -23,33 +23,24 @@ import org.tallyring.proto.v1.LoggedRestore;
 import org.tallyring.proto.v1.LoggedSourceReset;
 import org.tallyring.proto.v1.RecordBatch;
 
-/**
- * Prints journal entries as they arrive, one line per batch, increment or other record.
- */
+/** Prints journal entries as they arrive, one line per batch, increment or other record. */
 final class LogPrinter {
 
   private static final String PLACEHOLDER = "-";
 
-  /**
-   * The level of detail.
-   */
+  /** The level of detail. */
   enum Detail {
-    /**
-     * One line per batch.
-     */
+    /** One line per batch. */
     BATCHES,
-    /**
-     * One line per increment.
-     */
+    /** One line per increment. */
     ROWS,
-    /**
-     * One line per counted increment; other records are omitted.
-     */
+    /** One line per counted increment; other records are omitted. */
     COUNTED
   }
 
   /**
    * One output line.
+   *
    * @param kind the record type
    * @param time the acceptance time; empty if the journal has none
    * @param details the other fields by name, as numbers and strings
@@ -242,9 +233,7 @@ final class LogPrinter {
     return batch.getDeltasCount() == 0 ? 1 : batch.getDeltas(row);
   }
 
-  /**
-   * Returns the number of identical increments that the row represents.
-   */
+  /** Returns the number of identical increments that the row represents. */
   private static int repeats(RecordBatch batch, int row) {
     return batch.getRepeatsCount() == 0 ? 1 : batch.getRepeats(row);
   }

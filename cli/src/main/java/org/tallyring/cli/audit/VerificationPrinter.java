@@ -13,9 +13,7 @@ import org.tallyring.proto.v1.Mismatch;
 import org.tallyring.proto.v1.RangeVerification;
 import org.tallyring.proto.v1.Window;
 
-/**
- * Accumulates the results of ranges, then prints the mismatches and a summary line.
- */
+/** Accumulates the results of ranges, then prints the mismatches and a summary line. */
 final class VerificationPrinter {
 
   private static final String LIVE = "live";
@@ -86,9 +84,7 @@ final class VerificationPrinter {
         mismatch.getReplayed());
   }
 
-  /**
-   * Formats the key. A producer session id is binary, so it is shown in hex.
-   */
+  /** Formats the key. A producer session id is binary, so it is shown in hex. */
   private static String text(Mismatch mismatch) {
     ByteString key = mismatch.getKey();
     return mismatch.getNamespace().isEmpty()
@@ -109,6 +105,7 @@ final class VerificationPrinter {
 
   /**
    * Prints the mismatches and the summary.
+   *
    * @param total the number of ranges to verify
    * @return whether all ranges were verified without a mismatch
    */

@@ -81,9 +81,7 @@ public final class VerifyCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Builds a request for the selected ranges that have not been reported yet.
-   */
+  /** Builds a request for the selected ranges that have not been reported yet. */
   private VerifyRangesRequest nextRequest() {
     TreeSet<Integer> remaining = new TreeSet<>(rangeIds);
     if (rangeIds.isEmpty()) {

@@ -45,9 +45,7 @@ final class DefaultNamespace {
     this.wanted = wanted;
   }
 
-  /**
-   * Whether the namespace is as in a new cluster: never edited, and without increments.
-   */
+  /** Whether the namespace is as in a new cluster: never edited, and without increments. */
   boolean isUnused() {
     if (present.getRevision() != 1) {
       return false;
@@ -61,9 +59,7 @@ final class DefaultNamespace {
     return stats.getMetricsList().stream().allMatch(metric -> metric.getHits() == 0);
   }
 
-  /**
-   * Fails unless the labels of each existing metric are a prefix of its labels in the backup.
-   */
+  /** Fails unless the labels of each existing metric are a prefix of its labels in the backup. */
   void requireEditable(Path file) {
     for (MetricDefinition metric : wanted.getMetricsList()) {
       MetricDefinition existing = find(present, metric.getName());
@@ -118,9 +114,7 @@ final class DefaultNamespace {
     }
   }
 
-  /**
-   * Runs before the counts are restored, because a shorter retention would drop some of them.
-   */
+  /** Runs before the counts are restored, because a shorter retention would drop some of them. */
   private void restoreDurations() {
     if (!durations(wanted).equals(durations(present))) {
       cluster.ask(stub -> stub.updateNamespace(durations(wanted)));

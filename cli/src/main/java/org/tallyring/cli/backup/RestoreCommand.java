@@ -143,9 +143,7 @@ public final class RestoreCommand extends AdminCommand {
     return keys;
   }
 
-  /**
-   * Reports that a webhook has a new signing secret. Omits the URL, which often holds a secret.
-   */
+  /** Reports that a webhook has a new signing secret. Omits the URL, which often holds a secret. */
   private void reportSecret(String namespace, Webhook webhook) {
     String rules =
         webhook.getRulesCount() == 0 ? "" : " --rules " + String.join(",", webhook.getRulesList());

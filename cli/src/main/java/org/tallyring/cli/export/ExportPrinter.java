@@ -86,7 +86,7 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
   }
 
   @Override
-  public void withoutWindows(String metric) {
+  public void skippedSlidingMetric(String metric) {
     console.note(metric + " is skipped: a sliding_window metric has no windows to export");
   }
 

@@ -110,7 +110,7 @@ final class FollowedReplay implements AutoCloseable {
   private boolean catchUp(Map<RotatedFiles.Version, Path> rotated) throws IOException {
     finished.retainAll(rotated.keySet());
     try {
-      Path first = started ? null : target.firstBegun(List.copyOf(rotated.values()), begunParts);
+      Path first = started ? null : target.firstStarted(List.copyOf(rotated.values()), begunParts);
       boolean belongsToSource = started;
       for (Map.Entry<RotatedFiles.Version, Path> file : rotated.entrySet()) {
         belongsToSource |= file.getValue().equals(first);

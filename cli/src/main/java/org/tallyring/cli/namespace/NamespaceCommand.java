@@ -338,7 +338,7 @@ public final class NamespaceCommand {
         throw CliException.usage("name", name, "a namespace other than default");
       }
       ask(stub -> stub.deleteNamespace(request));
-      sayDeleted(name);
+      printDeleted(name);
     }
   }
 }

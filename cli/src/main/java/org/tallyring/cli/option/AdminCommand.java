@@ -35,7 +35,7 @@ public abstract class AdminCommand implements Callable<Integer> {
     }
   }
 
-  public final void sayDeleted(String name) {
+  public final void printDeleted(String name) {
     console.out().println("deleted " + name);
     console.out().flush();
   }

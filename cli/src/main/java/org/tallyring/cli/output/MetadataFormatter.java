@@ -11,9 +11,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.query.text.MetadataFields;
 
-/**
- * Formats response metadata as text or JSON. The JSON field names match the REST API.
- */
+/** Formats response metadata as text or JSON. The JSON field names match the REST API. */
 public final class MetadataFormatter {
 
   private static final String INCOMPLETE = "INCOMPLETE";
@@ -57,9 +55,7 @@ public final class MetadataFormatter {
         + zone();
   }
 
-  /**
-   * Describes the freshness, completeness and error bound.
-   */
+  /** Describes the freshness, completeness and error bound. */
   public String quality() {
     String revision = label.getRevision() == 0 ? "" : ", revision " + label.getRevision();
     return "as of "
@@ -97,9 +93,7 @@ public final class MetadataFormatter {
     return standardError + maxError + since;
   }
 
-  /**
-   * Whether all ranges are included and none is stale.
-   */
+  /** Whether all ranges are included and none is stale. */
   public boolean isComplete() {
     return label.getRangesIncluded() >= label.getRangesTotal();
   }
@@ -109,9 +103,7 @@ public final class MetadataFormatter {
     return label.getRangesIncluded() + label.getRangesOutdated() < label.getRangesTotal();
   }
 
-  /**
-   * Returns the warning for an incomplete result.
-   */
+  /** Returns the warning for an incomplete result. */
   public String incomplete() {
     // Missing ranges are worse than stale ones, so their warning takes precedence.
     if (!lacksRanges()) {

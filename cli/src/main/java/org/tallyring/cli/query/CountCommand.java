@@ -50,9 +50,7 @@ public final class CountCommand extends QueryCommand {
   /** Keys per request; the API allows 10,000. */
   private static final int BATCH = 5_000;
 
-  /**
-   * A placeholder for the keys while the options are validated.
-   */
+  /** A placeholder for the keys while the options are validated. */
   private static final ByteString ANY_KEY = ByteString.copyFromUtf8("key");
 
   @Mixin private EncodingOption encoding = new EncodingOption();

@@ -33,9 +33,7 @@ abstract class CountPrinter {
     };
   }
 
-  /**
-   * Adds the counts of the next response.
-   */
+  /** Adds the counts of the next response. */
   final void print(GetCountsResponse response) {
     AnswerLabel label = response.getLabel();
     AnswerLabel before = worst;
@@ -55,9 +53,7 @@ abstract class CountPrinter {
         : label.getAsOfTime().getSeconds() < other.getAsOfTime().getSeconds();
   }
 
-  /**
-   * Completes the output.
-   */
+  /** Completes the output. */
   final void finish() {
     AnswerLabel label = worst;
     finish(label == null ? null : new MetadataFormatter(label));
@@ -65,9 +61,7 @@ abstract class CountPrinter {
 
   abstract void print(String key, Number count);
 
-  /**
-   * Completes the output. The metadata is null if there was no response.
-   */
+  /** Completes the output. The metadata is null if there was no response. */
   abstract void finish(@Nullable MetadataFormatter label);
 
   private static final class Table extends CountPrinter {

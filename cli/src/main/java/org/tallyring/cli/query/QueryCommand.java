@@ -52,9 +52,7 @@ public abstract class QueryCommand implements Callable<Integer> {
     return new CommandLine(command);
   }
 
-  /**
-   * A funnel has no --metric option, because its steps name its metrics.
-   */
+  /** A funnel has no --metric option, because its steps name its metrics. */
   private boolean hasMetric() {
     return form != QueryForm.FUNNEL;
   }

@@ -29,18 +29,14 @@ public final class ResultPrinter {
   private final ResultFormat format;
   private final CsvWriter csv;
 
-  /**
-   * A set, so that a note shared by several parts is printed once.
-   */
+  /** A set, so that a note shared by several parts is printed once. */
   private final Set<String> notes = new LinkedHashSet<>();
 
   private @Nullable String advice;
   private boolean foundAnything;
   private boolean lacksRanges;
 
-  /**
-   * Creates a printer with table output.
-   */
+  /** Creates a printer with table output. */
   public ResultPrinter(Console console) {
     this(console, ResultFormat.TABLE);
   }

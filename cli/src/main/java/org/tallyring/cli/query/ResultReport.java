@@ -12,9 +12,7 @@ import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 
-/**
- * Prints a human-readable result: a title, the numbers and the response metadata.
- */
+/** Prints a human-readable result: a title, the numbers and the response metadata. */
 final class ResultReport {
   private static final String EXPIRED = " has expired, or is retained only in coarser buckets";
 

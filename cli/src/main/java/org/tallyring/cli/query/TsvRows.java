@@ -5,9 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.tallyring.proto.v1.Dimension;
 
-/**
- * Converts a result to TSV rows. A row without an earlier value has no comparison cells.
- */
+/** Converts a result to TSV rows. A row without an earlier value has no comparison cells. */
 final class TsvRows {
   private TsvRows() {}
 

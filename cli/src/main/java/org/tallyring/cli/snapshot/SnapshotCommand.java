@@ -239,7 +239,7 @@ public final class SnapshotCommand {
     @Override
     public void run() {
       new SnapshotClient(console, server).delete(reference(name));
-      sayDeleted(name);
+      printDeleted(name);
     }
   }
 }

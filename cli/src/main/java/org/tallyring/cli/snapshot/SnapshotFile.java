@@ -17,19 +17,16 @@ import org.tallyring.proto.internal.v1.PortableHeader;
 
 /**
  * A snapshot file from {@link SnapshotFileWriter} that has been fully verified before use.
+ *
  * @param blocks the number of blocks, excluding the end block
  * @param crc32c the checksum of everything before the end block, which identifies the snapshot
  */
 public record SnapshotFile(Path file, PortableHeader header, long blocks, int crc32c) {
 
-  /**
-   * Larger than any block that a server produces.
-   */
+  /** Larger than any block that a server produces. */
   private static final int MAX_BLOCK_BYTES = 4 << 20;
 
-  /**
-   * Receives blocks in file order.
-   */
+  /** Receives blocks in file order. */
   @FunctionalInterface
   public interface BlockConsumer {
     void accept(ByteString block);
@@ -37,6 +34,7 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
 
   /**
    * Reads and verifies a whole file.
+   *
    * @throws DamagedFileException if it is not a snapshot, or is truncated or corrupt
    * @throws IOException if it cannot be read
    */
@@ -54,9 +52,7 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     return new SnapshotFile(file, header[0], blocks[0], crc);
   }
 
-  /**
-   * Passes all blocks except the end block to a consumer.
-   */
+  /** Passes all blocks except the end block to a consumer. */
   public void forEach(BlockConsumer consumer) throws IOException {
     if (read(file, consumer) != crc32c) {
       throw new DamagedFileException(
@@ -139,8 +135,7 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     }
   }
 
-  private static void checkEnd(
-      Path file, PortableEnd end, long blocks, int crc, boolean atEof)
+  private static void checkEnd(Path file, PortableEnd end, long blocks, int crc, boolean atEof)
       throws DamagedFileException {
     if (end.getBlocks() != blocks || !atEof) {
       throw new DamagedFileException(
@@ -154,9 +149,7 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     }
   }
 
-  /**
-   * Thrown if a file is not a snapshot, or is truncated or corrupt.
-   */
+  /** Thrown if a file is not a snapshot, or is truncated or corrupt. */
   public static final class DamagedFileException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -28,9 +28,7 @@ public final class SnapshotFileWriter implements AutoCloseable {
 
   static final String MAGIC = "TALLYSNP";
 
-  /**
-   * The file format version.
-   */
+  /** The file format version. */
   static final int VERSION = 1;
 
   private final Path file;
@@ -51,6 +49,7 @@ public final class SnapshotFileWriter implements AutoCloseable {
 
   /**
    * Starts writing a new file.
+   *
    * @throws IOException if it exists or cannot be created
    */
   public static SnapshotFileWriter create(Path file) throws IOException {
@@ -68,9 +67,7 @@ public final class SnapshotFileWriter implements AutoCloseable {
             StandardOpenOption.WRITE));
   }
 
-  /**
-   * Appends a serialized block unchanged.
-   */
+  /** Appends a serialized block unchanged. */
   public void write(ByteString block) throws IOException {
     CRC32C checksum = new CRC32C();
     checksum.update(block.asReadOnlyByteBuffer());
@@ -80,9 +77,7 @@ public final class SnapshotFileWriter implements AutoCloseable {
     blocks++;
   }
 
-  /**
-   * Writes the end block, fsyncs the file and renames it to its final name.
-   */
+  /** Writes the end block, fsyncs the file and renames it to its final name. */
   public void finish() throws IOException {
     int crc = (int) checked.getChecksum().getValue();
     write(
@@ -98,9 +93,7 @@ public final class SnapshotFileWriter implements AutoCloseable {
     finished = true;
   }
 
-  /**
-   * Deletes the temporary file unless {@link #finish} has succeeded.
-   */
+  /** Deletes the temporary file unless {@link #finish} has succeeded. */
   @Override
   public void close() throws IOException {
     if (!finished) {

@@ -74,7 +74,7 @@ final class Export {
   List<Series> writeAll() {
     for (MetricDefinition metric : definition.getMetricsList()) {
       if (scope.hasMetric(metric.getName()) && metric.hasSlidingWindow()) {
-        listener.withoutWindows(metric.getName());
+        listener.skippedSlidingMetric(metric.getName());
       } else if (scope.hasMetric(metric.getName())) {
         for (WindowLevel level : scope.levels()) {
           scanSeries(metric.getName(), level);

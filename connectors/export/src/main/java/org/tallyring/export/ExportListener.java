@@ -20,7 +20,7 @@ public interface ExportListener {
   void retired(MetricWindow firstRetained, boolean missed);
 
   /** Reports a sliding-window metric, which has no windows to export. */
-  void withoutWindows(String metric);
+  void skippedSlidingMetric(String metric);
 
   /** Reports that the server is unavailable and the request is being retried. */
   void waiting(CliException cause);

@@ -64,7 +64,7 @@ final class ExportRunTest {
           }
 
           @Override
-          public void withoutWindows(String metric) {
+          public void skippedSlidingMetric(String metric) {
             notifications.add("without windows");
           }
 

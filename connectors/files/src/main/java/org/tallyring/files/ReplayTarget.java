@@ -149,7 +149,7 @@ public record ReplayTarget(
    *     parts that it knows are added
    * @return null if there is none
    */
-  public @Nullable Path firstBegun(List<Path> earlier, Set<String> begun) {
+  public @Nullable Path firstStarted(List<Path> earlier, Set<String> begun) {
     if (source == null || earlier.isEmpty()) {
       return null;
     }

@@ -115,9 +115,7 @@ public final class FilterText {
     throw malformed(text.substring(head.start()));
   }
 
-  /**
-   * Formats a filter in the syntax of {@link #parse}.
-   */
+  /** Formats a filter in the syntax of {@link #parse}. */
   public static String format(Filter filter) {
     if (filter.getValuesCount() == 1 && filter.getValues(0).indexOf(',') < 0) {
       return SIGNS.entrySet().stream()
@@ -135,9 +133,7 @@ public final class FilterText {
             .collect(Collectors.joining(",", "(", ")"));
   }
 
-  /**
-   * Whether an operator is an ordering comparison, which applies only to counts.
-   */
+  /** Whether an operator is an ordering comparison, which applies only to counts. */
   public static boolean isOrdering(Filter.Operator operator) {
     return operator != Filter.Operator.OPERATOR_IN && operator != Filter.Operator.OPERATOR_NOT_IN;
   }

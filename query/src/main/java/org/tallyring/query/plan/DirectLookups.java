@@ -52,9 +52,7 @@ public final class DirectLookups {
         .equals(QueryRequest.getDefaultInstance());
   }
 
-  /**
-   * Returns the count lookup for a query, whose metric must be set; empty if none applies.
-   */
+  /** Returns the count lookup for a query, whose metric must be set; empty if none applies. */
   public static Optional<GetCountsRequest> counts(QueryRequest request) {
     WindowSelector window = request.getWindow();
     boolean oneLevel =
@@ -75,9 +73,7 @@ public final class DirectLookups {
             .build());
   }
 
-  /**
-   * Returns the series lookup for a query, whose metric must be set; empty if none applies.
-   */
+  /** Returns the series lookup for a query, whose metric must be set; empty if none applies. */
   public static Optional<GetSeriesRequest> series(QueryRequest request) {
     WindowSelector window = request.getWindow();
     boolean isSpan = window.hasLast() && !window.getSealed() && !Selections.isDateRange(window);
@@ -112,9 +108,7 @@ public final class DirectLookups {
     return Optional.of(series.build());
   }
 
-  /**
-   * Converts a count lookup's response to a query response.
-   */
+  /** Converts a count lookup's response to a query response. */
   public static QueryResponse result(QueryRequest request, GetCountsResponse counts) {
     if (counts.getCountsCount() == 0) {
       throw noOwner();
@@ -125,9 +119,7 @@ public final class DirectLookups {
     return response.setTotalCount(counts.getCounts(0).getCount()).build();
   }
 
-  /**
-   * Converts a series lookup's response to a query response.
-   */
+  /** Converts a series lookup's response to a query response. */
   public static QueryResponse result(QueryRequest request, GetSeriesResponse series) {
     QueryResponse.Builder response =
         response(request, series.getLabel())

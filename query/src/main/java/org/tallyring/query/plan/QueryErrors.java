@@ -19,17 +19,13 @@ public final class QueryErrors {
     return invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, value, expected);
   }
 
-  /**
-   * An invalid value, with an explicit error reason.
-   */
+  /** An invalid value, with an explicit error reason. */
   public static StatusRuntimeException invalid(
       ErrorReason reason, String name, Object value, String expected) {
     return Errors.invalid(reason, name, name + ": " + value + " (expected: " + expected + ")");
   }
 
-  /**
-   * Two options that cannot be combined.
-   */
+  /** Two options that cannot be combined. */
   public static StatusRuntimeException conflict(String name, String other) {
     return Errors.invalid(
         ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + " cannot be used with " + other);

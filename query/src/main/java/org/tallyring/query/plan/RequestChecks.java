@@ -28,9 +28,7 @@ import org.tallyring.topology.name.KeyRules;
 /** The checks of a query that need no namespace definition, so that clients can make them too. */
 public final class RequestChecks {
 
-  /**
-   * Maximum number of neighbors on each side of a key.
-   */
+  /** Maximum number of neighbors on each side of a key. */
   public static final int MAX_NEIGHBORS = 100;
 
   /** The longest baseline of an hour, in hours. */

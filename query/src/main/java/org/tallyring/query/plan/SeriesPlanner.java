@@ -25,9 +25,7 @@ import org.tallyring.topology.window.SeriesPeriod;
 import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
 
-/**
- * Splits the time of a series or of cohorts into whole steps.
- */
+/** Splits the time of a series or of cohorts into whole steps. */
 final class SeriesPlanner {
 
   /** Cohorts return a number for each pair of steps. */

@@ -133,9 +133,7 @@ public final class TimePlanner {
     return TimedScan.of(scan, resolved);
   }
 
-  /**
-   * Splits an interval into the parts that belong to each group of a cycle.
-   */
+  /** Splits an interval into the parts that belong to each group of a cycle. */
   private static List<List<Interval>> pieces(Cycle cycle, Interval whole, Timeline time) {
     List<List<Interval>> groups =
         Stream.<List<Interval>>generate(ArrayList::new).limit(cycle.groups().size()).toList();

@@ -20,6 +20,7 @@ import org.tallyring.topology.window.WindowLevel;
 
 /**
  * The inputs, other than the query, that determine which buckets it reads.
+ *
  * @param kept the buckets that all ranges are known to retain
  * @param extent the time that has counts; only present if {@link TimePlanner#needsExtent}
  */

@@ -42,6 +42,7 @@ final class ColumnReader {
 
   /**
    * Creates a reader.
+   *
    * @param matching by slot, whether a key passes the key filters; null if all do
    */
   ColumnReader(

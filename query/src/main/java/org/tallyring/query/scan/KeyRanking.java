@@ -57,9 +57,7 @@ final class KeyRanking {
     return slots.length;
   }
 
-  /**
-   * The approximate heap size.
-   */
+  /** The approximate heap size. */
   long bytes() {
     return 16L * slots.length + (long) Long.BYTES * outputs.size() * keys.size();
   }

@@ -10,14 +10,10 @@ import org.tallyring.proto.v1.ErrorReason;
 /** Stops a scan whose result gets too large. One instance counts for one result. */
 public final class ScanLimits {
 
-  /**
-   * Maximum number of groups, and of ranked keys, in a result.
-   */
+  /** Maximum number of groups, and of ranked keys, in a result. */
   public static final int MAX_ROWS = 100_000;
 
-  /**
-   * Maximum total size of the sketches in a result, in bytes.
-   */
+  /** Maximum total size of the sketches in a result, in bytes. */
   private static final long MAX_SKETCH_BYTES = 32 << 20;
 
   private long groups;

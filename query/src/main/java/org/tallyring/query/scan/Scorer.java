@@ -27,9 +27,7 @@ public final class Scorer {
   private final int[] inputs;
   private final long[] weights;
 
-  /**
-   * The factor that converts a quotient of minor units to millionths.
-   */
+  /** The factor that converts a quotient of minor units to millionths. */
   private final long ratioFactor;
 
   /** The number of minor units in 1, for growth. */

@@ -143,9 +143,7 @@ final class QueryParameters {
     }
   }
 
-  /**
-   * Turns a selector into a span. An existing end time becomes the end of the span.
-   */
+  /** Turns a selector into a span. An existing end time becomes the end of the span. */
   static void setLast(WindowSelector.Builder window, Duration length) {
     window.setLast(ProtoTimes.duration(length));
     if (window.hasEndTime()) {

@@ -169,7 +169,8 @@ public final class ResultDocument {
     fields.put("total", narrowToInt(group.getKeys()));
     counts(fields, row);
     if (request.getComparePrevious()) {
-      fields.put("previous_rank", row.hasCompared() ? narrowToInt(row.getCompared().getRank()) : null);
+      fields.put(
+          "previous_rank", row.hasCompared() ? narrowToInt(row.getCompared().getRank()) : null);
     } else if (compared != null && row.hasCompared()) {
       compared.put("rank", narrowToInt(row.getCompared().getRank()));
       fields.put("compared", counts(compared, row.getCompared()));
@@ -253,9 +254,7 @@ public final class ResultDocument {
     return measures(fields, row);
   }
 
-  /**
-   * Adds a row's measures other than its count.
-   */
+  /** Adds a row's measures other than its count. */
   private Map<String, @Nullable Object> measures(
       Map<String, @Nullable Object> fields, QueryRow row) {
     if (row.hasBaselineCount()) {

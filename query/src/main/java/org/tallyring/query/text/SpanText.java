@@ -8,9 +8,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.window.TimeSelection;
 
-/**
- * Parses span lengths: {@code 1500ms}, {@code 90s}, {@code 24h}, {@code 7d}, {@code PT24H}.
- */
+/** Parses span lengths: {@code 1500ms}, {@code 90s}, {@code 24h}, {@code 7d}, {@code PT24H}. */
 public final class SpanText {
 
   private static final Pattern NUMBER_AND_UNIT = Pattern.compile("(\\d{1,11})(ms|[smhd])");
@@ -19,9 +17,10 @@ public final class SpanText {
 
   /**
    * Parses a span length.
+   *
    * @param name the parameter name, for the error message
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW if the text is malformed or not a valid span
-   * length
+   *     length
    */
   public static Duration parse(String name, String text) {
     Duration length = length(text);
@@ -39,9 +38,7 @@ public final class SpanText {
     return length;
   }
 
-  /**
-   * Returns zero, which is not a valid span length, for malformed text.
-   */
+  /** Returns zero, which is not a valid span length, for malformed text. */
   private static Duration length(String text) {
     Matcher matcher = NUMBER_AND_UNIT.matcher(text);
     if (matcher.matches()) {

@@ -53,9 +53,9 @@ public final class Drains {
               "shard " + shardId + " is not live. Live shards: " + view.members().keySet()));
     }
     if (view.draining().contains(shardId)) {
-      return CompletableFuture.completedFuture(view.rangesNaming(shardId));
+      return CompletableFuture.completedFuture(view.rangesOwnedOrAssigned(shardId));
     }
-    if (view.takersBeside(shardId).isEmpty()) {
+    if (view.otherEligibleShards(shardId).isEmpty()) {
       return CompletableFuture.failedFuture(
           Errors.of(
               Code.FAILED_PRECONDITION,
@@ -72,7 +72,7 @@ public final class Drains {
     return coordination
         .assignment()
         .compareAndSet(stored.version(), withDrain)
-        .thenApply(done -> view.rangesNaming(shardId))
+        .thenApply(done -> view.rangesOwnedOrAssigned(shardId))
         .exceptionallyCompose(
             failure ->
                 isConflict(failure) ? add(shardId) : CompletableFuture.failedFuture(failure));

@@ -16,6 +16,7 @@ import org.tallyring.shardserver.history.StorageFormat;
 /**
  * An immutable snapshot of the cluster's coordination state. It can be stale, so every decision
  * based on it is validated by a compare-and-set.
+ *
  * @param config the settings fixed at cluster creation
  * @param members the live shards by id
  * @param controller the id of the elected controller; empty if there is none
@@ -31,9 +32,7 @@ public record ClusterView(
     List<RangeRecord> ranges,
     SortedMap<String, NamespaceDefinition> namespaces) {
 
-  /**
-   * Returns a copy with a separately read assignment.
-   */
+  /** Returns a copy with a separately read assignment. */
   public ClusterView withAssignment(Versioned<AssignmentTarget> read) {
     return new ClusterView(config, members, controller, read, ranges, namespaces);
   }
@@ -44,9 +43,7 @@ public record ClusterView(
     return rangeId < target.getOwnersCount() ? target.getOwners(rangeId) : "";
   }
 
-  /**
-   * The ids of the live shards that are being drained.
-   */
+  /** The ids of the live shards that are being drained. */
   public Set<String> draining() {
     Set<String> draining = new HashSet<>();
     for (Drain drain : assignment.value().getDrainsList()) {
@@ -60,17 +57,15 @@ public record ClusterView(
   }
 
   /** The ids of the live shards that could take a shard's ranges. */
-  public Set<String> takersBeside(String shardId) {
+  public Set<String> otherEligibleShards(String shardId) {
     Set<String> takers = new TreeSet<>(members.keySet());
     takers.remove(shardId);
     takers.removeAll(draining());
     return takers;
   }
 
-  /**
-   * Counts the ranges that a shard owns or is assigned. At 0 it can stop safely.
-   */
-  public int rangesNaming(String shardId) {
+  /** Counts the ranges that a shard owns or is assigned. At 0 it can stop safely. */
+  public int rangesOwnedOrAssigned(String shardId) {
     int naming = 0;
     for (int rangeId = 0; rangeId < ranges.size(); rangeId++) {
       if (assigned(rangeId).equals(shardId) || ranges.get(rangeId).getOwner().equals(shardId)) {
@@ -80,9 +75,7 @@ public record ClusterView(
     return naming;
   }
 
-  /**
-   * Whether a shard has at least one assigned range and has announced that it serves them all.
-   */
+  /** Whether a shard has at least one assigned range and has announced that it serves them all. */
   public boolean servesItsShare(String shardId) {
     boolean serves = false;
     for (int rangeId = 0; rangeId < ranges.size(); rangeId++) {

@@ -40,8 +40,8 @@ import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.query.RankingPublisher;
 import org.tallyring.shardserver.engine.query.ScanReads;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.engine.snapshot.NamespaceMerge;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
 import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.shardserver.engine.snapshot.StateComparison;
@@ -386,7 +386,7 @@ public final class RangeEngine {
    *
    * @param maxChunkBytes at least {@value SnapshotWriter#MIN_CHUNK_BYTES}
    */
-  public SnapshotCut cut(int maxChunkBytes) {
+  public CapturedSnapshot cut(int maxChunkBytes) {
     return SnapshotWriter.cut(state, maxChunkBytes);
   }
 
@@ -425,7 +425,7 @@ public final class RangeEngine {
    *
    * @param maxChunkBytes as for {@link #cut(int)}
    */
-  public @Nullable SnapshotCut cutNamespace(long namespaceUid, int maxChunkBytes) {
+  public @Nullable CapturedSnapshot captureNamespace(long namespaceUid, int maxChunkBytes) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
     return namespace == null ? null : SnapshotWriter.cut(namespace, maxChunkBytes);
   }
@@ -612,12 +612,12 @@ public final class RangeEngine {
   }
 
   /** The statistics of every metric counted in this range. Slow, like {@link #stats}. */
-  public List<MetricAccount> accounts() {
-    List<MetricAccount> accounts = new ArrayList<>();
+  public List<MetricSummary> accounts() {
+    List<MetricSummary> accounts = new ArrayList<>();
     for (NamespaceCounts namespace : state.namespaces.values()) {
       for (MetricCounts metric : namespace.metrics()) {
         accounts.add(
-            new MetricAccount(
+            new MetricSummary(
                 namespace.name(),
                 metric.name(),
                 metric.strategy().name(),
@@ -628,12 +628,12 @@ public final class RangeEngine {
   }
 
   /** The lifetime counters of every metric counted in this range. */
-  public List<MetricTally> tallies() {
-    List<MetricTally> tallies = new ArrayList<>();
+  public List<MetricCounters> tallies() {
+    List<MetricCounters> tallies = new ArrayList<>();
     for (NamespaceCounts namespace : state.namespaces.values()) {
       for (MetricCounts metric : namespace.metrics()) {
         tallies.add(
-            new MetricTally(
+            new MetricCounters(
                 namespace.uid(),
                 namespace.name(),
                 metric.name(),
@@ -716,7 +716,7 @@ public final class RangeEngine {
    * @return the same instance as the last call if nothing changed
    */
   public PublishedRankings publish(long nowMillis, int k) {
-    return publish(nowMillis, k, RankingFloors.OF_NOTHING);
+    return publish(nowMillis, k, RankingFloors.NO_FLOORS);
   }
 
   /** Like {@link #publish(long, int)}, but may omit keys whose counts are below the floors. */
@@ -738,7 +738,7 @@ public final class RangeEngine {
   }
 
   /** Increases with every event, including sampled hits. */
-  public long eventsSoFar() {
+  public long eventCount() {
     return state.events.lastNumber() + state.events.hits().taken();
   }
 
@@ -790,7 +790,7 @@ public final class RangeEngine {
    * Returns an entry that expires event ids while no increments are accepted, or null if there are
    * no event ids. Freeing all expired ids may take several entries.
    */
-  public @Nullable JournalEntry passageOfTime(long nowMillis) {
+  public @Nullable JournalEntry clockEntry(long nowMillis) {
     return ClockEntries.entry(
         state.namespaces.values(), Math.max(nowMillis, state.journalTimeMillis));
   }

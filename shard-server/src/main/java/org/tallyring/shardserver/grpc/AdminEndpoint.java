@@ -113,9 +113,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   private final SnapshotCalls snapshots;
   private final RegisteredBookies bookies;
 
-  /**
-   * Fails fast without ZooKeeper; some calls would otherwise block past their deadline.
-   */
+  /** Fails fast without ZooKeeper; some calls would otherwise block past their deadline. */
   private final ReadGuard guard;
 
   AdminEndpoint(
@@ -134,7 +132,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
       SnapshotCalls snapshots,
       RegisteredBookies bookies,
       ReadGuard guard,
-      WholeAnswers wholeAnswers) {
+      WholeAnswers movingRangeRetries) {
     this.watch = watch;
     this.guard = guard;
     this.namespaces = namespaces;
@@ -150,7 +148,8 @@ final class AdminEndpoint extends AdminServiceImplBase {
     this.snapshots = snapshots;
     this.bookies = bookies;
     this.uses = new NamespaceUsageReader(shardId, watch, namespaces, ranges, peers);
-    this.stats = new MetricStatsReader(shardId, watch, namespaces, ranges, peers, wholeAnswers);
+    this.stats =
+        new MetricStatsReader(shardId, watch, namespaces, ranges, peers, movingRangeRetries);
   }
 
   @Override

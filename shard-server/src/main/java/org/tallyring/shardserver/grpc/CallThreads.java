@@ -18,9 +18,7 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
  */
 final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
 
-  /**
-   * Matched by name, because {@link CounterBinding} binds its own descriptors.
-   */
+  /** Matched by name, because {@link CounterBinding} binds its own descriptors. */
   private static final Set<String> ON_EVENT_LOOP =
       Set.of(
           CounterServiceGrpc.getRecordMethod().getFullMethodName(),
@@ -33,9 +31,7 @@ final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
     others = Executors.newCachedThreadPool(task -> new Thread(task, shardId + "-call"));
   }
 
-  /**
-   * The pool for calls that must not run on an event loop.
-   */
+  /** The pool for calls that must not run on an event loop. */
   Executor others() {
     return others;
   }

@@ -41,9 +41,7 @@ final class ConnectionLimiter {
     this.maxConnections = maxConnections;
   }
 
-  /**
-   * Installs the limiter on a server builder.
-   */
+  /** Installs the limiter on a server builder. */
   NettyServerBuilder of(NettyServerBuilder server) {
     return server
         .bossEventLoopGroup(THREADS)
@@ -61,9 +59,7 @@ final class ConnectionLimiter {
     return open.get();
   }
 
-  /**
-   * Runs before Netty's acceptor, which registers the connection with an event loop.
-   */
+  /** Runs before Netty's acceptor, which registers the connection with an event loop. */
   private final class Count extends ChannelInboundHandlerAdapter {
 
     @Override

@@ -28,9 +28,7 @@ import org.tallyring.shardserver.loop.Loop;
 /** CounterService on a shard; served through {@link CounterBinding}. */
 final class CounterEndpoint extends CounterServiceImplBase {
 
-  /**
-   * Converting this many increments to columns is cheaper than a thread switch.
-   */
+  /** Converting this many increments to columns is cheaper than a thread switch. */
   private static final int MAX_INLINE_INCREMENTS = 20;
 
   private final RowRecorder rows;
@@ -42,6 +40,7 @@ final class CounterEndpoint extends CounterServiceImplBase {
 
   /**
    * Creates the service.
+   *
    * @param executor runs large requests, which would stall the event loop
    */
   CounterEndpoint(
@@ -74,9 +73,7 @@ final class CounterEndpoint extends CounterServiceImplBase {
     }
   }
 
-  /**
-   * Serves {@link #recordStream} without decoding the batches; see {@link CounterBinding}.
-   */
+  /** Serves {@link #recordStream} without decoding the batches; see {@link CounterBinding}. */
   StreamObserver<EncodedStreamRequest> receiveStream(StreamObserver<RecordStreamResponse> call) {
     return new RecordStreamHandler(router, (ServerCallStreamObserver<RecordStreamResponse>) call);
   }

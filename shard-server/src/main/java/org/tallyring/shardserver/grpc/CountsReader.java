@@ -41,9 +41,7 @@ import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.TimeSelection;
 
-/**
- * Serves GetCounts from the local ranges and from the owners of the other ranges.
- */
+/** Serves GetCounts from the local ranges and from the owners of the other ranges. */
 final class CountsReader {
 
   private static final Logger log = LoggerFactory.getLogger(CountsReader.class);
@@ -65,7 +63,7 @@ final class CountsReader {
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
   private final InstantSource clock;
-  private final WholeAnswers wholeAnswers;
+  private final WholeAnswers movingRangeRetries;
 
   CountsReader(
       RangeReads reads,
@@ -74,14 +72,14 @@ final class CountsReader {
       NamespaceDirectory namespaces,
       ReadGuard guard,
       InstantSource clock,
-      WholeAnswers wholeAnswers) {
+      WholeAnswers movingRangeRetries) {
     this.reads = reads;
     this.owners = owners;
     this.peers = peers;
     this.namespaces = namespaces;
     this.guard = guard;
     this.clock = clock;
-    this.wholeAnswers = wholeAnswers;
+    this.movingRangeRetries = movingRangeRetries;
   }
 
   CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
@@ -151,15 +149,13 @@ final class CountsReader {
       NamespaceDefinition namespace,
       Map<Integer, List<ByteString>> keys) {
     AtomicBoolean peerFailed = new AtomicBoolean();
-    return wholeAnswers.ask(
+    return movingRangeRetries.ask(
         () -> queryOnce(metric, interval, namespace, keys, peerFailed),
         (earlier, newest) -> earlier.toBuilder().mergeFrom(newest).build(),
         found -> peerFailed.get() || found.getNotKeptCount() > 0 || answered(found) == keys.size());
   }
 
-  /**
-   * Counts the distinct ranges that responded; a range may appear twice.
-   */
+  /** Counts the distinct ranges that responded; a range may appear twice. */
   private static long answered(QueryCountsResponse found) {
     return found.getRangesList().stream().map(RangeRevision::getRangeId).distinct().count();
   }
@@ -204,9 +200,7 @@ final class CountsReader {
     return result;
   }
 
-  /**
-   * If the peer fails to respond, its ranges are omitted from the result.
-   */
+  /** If the peer fails to respond, its ranges are omitted from the result. */
   private CompletableFuture<QueryCountsResponse> ask(
       Member peer, QueryCountsRequest request, AtomicBoolean peerFailed) {
     return Calls.toFuture(

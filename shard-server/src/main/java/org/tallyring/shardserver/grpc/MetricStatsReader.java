@@ -23,9 +23,7 @@ import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/**
- * Sums the statistics of a namespace's metrics over the local ranges and all peers.
- */
+/** Sums the statistics of a namespace's metrics over the local ranges and all peers. */
 final class MetricStatsReader {
 
   private static final Logger log = LoggerFactory.getLogger(MetricStatsReader.class);
@@ -37,7 +35,7 @@ final class MetricStatsReader {
   private final NamespaceDirectory namespaces;
   private final ShardRanges ranges;
   private final PeerChannels peers;
-  private final WholeAnswers wholeAnswers;
+  private final WholeAnswers movingRangeRetries;
 
   MetricStatsReader(
       String shardId,
@@ -45,13 +43,13 @@ final class MetricStatsReader {
       NamespaceDirectory namespaces,
       ShardRanges ranges,
       PeerChannels peers,
-      WholeAnswers wholeAnswers) {
+      WholeAnswers movingRangeRetries) {
     this.shardId = shardId;
     this.watch = watch;
     this.namespaces = namespaces;
     this.ranges = ranges;
     this.peers = peers;
-    this.wholeAnswers = wholeAnswers;
+    this.movingRangeRetries = movingRangeRetries;
   }
 
   CompletableFuture<GetMetricStatsResponse> stats(GetMetricStatsRequest request) {
@@ -63,11 +61,12 @@ final class MetricStatsReader {
                 return sum(namespace, local(namespace));
               }
               AtomicBoolean peerFailed = new AtomicBoolean();
-              return wholeAnswers
+              return movingRangeRetries
                   .<GetMetricStatsResponse>ask(
                       () -> ofAllShards(namespace, peerFailed),
                       // A range that moved during the query may be counted twice.
-                      found -> peerFailed.get() || found.getRangesIncluded() == found.getRangesTotal())
+                      found ->
+                          peerFailed.get() || found.getRangesIncluded() == found.getRangesTotal())
                   .thenApply(MetricStatsReader::requireAnyRange);
             });
   }
@@ -99,9 +98,7 @@ final class MetricStatsReader {
     return sum(namespace, parts);
   }
 
-  /**
-   * A range that is not serving contributes an empty response.
-   */
+  /** A range that is not serving contributes an empty response. */
   private static GetMetricStatsResponse orNone(@Nullable GetMetricStatsResponse read) {
     return read == null ? GetMetricStatsResponse.getDefaultInstance() : read;
   }

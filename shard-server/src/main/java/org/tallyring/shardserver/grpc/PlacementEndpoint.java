@@ -24,9 +24,7 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.topology.planning.Move;
 
-/**
- * Serves the AdminService calls for range placement: drain and rebalance.
- */
+/** Serves the AdminService calls for range placement: drain and rebalance. */
 final class PlacementEndpoint {
 
   private static final long PEER_SECONDS = 15;
@@ -56,9 +54,7 @@ final class PlacementEndpoint {
         .thenApply(left -> DrainShardResponse.newBuilder().setRangesLeft(left).build());
   }
 
-  /**
-   * Runs the request on the controller, which may be this shard.
-   */
+  /** Runs the request on the controller, which may be this shard. */
   CompletableFuture<RebalanceResponse> rebalance(RebalanceRequest request) {
     ClusterView view = watch.view();
     if (request.getLocalOnly() || view.controller().equals(shardId)) {

@@ -6,16 +6,12 @@ import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 
-/**
- * Converts count quality (error bounds and completeness) to protobuf messages.
- */
+/** Converts count quality (error bounds and completeness) to protobuf messages. */
 final class QualityMessages {
 
   private QualityMessages() {}
 
-  /**
-   * Sets the field, unless the counts are exact and complete.
-   */
+  /** Sets the field, unless the counts are exact and complete. */
   static void write(
       CountQuality quality, Consumer<org.tallyring.proto.internal.v1.CountQuality> field) {
     if (!quality.equals(CountQuality.EXACT)) {

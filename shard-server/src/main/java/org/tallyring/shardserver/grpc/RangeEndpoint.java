@@ -65,9 +65,7 @@ import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.window.Interval;
 
-/**
- * Serves RangeService: requests from aggregators and other shards for the local ranges.
- */
+/** Serves RangeService: requests from aggregators and other shards for the local ranges. */
 final class RangeEndpoint extends RangeServiceImplBase {
 
   private final ShardRanges ranges;
@@ -134,7 +132,8 @@ final class RangeEndpoint extends RangeServiceImplBase {
   }
 
   @Override
-  public void cutNamespace(CutNamespaceRequest request, StreamObserver<CutNamespaceResponse> call) {
+  public void captureNamespace(
+      CutNamespaceRequest request, StreamObserver<CutNamespaceResponse> call) {
     Calls.answer(call, snapshots.cut(request));
   }
 
@@ -205,9 +204,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
         namespace -> legacy.breakdown(namespace, request));
   }
 
-  /**
-   * Resolves the metric's namespace, runs the query and sends its result.
-   */
+  /** Resolves the metric's namespace, runs the query and sends its result. */
   private <R> void serveQuery(
       String namespace,
       String metric,
@@ -215,10 +212,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       Function<NamespaceDefinition, CompletableFuture<R>> query) {
     Calls.answer(
         call,
-        namespaces
-            .findWithMetric(namespace, metric)
-            .thenCompose(query)
-            .thenApply(guard::checked));
+        namespaces.findWithMetric(namespace, metric).thenCompose(query).thenApply(guard::checked));
   }
 
   @Override
@@ -272,9 +266,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
     return stream;
   }
 
-  /**
-   * Ends the forwarding streams, so that no batch is left in doubt when this shard stops.
-   */
+  /** Ends the forwarding streams, so that no batch is left in doubt when this shard stops. */
   void close() {
     closing = true;
     forwarded.forEach(ForwardedBatches::end);

@@ -10,16 +10,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.ownership.OwnedRange;
 
-/**
- * Runs one query on several local ranges.
- */
+/** Runs one query on several local ranges. */
 final class RangeFanOut {
 
   private RangeFanOut() {}
 
-  /**
-   * Queries all ranges, then passes the result of each serving range to the collector in turn.
-   */
+  /** Queries all ranges, then passes the result of each serving range to the collector in turn. */
   static <A, R> CompletableFuture<R> fromEach(
       Collection<OwnedRange> ranges,
       Function<OwnedRange, CompletableFuture<@Nullable A>> query,

@@ -21,18 +21,14 @@ import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.planning.RangeLoads;
 
-/**
- * Collects the status of all ranges from their owners.
- */
+/** Collects the status of all ranges from their owners. */
 public final class RangeListing implements LoadSource {
 
   private static final Logger log = LoggerFactory.getLogger(RangeListing.class);
 
   private static final long PEER_SECONDS = 5;
 
-  /**
-   * Rates measured over a shorter time are too noisy to represent a range's load.
-   */
+  /** Rates measured over a shorter time are too noisy to represent a range's load. */
   static final long MIN_MEASURED_MILLIS = 30_000;
 
   private final String shardId;
@@ -47,9 +43,7 @@ public final class RangeListing implements LoadSource {
     this.peers = peers;
   }
 
-  /**
-   * Lists the ranges of this shard, or of all owners that respond, sorted by id.
-   */
+  /** Lists the ranges of this shard, or of all owners that respond, sorted by id. */
   CompletableFuture<List<RangeStatus>> list(boolean localOnly) {
     List<CompletableFuture<List<RangeStatus>>> parts = new ArrayList<>();
     parts.add(local());

@@ -15,9 +15,7 @@ import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/**
- * Serves the local ranges' rankings, which aggregators merge into cluster-wide rankings.
- */
+/** Serves the local ranges' rankings, which aggregators merge into cluster-wide rankings. */
 final class RangeRankings {
 
   private static final Duration MAX_POLL_TIMEOUT = Duration.ofSeconds(10);
@@ -27,16 +25,16 @@ final class RangeRankings {
 
   private final InstantSource clock;
 
-  /**
-   * Avoids querying the ranges again while nothing changes.
-   */
+  /** Avoids querying the ranges again while nothing changes. */
   private volatile @Nullable IdleResponse idleResponse;
 
   /**
    * The response to a long poll that saw no change.
+   *
    * @param latest the change notifier's version before the response was built
    */
-  private record IdleResponse(long latest, CollectTopKRequest request, CollectTopKResponse response) {}
+  private record IdleResponse(
+      long latest, CollectTopKRequest request, CollectTopKResponse response) {}
 
   RangeRankings(String shardId, ShardRanges ranges, InstantSource clock) {
     this.shardId = shardId;
@@ -84,18 +82,14 @@ final class RangeRankings {
             });
   }
 
-  /**
-   * Each new minute may open a window that already has counts from future-dated increments.
-   */
+  /** Each new minute may open a window that already has counts from future-dated increments. */
   private static boolean isOfSameMinute(CollectTopKResponse response, long nowMillis) {
     long minute = MILLISECONDS.toMinutes(nowMillis);
     return response.getRangesList().stream()
         .allMatch(range -> MILLISECONDS.toMinutes(range.getPublishedAtMillis()) == minute);
   }
 
-  /**
-   * Copies the response with a later publication time.
-   */
+  /** Copies the response with a later publication time. */
   private static CollectTopKResponse asOf(long nowMillis, CollectTopKResponse response) {
     CollectTopKResponse.Builder later = response.toBuilder();
     later.getRangesBuilderList().forEach(range -> range.setPublishedAtMillis(nowMillis));

@@ -22,9 +22,7 @@ import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 
-/**
- * Reads counts and series from the local ranges, each on its range's event loop.
- */
+/** Reads counts and series from the local ranges, each on its range's event loop. */
 final class RangeReads {
 
   private final RangeTable table;
@@ -35,9 +33,7 @@ final class RangeReads {
     this.ranges = ranges;
   }
 
-  /**
-   * Groups the keys by range, preserving their order.
-   */
+  /** Groups the keys by range, preserving their order. */
   Map<Integer, List<ByteString>> byRange(String namespace, List<ByteString> keys) {
     KeyHash hash = new KeyHash(namespace);
     Map<Integer, List<ByteString>> result = new TreeMap<>();
@@ -55,6 +51,7 @@ final class RangeReads {
   /**
    * Reads a key's counts in the retained buckets of a period. {@code served} is unset if this shard
    * does not serve the range.
+   *
    * @return fails with WINDOW_NOT_RETAINED if no bucket is retained
    */
   CompletableFuture<QuerySeriesResponse> series(

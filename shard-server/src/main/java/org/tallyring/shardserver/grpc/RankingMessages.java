@@ -18,16 +18,12 @@ import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.WindowKey;
 
-/**
- * Converts rankings to and from the messages between shards and aggregators.
- */
+/** Converts rankings to and from the messages between shards and aggregators. */
 final class RankingMessages {
 
   private RankingMessages() {}
 
-  /**
-   * Parses a collector's floors, skipping those without a positive count or a known window.
-   */
+  /** Parses a collector's floors, skipping those without a positive count or a known window. */
   static RankingFloors floors(List<RankingFloor> floors) {
     Map<WindowKey, Long> byWindow = new HashMap<>();
     for (RankingFloor floor : floors) {
@@ -83,9 +79,7 @@ final class RankingMessages {
     return range.build();
   }
 
-  /**
-   * Converts a ranking. The caller sets the range id.
-   */
+  /** Converts a ranking. The caller sets the range id. */
   static RangeRanking.Builder ranking(WindowKey window, Ranking ranking) {
     RankingRows rows = rows(ranking);
     RangeRanking.Builder message =
@@ -102,9 +96,7 @@ final class RankingMessages {
     return message;
   }
 
-  /**
-   * Encodes a ranking's rows in columnar form.
-   */
+  /** Encodes a ranking's rows in columnar form. */
   static RankingRows rows(Ranking ranking) {
     RankingRows.Builder rows = RankingRows.newBuilder();
     ByteString.Output keys = ByteString.newOutput();

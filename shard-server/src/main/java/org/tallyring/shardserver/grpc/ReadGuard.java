@@ -24,9 +24,7 @@ final class ReadGuard {
     this.session = session;
   }
 
-  /**
-   * Returns the result, or throws if the session is no longer known to be alive.
-   */
+  /** Returns the result, or throws if the session is no longer known to be alive. */
   <T> T checked(T answer) {
     check();
     return answer;

@@ -31,9 +31,7 @@ import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.topology.window.Interval;
 
-/**
- * Serves GetSeries from the key's range, locally or through its owner.
- */
+/** Serves GetSeries from the key's range, locally or through its owner. */
 final class SeriesReader {
 
   private static final Logger log = LoggerFactory.getLogger(SeriesReader.class);
@@ -46,7 +44,7 @@ final class SeriesReader {
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
   private final InstantSource clock;
-  private final WholeAnswers wholeAnswers;
+  private final WholeAnswers movingRangeRetries;
 
   SeriesReader(
       RangeReads reads,
@@ -55,14 +53,14 @@ final class SeriesReader {
       NamespaceDirectory namespaces,
       ReadGuard guard,
       InstantSource clock,
-      WholeAnswers wholeAnswers) {
+      WholeAnswers movingRangeRetries) {
     this.reads = reads;
     this.owners = owners;
     this.peers = peers;
     this.namespaces = namespaces;
     this.guard = guard;
     this.clock = clock;
-    this.wholeAnswers = wholeAnswers;
+    this.movingRangeRetries = movingRangeRetries;
   }
 
   CompletableFuture<GetSeriesResponse> series(GetSeriesRequest request) {
@@ -118,7 +116,7 @@ final class SeriesReader {
   private CompletableFuture<QuerySeriesResponse> read(
       int rangeId, NamespaceDefinition namespace, Interval period, QuerySeriesRequest query) {
     AtomicBoolean peerFailed = new AtomicBoolean();
-    return wholeAnswers.ask(
+    return movingRangeRetries.ask(
         () ->
             owners
                 .peerServing(rangeId)
@@ -130,9 +128,7 @@ final class SeriesReader {
         found -> found.getServed() || peerFailed.get());
   }
 
-  /**
-   * Propagates NOT_FOUND. Any other failure of the peer is treated as an unserved range.
-   */
+  /** Propagates NOT_FOUND. Any other failure of the peer is treated as an unserved range. */
   private CompletableFuture<QuerySeriesResponse> ask(
       Member peer, QuerySeriesRequest query, AtomicBoolean peerFailed) {
     return Calls.toFuture(
@@ -155,9 +151,7 @@ final class SeriesReader {
             });
   }
 
-  /**
-   * Maps an expired comparison period to an empty series.
-   */
+  /** Maps an expired comparison period to an empty series. */
   private static QuerySeriesResponse emptyIfExpired(Throwable failure) {
     if (Errors.reasonOf(Errors.unwrap(failure)) == ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED) {
       return QuerySeriesResponse.getDefaultInstance();
@@ -167,8 +161,9 @@ final class SeriesReader {
 
   /**
    * Adds the comparison period's count to each point.
+   *
    * @param places the index of the earlier bucket for each current one, see {@link
-   * Selections#places}
+   *     Selections#places}
    * @param earlier the number of earlier buckets
    */
   private static GetSeriesResponse.Builder compared(

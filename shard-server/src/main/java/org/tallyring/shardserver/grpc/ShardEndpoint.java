@@ -28,21 +28,15 @@ import org.tallyring.topology.range.RangeTable;
 /** The gRPC server of a shard. */
 public final class ShardEndpoint implements AutoCloseable {
 
-  /**
-   * How long in-flight calls may take to finish at shutdown.
-   */
+  /** How long in-flight calls may take to finish at shutdown. */
   private static final long GRACE_MILLIS = 500;
 
-  /**
-   * Idle time before the server sends a keepalive ping.
-   */
+  /** Idle time before the server sends a keepalive ping. */
   private static final Duration KEEPALIVE_TIME = Duration.ofSeconds(30);
 
   private static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(10);
 
-  /**
-   * Clients that ping more often than this are disconnected.
-   */
+  /** Clients that ping more often than this are disconnected. */
   private static final Duration MIN_PING_INTERVAL = Duration.ofSeconds(10);
 
   private final ReceivedBytes received = new ReceivedBytes();
@@ -109,9 +103,7 @@ public final class ShardEndpoint implements AutoCloseable {
             .build();
   }
 
-  /**
-   * Enables keepalive pings to detect dead clients, and permits clients to send their own.
-   */
+  /** Enables keepalive pings to detect dead clients, and permits clients to send their own. */
   static NettyServerBuilder withKeepalive(
       NettyServerBuilder builder, Duration time, Duration timeout) {
     return builder
@@ -123,6 +115,7 @@ public final class ShardEndpoint implements AutoCloseable {
 
   /**
    * Starts listening.
+   *
    * @return the bound port
    * @throws IOException if the port cannot be bound
    */
@@ -130,16 +123,12 @@ public final class ShardEndpoint implements AutoCloseable {
     return server.start().getPort();
   }
 
-  /**
-   * Registers the shards of this process, including this one.
-   */
+  /** Registers the shards of this process, including this one. */
   public void meet(List<ShardEndpoint> neighbours) {
     services.meet(neighbours.stream().map(each -> each.services).toList());
   }
 
-  /**
-   * Serves CollectTopK to an aggregator in this process, bypassing gRPC.
-   */
+  /** Serves CollectTopK to an aggregator in this process, bypassing gRPC. */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return services.collectTopK(request);
   }
@@ -152,30 +141,22 @@ public final class ShardEndpoint implements AutoCloseable {
     return calls;
   }
 
-  /**
-   * The number of open connections.
-   */
+  /** The number of open connections. */
   public int connections() {
     return connections.open();
   }
 
-  /**
-   * The total wire bytes of received messages.
-   */
+  /** The total wire bytes of received messages. */
   public long receivedBytes() {
     return received.sum();
   }
 
-  /**
-   * Sets the status that the health service reports.
-   */
+  /** Sets the status that the health service reports. */
   public void healthy(boolean serving) {
     services.healthy(serving);
   }
 
-  /**
-   * Rejects new calls, gives in-flight calls a grace period, then cancels the rest.
-   */
+  /** Rejects new calls, gives in-flight calls a grace period, then cancels the rest. */
   @Override
   public void close() {
     services.announceShutdown();

@@ -54,9 +54,7 @@ import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.range.RangeTable;
 
-/**
- * Wires together a shard's gRPC services, independently of the transport.
- */
+/** Wires together a shard's gRPC services, independently of the transport. */
 final class ShardServices implements AutoCloseable {
 
   private final HealthStatusManager health = new HealthStatusManager();
@@ -67,9 +65,7 @@ final class ShardServices implements AutoCloseable {
   private final RangeScans scans;
   private final EventWatches events;
 
-  /**
-   * Runs blocking admin calls and their parallel tasks, one thread each.
-   */
+  /** Runs blocking admin calls and their parallel tasks, one thread each. */
   private final ExecutorService snapshotCalls;
 
   private final List<BindableService> services;
@@ -78,13 +74,12 @@ final class ShardServices implements AutoCloseable {
 
   private final CallLimitInterceptor limit;
 
-  /**
-   * Null if audit logging is disabled.
-   */
+  /** Null if audit logging is disabled. */
   private final @Nullable AuditInterceptor audit;
 
   /**
    * Creates the services.
+   *
    * @param executor runs calls that would stall the transport
    * @param security authenticates and audits callers
    * @param calls counts and limits in-flight calls
@@ -113,7 +108,7 @@ final class ShardServices implements AutoCloseable {
     RangeOwners owners = new RangeOwners(shardId, coordination.watch());
     ReadGuard guard = new ReadGuard(coordination::provenState);
     RangeReads reads = new RangeReads(table, ranges);
-    WholeAnswers wholeAnswers =
+    WholeAnswers movingRangeRetries =
         new WholeAnswers(
             (task, delay) -> scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS));
     router =
@@ -163,8 +158,10 @@ final class ShardServices implements AutoCloseable {
                 new CounterEndpoint(
                     new RowRecorder(table, router, namespaces, clock, scheduler),
                     router,
-                    new CountsReader(reads, owners, peers, namespaces, guard, clock, wholeAnswers),
-                    new SeriesReader(reads, owners, peers, namespaces, guard, clock, wholeAnswers),
+                    new CountsReader(
+                        reads, owners, peers, namespaces, guard, clock, movingRangeRetries),
+                    new SeriesReader(
+                        reads, owners, peers, namespaces, guard, clock, movingRangeRetries),
                     new SourcePositionsReader(
                         shardId, coordination.watch(), namespaces, ranges, peers, guard),
                     executor)),
@@ -193,16 +190,14 @@ final class ShardServices implements AutoCloseable {
                     snapshotCalls),
                 bookies,
                 guard,
-                wholeAnswers),
+                movingRangeRetries),
             topology);
     new QuotaPoller(shardId, coordination.watch(), ranges.quotas(), peers).start(scheduler);
     health.setStatus(PeerChannels.healthName(shardId), ServingStatus.SERVING);
     healthy(false);
   }
 
-  /**
-   * Registers the shards of this process, including this one.
-   */
+  /** Registers the shards of this process, including this one. */
   void meet(List<ShardServices> neighbours) {
     router.meet(neighbours.stream().map(each -> each.router).toList());
     topology.meet(neighbours.stream().map(each -> each.shardId).toList());
@@ -212,9 +207,7 @@ final class ShardServices implements AutoCloseable {
     return rangeEndpoint.collectTopK(request);
   }
 
-  /**
-   * Adds all services and interceptors to a server builder.
-   */
+  /** Adds all services and interceptors to a server builder. */
   <B extends ServerBuilder<B>> B addTo(B builder) {
     if (audit != null) {
       builder.intercept(audit);
@@ -231,9 +224,7 @@ final class ShardServices implements AutoCloseable {
     return builder;
   }
 
-  /**
-   * Sets the health status of the server and of each service.
-   */
+  /** Sets the health status of the server and of each service. */
   void healthy(boolean serving) {
     ServingStatus status = serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
@@ -242,9 +233,7 @@ final class ShardServices implements AutoCloseable {
             health.setStatus(service.bindService().getServiceDescriptor().getName(), status));
   }
 
-  /**
-   * Ends watches and forwarding streams, so that clients and peers fail over to another shard.
-   */
+  /** Ends watches and forwarding streams, so that clients and peers fail over to another shard. */
   void announceShutdown() {
     health.enterTerminalState();
     rangeEndpoint.close();

@@ -25,9 +25,7 @@ import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.name.KeyRules;
 
-/**
- * Reads the counted positions of a source from the local ranges and all peers.
- */
+/** Reads the counted positions of a source from the local ranges and all peers. */
 final class SourcePositionsReader {
 
   private static final Logger log = LoggerFactory.getLogger(SourcePositionsReader.class);
@@ -117,16 +115,12 @@ final class SourcePositionsReader {
             });
   }
 
-  /**
-   * Whether the positions belong to this namespace. Earlier releases send no uid.
-   */
+  /** Whether the positions belong to this namespace. Earlier releases send no uid. */
   private static boolean isOf(NamespaceDefinition namespace, GetSourcePositionsResponse part) {
     return part.getNamespaceUid() == 0 || part.getNamespaceUid() == namespace.getUid();
   }
 
-  /**
-   * A range that is not serving contributes an empty response.
-   */
+  /** A range that is not serving contributes an empty response. */
   private static GetSourcePositionsResponse orNone(@Nullable GetSourcePositionsResponse read) {
     return read == null ? GetSourcePositionsResponse.getDefaultInstance() : read;
   }
@@ -139,9 +133,7 @@ final class SourcePositionsReader {
         .build();
   }
 
-  /**
-   * A peer that fails, or whose release does not store positions, contributes no ranges.
-   */
+  /** A peer that fails, or whose release does not store positions, contributes no ranges. */
   private CompletableFuture<GetSourcePositionsResponse> remote(
       Member member, String namespace, String source) {
     return Calls.toFuture(

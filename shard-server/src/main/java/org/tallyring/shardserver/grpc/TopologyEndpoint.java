@@ -13,9 +13,7 @@ import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.shardserver.coordination.Coordination;
 
-/**
- * Serves the topology from the latest cluster view. Slow watchers skip intermediate updates.
- */
+/** Serves the topology from the latest cluster view. Slow watchers skip intermediate updates. */
 final class TopologyEndpoint extends TopologyServiceImplBase {
 
   private final String cluster;
@@ -30,9 +28,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
     coordination.listenToSession(state -> watchers.forEach(Watcher::offer));
   }
 
-  /**
-   * Registers the shards of this process and notifies the watchers.
-   */
+  /** Registers the shards of this process and notifies the watchers. */
   void meet(List<String> shardIds) {
     neighbours = Set.copyOf(shardIds);
     watchers.forEach(Watcher::offer);
@@ -60,9 +56,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
     watcher.offer();
   }
 
-  /**
-   * Ends all watches, so that watchers fail over to another shard.
-   */
+  /** Ends all watches, so that watchers fail over to another shard. */
   void close() {
     watchers.forEach(Watcher::end);
     watchers.clear();

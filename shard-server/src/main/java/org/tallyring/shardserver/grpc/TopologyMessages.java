@@ -13,15 +13,14 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.SessionState;
 
-/**
- * Converts a cluster view to the topology that clients receive.
- */
+/** Converts a cluster view to the topology that clients receive. */
 final class TopologyMessages {
 
   private TopologyMessages() {}
 
   /**
    * Builds the topology.
+   *
    * @param neighbours the ids of the shards in this process
    */
   static Topology of(
@@ -64,9 +63,7 @@ final class TopologyMessages {
     return topology.build();
   }
 
-  /**
-   * A drain request is visible before the shard reports that it is draining.
-   */
+  /** A drain request is visible before the shard reports that it is draining. */
   private static MemberState state(Member member, Set<String> draining) {
     if (draining.contains(member.getId())) {
       return MemberState.MEMBER_STATE_DRAINING;

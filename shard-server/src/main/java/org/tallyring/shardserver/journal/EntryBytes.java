@@ -11,19 +11,13 @@ import java.nio.ByteBuffer;
  */
 public interface EntryBytes {
 
-  /**
-   * The serialized size in bytes.
-   */
+  /** The serialized size in bytes. */
   int size();
 
-  /**
-   * Writes exactly {@link #size} bytes. The caller guarantees that they fit.
-   */
+  /** Writes exactly {@link #size} bytes. The caller guarantees that they fit. */
   void writeTo(ByteBuffer destination);
 
-  /**
-   * Wraps a protobuf message.
-   */
+  /** Wraps a protobuf message. */
   static EntryBytes of(MessageLite message) {
     return new EntryBytes() {
       @Override

@@ -21,6 +21,7 @@ public interface HistoryStore extends HistoryFiles {
 
   /**
    * Reads a whole file from durable storage, bypassing any cache. Blocks.
+   *
    * @throws org.tallyring.shardserver.history.HistoryException if a part cannot be read
    */
   default void check(long file) {

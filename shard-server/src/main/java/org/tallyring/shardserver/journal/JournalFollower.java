@@ -19,9 +19,7 @@ public interface JournalFollower {
    */
   CompletableFuture<Long> advance();
 
-  /**
-   * Prepares the next segment in advance, so that {@link #take} need not wait for it.
-   */
+  /** Prepares the next segment in advance, so that {@link #take} need not wait for it. */
   CompletableFuture<Void> prepare();
 
   /**
@@ -37,8 +35,6 @@ public interface JournalFollower {
    */
   CompletableFuture<RangeJournal> takeHandedOff();
 
-  /**
-   * Releases what was prepared. Does nothing after {@link #take}.
-   */
+  /** Releases what was prepared. Does nothing after {@link #take}. */
   void stop();
 }

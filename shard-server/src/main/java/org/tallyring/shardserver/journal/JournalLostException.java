@@ -22,16 +22,12 @@ public final class JournalLostException extends RuntimeException {
     this(message, cause, false);
   }
 
-  /**
-   * Creates the exception for a journal fenced by another epoch or by re-replication.
-   */
+  /** Creates the exception for a journal fenced by another epoch or by re-replication. */
   public static JournalLostException fenced(String message, @Nullable Throwable cause) {
     return new JournalLostException(message, cause, true);
   }
 
-  /**
-   * Whether the first {@code JournalLostException} in the cause chain reports fencing.
-   */
+  /** Whether the first {@code JournalLostException} in the cause chain reports fencing. */
   public static boolean isFenced(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof JournalLostException lost) {
@@ -41,9 +37,7 @@ public final class JournalLostException extends RuntimeException {
     return false;
   }
 
-  /**
-   * Whether the journal was fenced; otherwise a write failed.
-   */
+  /** Whether the journal was fenced; otherwise a write failed. */
   public boolean isFenced() {
     return fenced;
   }

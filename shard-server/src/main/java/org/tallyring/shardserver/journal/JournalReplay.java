@@ -16,8 +16,6 @@ public interface JournalReplay {
    */
   void restore(List<byte[]> chunks);
 
-  /**
-   * Applies one entry. Never receives a segment header or an entry that the snapshot covers.
-   */
+  /** Applies one entry. Never receives a segment header or an entry that the snapshot covers. */
   void replay(Position position, byte[] entry);
 }

@@ -4,11 +4,12 @@ import java.time.Duration;
 
 /**
  * The journal configuration of a cluster.
+ *
  * @param cluster the cluster's name, written to every ledger so that two clusters can share bookies
  * @param zooKeeper the ZooKeeper connect string for BookKeeper metadata
  * @param zooKeeperSessionTimeout the session timeout of the metadata client
  * @param appendTimeout how long a bookie may take to acknowledge before it counts as failed; whole
- * seconds
+ *     seconds
  * @param singleMachine whether one replica suffices when the cluster has only one bookie
  * @param rollBytes the size at which a segment is rolled
  * @param maxEntryBytes the maximum entry size; a bookie accepts about 5 MiB

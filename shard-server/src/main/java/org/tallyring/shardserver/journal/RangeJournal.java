@@ -56,6 +56,7 @@ public interface RangeJournal {
   /**
    * Stores a snapshot, then deletes the segments that the previous snapshot covers. A failure
    * leaves the journal unchanged. Calls must not overlap.
+   *
    * @param upTo the last entry applied to the state
    * @param chunks the state in pieces of at most {@link #maxEntryBytes}
    */
@@ -121,9 +122,7 @@ public interface RangeJournal {
   /** Bytes appended or replayed after the newest snapshot. */
   long bytesSinceSnapshot();
 
-  /**
-   * The replication status of new entries.
-   */
+  /** The replication status of new entries. */
   JournalHealth health();
 
   /**

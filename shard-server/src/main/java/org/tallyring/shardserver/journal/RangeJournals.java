@@ -24,22 +24,19 @@ public interface RangeJournals extends AutoCloseable {
   CompletableFuture<RangeJournal> open(
       int rangeId, String owner, JournalReplay replay, Executor executor);
 
-  /**
-   * Opens a read-only view of a range's journal, concurrently with its owner. Does not fence.
-   */
+  /** Opens a read-only view of a range's journal, concurrently with its owner. Does not fence. */
   CompletableFuture<StoredJournal> stored(int rangeId);
 
   /**
    * Starts following a range's journal without affecting its current owner.
+   *
    * @param owner the id of the shard that will take the range
    * @param replay receives the snapshot and the entries
    * @param executor where {@code replay} is called
    */
   JournalFollower follow(int rangeId, String owner, JournalReplay replay, Executor executor);
 
-  /**
-   * Enables shared ledgers once every cluster member can recover a range from one.
-   */
+  /** Enables shared ledgers once every cluster member can recover a range from one. */
   default void shareLedgers(boolean understoodByAll) {}
 
   /** Sets the newest storage format that every live shard reads. */
@@ -50,9 +47,7 @@ public interface RangeJournals extends AutoCloseable {
     return HistoryStore.NONE;
   }
 
-  /**
-   * The bookies that store these journals.
-   */
+  /** The bookies that store these journals. */
   default RegisteredBookies bookies() {
     return RegisteredBookies.NONE;
   }

@@ -14,9 +14,7 @@ import org.tallyring.proto.v1.ErrorReason;
  */
 public interface RegisteredBookies {
 
-  /**
-   * For journals that are not stored on bookies.
-   */
+  /** For journals that are not stored on bookies. */
   RegisteredBookies NONE =
       new RegisteredBookies() {
         @Override
@@ -42,9 +40,7 @@ public interface RegisteredBookies {
    */
   CompletableFuture<Integer> remove(String id);
 
-  /**
-   * The error for an unregistered bookie.
-   */
+  /** The error for an unregistered bookie. */
   static RuntimeException unknown(String id, Collection<String> known) {
     return Errors.of(
         Code.NOT_FOUND,

@@ -34,8 +34,6 @@ public interface SnapshotArchive {
    */
   void read(SnapshotReference reference, Consumer<byte[]> chunks);
 
-  /**
-   * Deletes a part. Idempotent.
-   */
+  /** Deletes a part. Idempotent. */
   CompletableFuture<Void> delete(long ledgerId);
 }

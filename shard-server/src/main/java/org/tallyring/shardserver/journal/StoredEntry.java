@@ -1,6 +1,4 @@
 package org.tallyring.shardserver.journal;
 
-/**
- * A journal entry and its position. Entry 0 of a segment is its header.
- */
+/** A journal entry and its position. Entry 0 of a segment is its header. */
 public record StoredEntry(Position position, byte[] bytes) {}

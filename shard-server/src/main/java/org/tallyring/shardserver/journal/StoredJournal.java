@@ -12,19 +12,13 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface StoredJournal extends AutoCloseable {
 
-  /**
-   * The position before the first retained entry; {@link Position#START} if none was dropped.
-   */
+  /** The position before the first retained entry; {@link Position#START} if none was dropped. */
   Position beginning();
 
-  /**
-   * The positions of the stored snapshots, newest first.
-   */
+  /** The positions of the stored snapshots, newest first. */
   List<Position> snapshots();
 
-  /**
-   * Reads the chunks of the snapshot at a position.
-   */
+  /** Reads the chunks of the snapshot at a position. */
   CompletableFuture<List<byte[]>> snapshot(Position position);
 
   /**
@@ -32,9 +26,10 @@ public interface StoredJournal extends AutoCloseable {
    *
    * <p>Fails if an entry is unreadable, has expired or is in a segment unknown to this view. Also
    * fails briefly after a roll, until the previous segment is closed.
+   *
    * @param position the position to resume after
    * @param upTo the last entry to read; it must be acknowledged, because the reader cannot
-   * distinguish unacknowledged entries
+   *     distinguish unacknowledged entries
    */
   CompletableFuture<List<StoredEntry>> after(Position position, Position upTo);
 

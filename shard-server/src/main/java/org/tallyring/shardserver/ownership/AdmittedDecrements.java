@@ -90,9 +90,7 @@ final class AdmittedDecrements {
     }
   }
 
-  /**
-   * Called when nothing is in flight.
-   */
+  /** Called when nothing is in flight. */
   void quiet() {
     controlInFlight = false;
   }

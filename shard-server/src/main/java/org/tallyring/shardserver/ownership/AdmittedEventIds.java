@@ -48,9 +48,7 @@ final class AdmittedEventIds {
     }
   }
 
-  /**
-   * The payload and the number of in-flight rows of one event id.
-   */
+  /** The payload and the number of in-flight rows of one event id. */
   private static final class Admission {
     final long payload;
     int rows;
@@ -66,6 +64,7 @@ final class AdmittedEventIds {
 
   /**
    * Admits all event ids of a batch, or none if a row conflicts.
+   *
    * @return the rows that conflict with the engine, an in-flight batch or an earlier row
    */
   List<RowViolation> admit(
@@ -99,9 +98,7 @@ final class AdmittedEventIds {
     return conflicts;
   }
 
-  /**
-   * Releases the ids of a batch that is no longer in flight.
-   */
+  /** Releases the ids of a batch that is no longer in flight. */
   void release(AcceptedBatch accepted) {
     List<Event> admitted = batches.remove(accepted);
     if (admitted != null) {

@@ -5,6 +5,7 @@ import org.tallyring.shardserver.journal.StoredJournal;
 
 /**
  * A range's journal up to the last entry that its owner has applied.
+ *
  * @param stored the journal; the reader must close it
  * @param upTo the last applied entry
  */

@@ -21,29 +21,19 @@ import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
-/**
- * Builds the responses to batches, so that each outcome is worded in one place.
- */
+/** Builds the responses to batches, so that each outcome is worded in one place. */
 public final class BatchResponses {
 
-  /**
-   * Retry delay during a hand-off.
-   */
+  /** Retry delay during a hand-off. */
   private static final Duration HANDOFF_DELAY = Duration.ofMillis(50);
 
-  /**
-   * Retry delay under backpressure.
-   */
+  /** Retry delay under backpressure. */
   private static final Duration OVERLOAD_DELAY = Duration.ofMillis(100);
 
-  /**
-   * Retry delay while the heap is exhausted.
-   */
+  /** Retry delay while the heap is exhausted. */
   private static final Duration OUT_OF_MEMORY_DELAY = Duration.ofSeconds(1);
 
-  /**
-   * The maximum number of row violations with a description. All are listed by index.
-   */
+  /** The maximum number of row violations with a description. All are listed by index. */
   private static final int DESCRIBED_ROWS = 20;
 
   private static final String AFTER_MOVE_KEY = "afterMove";
@@ -53,6 +43,7 @@ public final class BatchResponses {
 
   /**
    * Acknowledges a batch.
+   *
    * @param duplicateRows the rows that were not counted
    */
   static RecordStreamResponse.Builder applied(int[] duplicateRows) {
@@ -76,18 +67,14 @@ public final class BatchResponses {
             "the request id was already used for other increments. Send these with a new request id"));
   }
 
-  /**
-   * Rejects a batch with an exception built by {@link Errors}.
-   */
+  /** Rejects a batch with an exception built by {@link Errors}. */
   public static RecordStreamResponse.Builder refused(Throwable error) {
     return RecordStreamResponse.newBuilder()
         .setOutcome(Outcome.OUTCOME_REFUSED)
         .setError(Errors.toProto(error));
   }
 
-  /**
-   * Reports that the batch may or may not have been applied.
-   */
+  /** Reports that the batch may or may not have been applied. */
   public static RecordStreamResponse.Builder inDoubt(String message) {
     return RecordStreamResponse.newBuilder()
         .setOutcome(Outcome.OUTCOME_IN_DOUBT)
@@ -130,6 +117,7 @@ public final class BatchResponses {
 
   /**
    * Rejects a batch because of a namespace's rate or concurrency limit.
+   *
    * @param delay when to retry
    */
   static RecordStreamResponse.Builder busy(
@@ -141,9 +129,7 @@ public final class BatchResponses {
     return busy(namespace, NamespaceLimit.MAX_BYTES_IN_FLIGHT, OVERLOAD_DELAY);
   }
 
-  /**
-   * Rejects a batch to prevent an OutOfMemoryError, whatever fills the heap.
-   */
+  /** Rejects a batch to prevent an OutOfMemoryError, whatever fills the heap. */
   static RecordStreamResponse.Builder outOfMemory() {
     return refused(
         Errors.retryable(
@@ -156,6 +142,7 @@ public final class BatchResponses {
   /**
    * Rejects rows with new keys for lack of memory. This can be frequent, so messages are built only
    * for the described rows.
+   *
    * @param rows all rejected rows
    * @param use a description of the memory usage
    */
@@ -164,9 +151,7 @@ public final class BatchResponses {
         rows, ErrorReason.ERROR_REASON_TOO_MANY_KEYS, use + ". " + StateMemory.REMEDY, Map.of());
   }
 
-  /**
-   * Rejects rows with new keys because their namespace has reached its key limit.
-   */
+  /** Rejects rows with new keys because their namespace has reached its key limit. */
   static RecordStreamResponse.Builder full(int[] rows, NamespaceDefinition namespace) {
     return newKeys(
         rows,
@@ -194,6 +179,7 @@ public final class BatchResponses {
 
   /**
    * Rejects a batch of an unknown producer session.
+   *
    * @param afterMove whether the range recently changed owner
    */
   static RecordStreamResponse.Builder sessionExpired(long sequence, boolean afterMove) {
@@ -209,6 +195,7 @@ public final class BatchResponses {
 
   /**
    * Rejects a batch because an earlier one is missing.
+   *
    * @param afterMove whether the range recently changed owner
    */
   static RecordStreamResponse.Builder sequenceGap(long sequence, long last, boolean afterMove) {
@@ -222,17 +209,13 @@ public final class BatchResponses {
             metadata));
   }
 
-  /**
-   * Whether a response reports an expired session or a sequence gap shortly after a move.
-   */
+  /** Whether a response reports an expired session or a sequence gap shortly after a move. */
   static boolean isAfterMove(RecordStreamResponse answer) {
     return answer.hasError()
         && Errors.metadataOf(Errors.fromProto(answer.getError())).containsKey(AFTER_MOVE_KEY);
   }
 
-  /**
-   * Rejects a batch that does not fit in a journal entry.
-   */
+  /** Rejects a batch that does not fit in a journal entry. */
   static RecordStreamResponse.Builder tooLarge(int bytes, int maxBytes) {
     return invalid(
         new BatchViolation(
@@ -242,9 +225,7 @@ public final class BatchResponses {
             List.of()));
   }
 
-  /**
-   * Rejects rows that would overflow a 64-bit count.
-   */
+  /** Rejects rows that would overflow a 64-bit count. */
   static RecordStreamResponse.Builder overflowing(int[] rows) {
     List<RowViolation> violations = new ArrayList<>();
     for (int row : rows) {
@@ -259,9 +240,7 @@ public final class BatchResponses {
     return invalid(BatchViolation.of(violations));
   }
 
-  /**
-   * Rejects an invalid batch, listing all invalid rows if there are any.
-   */
+  /** Rejects an invalid batch, listing all invalid rows if there are any. */
   public static RecordStreamResponse.Builder invalid(BatchViolation violation) {
     return invalid(violation, Map.of());
   }

@@ -13,9 +13,7 @@ import java.util.function.LongSupplier;
  */
 public final class ChangeNotifier {
 
-  /**
-   * A more recent change may not be in the published rankings yet.
-   */
+  /** A more recent change may not be in the published rankings yet. */
   private static final Duration PUBLISHED_AFTER = RangeQueries.PUBLISH_EVERY.plusMillis(10);
 
   private final LongSupplier nanoTime;
@@ -27,9 +25,7 @@ public final class ChangeNotifier {
     this.changedAtNanos = nanoTime.getAsLong();
   }
 
-  /**
-   * Records a change and wakes all waiters.
-   */
+  /** Records a change and wakes all waiters. */
   void tell() {
     changedAtNanos = nanoTime.getAsLong();
     if (!waiting.isEmpty()) {
@@ -52,9 +48,7 @@ public final class ChangeNotifier {
     return next.completeOnTimeout(unpublished, longest.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /**
-   * A token that differs after each change.
-   */
+  /** A token that differs after each change. */
   public long latest() {
     return changedAtNanos;
   }

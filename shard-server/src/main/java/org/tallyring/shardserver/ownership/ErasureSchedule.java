@@ -54,9 +54,7 @@ final class ErasureSchedule {
     waiting |= deletes(entry);
   }
 
-  /**
-   * Resumes the previous owner's pending erasure. Called before the first entry is applied.
-   */
+  /** Resumes the previous owner's pending erasure. Called before the first entry is applied. */
   void serve(ServedRange range) {
     deletions = range.engine().deletions();
     waiting |= deletions > 0 || range.journal().isErasurePending();

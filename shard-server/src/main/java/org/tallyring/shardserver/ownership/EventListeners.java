@@ -16,9 +16,7 @@ final class EventListeners {
   private @Nullable RangeEngine engine;
   private long seen;
 
-  /**
-   * Attaches the engine once the range serves.
-   */
+  /** Attaches the engine once the range serves. */
   void attend(RangeEngine served) {
     engine = served;
     sampleHits();
@@ -43,6 +41,7 @@ final class EventListeners {
 
   /**
    * Wakes all listeners if there are new events.
+   *
    * @param events the monotonic count of events, including hits
    */
   void wake(long events) {

@@ -13,20 +13,17 @@ import org.tallyring.shardserver.engine.event.EventQuery;
  */
 public interface EventSource {
 
-  /**
-   * Returns the events that a watcher has not seen yet; null if the range is not serving.
-   */
+  /** Returns the events that a watcher has not seen yet; null if the range is not serving. */
   CompletableFuture<@Nullable EventPage> events(EventQuery query);
 
   /**
    * Calls the listener after each entry with new events, and when the range stops serving. It runs
    * on the range's loop and must return quickly.
+   *
    * @param hitRate the fraction of increments to sample as hits
    */
   void listen(Runnable listener, double hitRate);
 
-  /**
-   * Removes a listener. One call may still be in flight.
-   */
+  /** Removes a listener. One call may still be in flight. */
   void unlisten(Runnable listener);
 }

@@ -33,9 +33,7 @@ final class GroupAppend {
 
   private static final int MAX_ENTRIES_IN_FLIGHT = 8;
 
-  /**
-   * An appended entry, and the writes to acknowledge once it is applied.
-   */
+  /** An appended entry, and the writes to acknowledge once it is applied. */
   private static final class Appended {
     final JournalEntry entry;
     final List<PendingWrite> group;
@@ -64,9 +62,10 @@ final class GroupAppend {
 
   /**
    * Creates an idle pipeline.
+   *
    * @param onApplied called after the engine has applied an entry
    * @param answering acknowledges a fully applied group; its batches, if any, are those that the
-   * engine applied last
+   *     engine applied last
    * @param onQuiet called when nothing is queued or in flight any more
    * @param onLost receives the terminal failure; pending writes remain for {@link #abandon}
    */
@@ -100,16 +99,12 @@ final class GroupAppend {
     return failed;
   }
 
-  /**
-   * Queues a write until {@link #flush}.
-   */
+  /** Queues a write until {@link #flush}. */
   void add(PendingWrite pending) {
     queue.add(pending);
   }
 
-  /**
-   * Appends the queued groups that need not wait for more writes.
-   */
+  /** Appends the queued groups that need not wait for more writes. */
   void flush() {
     while (!queue.isEmpty()
         && !failed
@@ -197,6 +192,7 @@ final class GroupAppend {
 
   /**
    * Drops all pending writes after the range is lost.
+   *
    * @param appended receives those that may be in the journal
    * @param queued receives those that are not
    */

@@ -28,16 +28,12 @@ final class HandOff {
 
   private static final Logger log = LoggerFactory.getLogger(HandOff.class);
 
-  /**
-   * This many entries replay in about the time of one append.
-   */
+  /** This many entries replay in about the time of one append. */
   private static final long NEARLY_CAUGHT_UP_ENTRIES = 32;
 
   private static final long RETRY_MILLIS = 100;
 
-  /**
-   * After this many requests without a response, the range is taken without a hand-off.
-   */
+  /** After this many requests without a response, the range is taken without a hand-off. */
   private static final int MAX_FAILED_REQUESTS = 3;
 
   private final OwnedRange range;
@@ -56,11 +52,12 @@ final class HandOff {
 
   /**
    * Creates a hand-off that is idle until {@link #begin}.
+   *
    * @param range follows the journal
    * @param owner the shard that serves the range
    * @param epoch the owner's epoch
    * @param taking takes over the range, on the loop; completes when it is served or no longer
-   * wanted
+   *     wanted
    */
   HandOff(
       OwnedRange range,
@@ -85,9 +82,7 @@ final class HandOff {
     return range;
   }
 
-  /**
-   * Starts the hand-off. Call once, from any thread.
-   */
+  /** Starts the hand-off. Call once, from any thread. */
   void begin() {
     loop.execute(
         () -> {
@@ -97,9 +92,7 @@ final class HandOff {
         });
   }
 
-  /**
-   * Updates the range's current owner. Callable from any thread.
-   */
+  /** Updates the range's current owner. Callable from any thread. */
   void ownerIs(String currentOwner, long currentEpoch) {
     loop.execute(
         () -> {

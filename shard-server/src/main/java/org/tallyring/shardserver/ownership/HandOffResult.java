@@ -2,6 +2,7 @@ package org.tallyring.shardserver.ownership;
 
 /**
  * The state of a range when its owner closed the journal. The next owner's replay must match it.
+ *
  * @param epoch the owner's epoch
  * @param increments the total number of increments applied
  * @param stoppedMillis how long the range had been rejecting writes by then
@@ -11,8 +12,9 @@ public record HandOffResult(long epoch, long increments, long stoppedMillis) {
   /**
    * Checks that the replay matches the previous owner, so that wrong counts are not served. The
    * journal is authoritative; this detects bugs in its writer or reader.
+   *
    * @param nextEpoch the epoch of the replaying term; the check is skipped if another term
-   * intervened
+   *     intervened
    * @param replayed the number of increments after the replay
    * @throws IllegalStateException if the numbers differ
    */

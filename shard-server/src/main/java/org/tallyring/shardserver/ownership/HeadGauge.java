@@ -57,9 +57,7 @@ final class HeadGauge {
     }
   }
 
-  /**
-   * Resets the size after the head is frozen.
-   */
+  /** Resets the size after the head is frozen. */
   void frozen() {
     bytes = 0;
   }

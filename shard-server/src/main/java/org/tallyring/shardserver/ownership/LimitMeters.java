@@ -56,15 +56,14 @@ final class LimitMeters {
         .register(registry);
   }
 
-  /**
-   * Counts a rejected batch if a limit caused the rejection.
-   */
+  /** Counts a rejected batch if a limit caused the rejection. */
   void refused(String namespace, long increments, RecordStreamResponse answer) {
     String limit = Errors.metadataOf(Errors.fromProto(answer.getError())).get("limit");
     if (limit != null) {
       refused
           .computeIfAbsent(
-              new LimitKey(namespace.isEmpty() ? Namespaces.DEFAULT : namespace, limit), this::counter)
+              new LimitKey(namespace.isEmpty() ? Namespaces.DEFAULT : namespace, limit),
+              this::counter)
           .increment(increments);
     }
   }
@@ -76,9 +75,7 @@ final class LimitMeters {
         .register(registry);
   }
 
-  /**
-   * Updates the gauges, and removes the meters of deleted namespaces.
-   */
+  /** Updates the gauges, and removes the meters of deleted namespaces. */
   void show(Collection<NamespaceDefinition> namespaces, Quotas quotas) {
     Map<NamespaceDefinition, GetNamespaceUseResponse> used =
         namespaces.stream()

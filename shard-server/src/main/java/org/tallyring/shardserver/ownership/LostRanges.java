@@ -34,6 +34,7 @@ final class LostRanges {
 
   /**
    * Creates an empty schedule.
+   *
    * @param retry calls {@link #wake}, then opens the assigned ranges
    */
   LostRanges(ScheduledExecutorService scheduler, Runnable retry) {
@@ -62,24 +63,18 @@ final class LostRanges {
     scheduler.schedule(retry, delay, TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * Whether a range must wait for the retry.
-   */
+  /** Whether a range must wait for the retry. */
   boolean isResting(int rangeId) {
     return backingOff.contains(rangeId);
   }
 
-  /**
-   * Ends the backoff when the retry runs.
-   */
+  /** Ends the backoff when the retry runs. */
   void wake() {
     retryScheduled = false;
     backingOff.clear();
   }
 
-  /**
-   * Resets the delay, because other ranges are likely to open too.
-   */
+  /** Resets the delay, because other ranges are likely to open too. */
   void opened() {
     delayMillis = FIRST_DELAY_MILLIS;
   }

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.engine.MetricAccount;
-import org.tallyring.shardserver.engine.MetricTally;
+import org.tallyring.shardserver.engine.MetricCounters;
+import org.tallyring.shardserver.engine.MetricSummary;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
 /**
@@ -25,28 +25,26 @@ import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
  */
 final class MetricMeters {
 
-  /**
-   * A per-metric statistic.
-   */
+  /** A per-metric statistic. */
   private record Statistic<T>(String name, String description, ToLongFunction<T> of) {}
 
-  private static final List<Statistic<MetricTally>> COUNTERS =
+  private static final List<Statistic<MetricCounters>> COUNTERS =
       List.of(
-          new Statistic<>("tallyring.metric.hits", "Increments applied", MetricTally::hits),
+          new Statistic<>("tallyring.metric.hits", "Increments applied", MetricCounters::hits),
           new Statistic<>(
               "tallyring.metric.pruned.entries",
               "Hits expired from a sliding window, and keys evicted by heavy_hitters",
-              MetricTally::pruned),
+              MetricCounters::pruned),
           new Statistic<>(
               "tallyring.late.increments",
               "Increments that arrived after their hour was final",
-              MetricTally::lateIncrements),
+              MetricCounters::lateIncrements),
           new Statistic<>(
               "tallyring.beyond.retention.increments",
               "Increments older than the retention of at least one bucket size",
-              MetricTally::beyondRetention));
+              MetricCounters::beyondRetention));
 
-  private static final List<Statistic<MetricAccount>> GAUGES =
+  private static final List<Statistic<MetricSummary>> GAUGES =
       List.of(
           new Statistic<>(
               "tallyring.metric.keys",
@@ -66,7 +64,7 @@ final class MetricMeters {
               account -> account.stats().diskBytes()));
 
   private record MetricId(String namespace, String metric) {
-    static MetricId of(MetricAccount account) {
+    static MetricId of(MetricSummary account) {
       return new MetricId(account.namespace(), account.metric());
     }
 
@@ -78,7 +76,7 @@ final class MetricMeters {
   private final MeterRegistry registry;
   private final Tags shard;
   private final Map<MetricId, List<Counter>> counted = new ConcurrentHashMap<>();
-  private final Map<Statistic<MetricAccount>, MultiGauge> held = new LinkedHashMap<>();
+  private final Map<Statistic<MetricSummary>, MultiGauge> held = new LinkedHashMap<>();
   private final MultiGauge strategies;
   private final MultiGauge eventIds;
   private volatile long keys;
@@ -86,7 +84,7 @@ final class MetricMeters {
   MetricMeters(MeterRegistry registry, Tags shard) {
     this.registry = registry;
     this.shard = shard;
-    for (Statistic<MetricAccount> statistic : GAUGES) {
+    for (Statistic<MetricSummary> statistic : GAUGES) {
       held.put(statistic, multiGauge(statistic.name(), statistic.description()));
     }
     strategies = multiGauge("tallyring.metric.strategy", "1 for the metric's current strategy");
@@ -106,22 +104,24 @@ final class MetricMeters {
 
   /**
    * Adds a metric's growth in one range to the counters.
+   *
    * @param before the previously reported tally; null if there is none
    */
-  void grew(@Nullable MetricTally before, MetricTally now) {
+  void grew(@Nullable MetricCounters before, MetricCounters now) {
     List<Counter> counters =
         counted.computeIfAbsent(
             new MetricId(now.namespace(), now.metric()),
             id -> COUNTERS.stream().map(statistic -> counter(statistic, id)).toList());
     for (int i = 0; i < counters.size(); i++) {
-      ToLongFunction<MetricTally> statistic = COUNTERS.get(i).of();
-      long growth = statistic.applyAsLong(now) - (before == null ? 0 : statistic.applyAsLong(before));
+      ToLongFunction<MetricCounters> statistic = COUNTERS.get(i).of();
+      long growth =
+          statistic.applyAsLong(now) - (before == null ? 0 : statistic.applyAsLong(before));
       // A metric that was deleted and created again starts at 0.
       counters.get(i).increment(growth < 0 ? statistic.applyAsLong(now) : growth);
     }
   }
 
-  private Counter counter(Statistic<MetricTally> statistic, MetricId id) {
+  private Counter counter(Statistic<MetricCounters> statistic, MetricId id) {
     return Counter.builder(statistic.name())
         .description(statistic.description())
         .tags(shard.and(id.tags()))
@@ -130,11 +130,12 @@ final class MetricMeters {
 
   /**
    * Updates the size gauges.
+   *
    * @param balances those of all serving ranges
    * @param namespaces the existing namespaces; meters of others are removed
    */
   void hold(Collection<Balance> balances, Set<String> namespaces) {
-    List<MetricAccount> accounts =
+    List<MetricSummary> accounts =
         balances.stream()
             .flatMap(balance -> balance.metrics().stream())
             .filter(account -> namespaces.contains(account.namespace()))

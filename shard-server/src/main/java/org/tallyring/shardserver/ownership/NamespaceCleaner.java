@@ -49,9 +49,7 @@ final class NamespaceCleaner {
         });
   }
 
-  /**
-   * Drops the namespaces that were deleted while the range was not served.
-   */
+  /** Drops the namespaces that were deleted while the range was not served. */
   void compare(OwnedRange range, ClusterView view) {
     range
         .namespaces()

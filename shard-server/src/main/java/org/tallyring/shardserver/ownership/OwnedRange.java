@@ -98,16 +98,12 @@ public final class OwnedRange implements EventSource {
     return rangeId;
   }
 
-  /**
-   * The current state, which can change concurrently.
-   */
+  /** The current state, which can change concurrently. */
   public RangeState state() {
     return term.state();
   }
 
-  /**
-   * The epoch of this term; 0 until it is known.
-   */
+  /** The epoch of this term; 0 until it is known. */
   public long epoch() {
     return term.epoch();
   }
@@ -121,9 +117,7 @@ public final class OwnedRange implements EventSource {
     return open == null ? epoch() : open.epoch();
   }
 
-  /**
-   * Whether new entries get fewer replicas than configured.
-   */
+  /** Whether new entries get fewer replicas than configured. */
   public boolean isDegraded() {
     return term.isDegraded();
   }
@@ -227,16 +221,12 @@ public final class OwnedRange implements EventSource {
     withIntake(intake -> intake.deleteNamespace(namespaceUid));
   }
 
-  /**
-   * Applies newer definitions of the namespaces that the range holds.
-   */
+  /** Applies newer definitions of the namespaces that the range holds. */
   void redefineNamespaces(Collection<NamespaceDefinition> namespaces) {
     withIntake(intake -> intake.redefineNamespaces(namespaces));
   }
 
-  /**
-   * Runs an action on the loop if the range is serving.
-   */
+  /** Runs an action on the loop if the range is serving. */
   private void withIntake(Consumer<RangeIntake> message) {
     loop.execute(
         () -> {
@@ -256,6 +246,7 @@ public final class OwnedRange implements EventSource {
   /**
    * Captures a namespace at the current journal position, first applying the given definition if
    * the range has an older one.
+   *
    * @param maxChunkBytes the maximum chunk size
    * @return null if the range is not serving
    */
@@ -288,6 +279,7 @@ public final class OwnedRange implements EventSource {
 
   /**
    * The rankings of the open windows, recomputed if they are stale or too short.
+   *
    * @param floors the counts below which keys may be omitted
    */
   public CompletableFuture<@Nullable PublishedRankings> published(RankingFloors floors) {
@@ -314,9 +306,7 @@ public final class OwnedRange implements EventSource {
     loop.execute(() -> eventListeners.remove(listener));
   }
 
-  /**
-   * The range's status; null if it is not serving.
-   */
+  /** The range's status; null if it is not serving. */
   public CompletableFuture<@Nullable RangeStatus> status() {
     return queryServed(
         open ->
@@ -327,9 +317,7 @@ public final class OwnedRange implements EventSource {
                 .build());
   }
 
-  /**
-   * Updates the counters and returns the metrics' sizes; null if the range is not serving.
-   */
+  /** Updates the counters and returns the metrics' sizes; null if the range is not serving. */
   CompletableFuture<RangeAccounts.@Nullable Balance> account() {
     return queryServed(ServedRange::balance);
   }
@@ -355,9 +343,7 @@ public final class OwnedRange implements EventSource {
     return querySettled(ServedRange::applied);
   }
 
-  /**
-   * Reads from this term's engine; null if the range is not serving.
-   */
+  /** Reads from this term's engine; null if the range is not serving. */
   private <T> CompletableFuture<@Nullable T> readServed(Function<RangeEngine, T> reader) {
     return queryServed(open -> reader.apply(open.engine()));
   }
@@ -370,9 +356,7 @@ public final class OwnedRange implements EventSource {
         });
   }
 
-  /**
-   * Completes once the journal is readable up to the state that the query saw.
-   */
+  /** Completes once the journal is readable up to the state that the query saw. */
   private <T> CompletableFuture<@Nullable T> querySettled(Function<ServedRange, T> reader) {
     return questions.onLoop(
         () -> {

@@ -35,9 +35,7 @@ final class OwnershipTerm {
 
   private static final Logger log = LoggerFactory.getLogger(OwnershipTerm.class);
 
-  /**
-   * Clients retry well within this time, so an older rejection is stale.
-   */
+  /** Clients retry well within this time, so an older rejection is stale. */
   private static final long RETRY_MILLIS = 2_000;
 
   private final int rangeId;
@@ -63,9 +61,7 @@ final class OwnershipTerm {
   /** Null before the journal is open. */
   private volatile @Nullable ServedRange served;
 
-  /**
-   * Completes when the journal is open or opening has failed.
-   */
+  /** Completes when the journal is open or opening has failed. */
   private CompletableFuture<Void> whenOpen = CompletableFuture.completedFuture(null);
 
   OwnershipTerm(
@@ -106,30 +102,22 @@ final class OwnershipTerm {
     this.questions = new QueryDispatcher(loop);
   }
 
-  /**
-   * The current state, which can change concurrently.
-   */
+  /** The current state, which can change concurrently. */
   RangeState state() {
     return state;
   }
 
-  /**
-   * Null unless the range is serving.
-   */
+  /** Null unless the range is serving. */
   @Nullable ServedRange serving() {
     return state == RangeState.SERVING ? served : null;
   }
 
-  /**
-   * Dispatches queries, which can be available before and after the range serves.
-   */
+  /** Dispatches queries, which can be available before and after the range serves. */
   QueryDispatcher questions() {
     return questions;
   }
 
-  /**
-   * Confined to the loop.
-   */
+  /** Confined to the loop. */
   EventListeners eventListeners() {
     return eventListeners;
   }
@@ -140,9 +128,7 @@ final class OwnershipTerm {
     return open == null ? 0 : open.journal().epoch();
   }
 
-  /**
-   * Tells the journal whether a hand-off is expected. Callable from any thread.
-   */
+  /** Tells the journal whether a hand-off is expected. Callable from any thread. */
   void expectHandOff(boolean expected) {
     ServedRange open = serving();
     if (open != null) {
@@ -150,17 +136,13 @@ final class OwnershipTerm {
     }
   }
 
-  /**
-   * Whether new entries get fewer replicas than configured.
-   */
+  /** Whether new entries get fewer replicas than configured. */
   boolean isDegraded() {
     ServedRange open = served;
     return open != null && open.journal().health().state() == JournalHealth.State.DEGRADED;
   }
 
-  /**
-   * Whether the range currently accepts writes. Callable from any thread.
-   */
+  /** Whether the range currently accepts writes. Callable from any thread. */
   boolean isWritable() {
     return state == RangeState.SERVING
         && Elapsed.atLeast(RETRY_MILLIS, heldBackAtMillis, clock.millis());
@@ -176,6 +158,7 @@ final class OwnershipTerm {
 
   /**
    * Reserves memory for the state before it is opened or followed.
+   *
    * @param bytes the minimum needed
    * @return false if there is not enough; the term must not start then
    */
@@ -186,6 +169,7 @@ final class OwnershipTerm {
   /**
    * Opens the journal and starts serving. Completes when serving, or exceptionally when lost; if
    * released meanwhile, when the journal is closed again.
+   *
    * @param discards see {@link HistoryRepair#pending}
    */
   CompletableFuture<Void> open(RangeJournals journals, List<JournalEntry> discards) {
@@ -193,9 +177,7 @@ final class OwnershipTerm {
     return whenOpen;
   }
 
-  /**
-   * Starts following a range that another shard serves. An alternative to {@link #open}.
-   */
+  /** Starts following a range that another shard serves. An alternative to {@link #open}. */
   void follow(RangeJournals journals) {
     state = RangeState.FOLLOWING;
     opening.follow(journals);
@@ -208,6 +190,7 @@ final class OwnershipTerm {
    * <p>That state includes every acknowledged write, so reads stay monotonic. The range's record
    * shows this shard as serving until a new segment exists, so other shards still request a
    * hand-off before taking over.
+   *
    * @param before the previous term's queries
    * @return completes as {@link #open} does, or fails if no segment could be prepared
    */
@@ -235,16 +218,12 @@ final class OwnershipTerm {
         .thenCompose(Function.identity());
   }
 
-  /**
-   * Replays the owner's new entries, and completes with their number.
-   */
+  /** Replays the owner's new entries, and completes with their number. */
   CompletableFuture<Long> advance() {
     return opening.advance();
   }
 
-  /**
-   * Does the slow part of {@link #take} in advance.
-   */
+  /** Does the slow part of {@link #take} in advance. */
   CompletableFuture<Void> prepare() {
     return opening.prepare();
   }
@@ -252,6 +231,7 @@ final class OwnershipTerm {
   /**
    * Takes over the followed journal and starts serving. Call on the loop, with no other journal
    * operation in progress. Completes as {@link #open} does.
+   *
    * @param handedOff the previous owner's final state, if known
    */
   CompletableFuture<Void> take(Optional<HandOffResult> handedOff) {
@@ -345,7 +325,7 @@ final class OwnershipTerm {
     } else {
       reservation.applied(engine, clock.millis());
     }
-    eventListeners.wake(engine.eventsSoFar());
+    eventListeners.wake(engine.eventCount());
     notifier.tell();
     snapshots.applied(open, entry);
   }
@@ -376,8 +356,9 @@ final class OwnershipTerm {
 
   /**
    * Stops admitting writes, finishes those in flight and closes the journal, or stops following it.
+   *
    * @return the state that the next owner must match; empty if the range was not serving or was
-   * lost meanwhile
+   *     lost meanwhile
    */
   CompletableFuture<Optional<HandOffResult>> release() {
     CompletableFuture<Optional<HandOffResult>> released = new CompletableFuture<>();
@@ -433,9 +414,7 @@ final class OwnershipTerm {
     whenOpen.whenComplete((done, failure) -> released.complete(Optional.empty()));
   }
 
-  /**
-   * Ends the term unless it has already ended. Call on the loop.
-   */
+  /** Ends the term unless it has already ended. Call on the loop. */
   void lost(Throwable cause) {
     if (!state.next().contains(RangeState.LOST)) {
       return;
@@ -466,9 +445,7 @@ final class OwnershipTerm {
     onLost.run();
   }
 
-  /**
-   * Releases the state's memory reservation and key quotas.
-   */
+  /** Releases the state's memory reservation and key quotas. */
   private void releaseResources() {
     reservation.end();
     notifier.tell();
@@ -484,9 +461,7 @@ final class OwnershipTerm {
     }
   }
 
-  /**
-   * Never fails: the next owner recovers a journal that is left open.
-   */
+  /** Never fails: the next owner recovers a journal that is left open. */
   private CompletableFuture<Void> closeJournal(RangeJournal open) {
     return open.close()
         .exceptionally(

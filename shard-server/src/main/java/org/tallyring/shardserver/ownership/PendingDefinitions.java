@@ -13,14 +13,10 @@ final class PendingDefinitions {
 
   private final RangeEngine engine;
 
-  /**
-   * The newest definition queued in this term, by namespace uid.
-   */
+  /** The newest definition queued in this term, by namespace uid. */
   private final Map<Long, NamespaceDefinition> queued = new HashMap<>();
 
-  /**
-   * Maps the uid of a namespace that a restore replaced to the definition of its replacement.
-   */
+  /** Maps the uid of a namespace that a restore replaced to the definition of its replacement. */
   private final Map<Long, NamespaceDefinition> successors = new HashMap<>();
 
   PendingDefinitions(RangeEngine engine) {
@@ -52,9 +48,7 @@ final class PendingDefinitions {
     return revision(namespaceUid) != RangeEngine.UNDEFINED || engine.restoredUpTo(namespaceUid) > 0;
   }
 
-  /**
-   * The newest applied or pending revision of a namespace's definition.
-   */
+  /** The newest applied or pending revision of a namespace's definition. */
   private long revision(long namespaceUid) {
     NamespaceDefinition newest = queued.get(namespaceUid);
     long applied = engine.definitionRevision(namespaceUid);

@@ -8,9 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 
-/**
- * Queues admitted writes in order, and groups them into journal entries. Not thread-safe.
- */
+/** Queues admitted writes in order, and groups them into journal entries. Not thread-safe. */
 final class PendingQueue {
 
   private static final int WORTHWHILE_BYTES = 16 << 10;
@@ -33,16 +31,12 @@ final class PendingQueue {
     return queue.isEmpty();
   }
 
-  /**
-   * Whether enough is queued (16 KiB) to append while other entries are in flight.
-   */
+  /** Whether enough is queued (16 KiB) to append while other entries are in flight. */
   boolean isWorthwhile() {
     return bytes >= WORTHWHILE_BYTES;
   }
 
-  /**
-   * Removes the writes of the next entry: at most 64 KiB, or one batch, or one control entry.
-   */
+  /** Removes the writes of the next entry: at most 64 KiB, or one batch, or one control entry. */
   List<PendingWrite> nextGroup() {
     List<PendingWrite> group = new ArrayList<>();
     int groupBytes = 0;
@@ -63,9 +57,7 @@ final class PendingQueue {
     return group;
   }
 
-  /**
-   * Builds a group's entry; null if the group has only duplicates.
-   */
+  /** Builds a group's entry; null if the group has only duplicates. */
   static @Nullable JournalEntry entryOf(List<PendingWrite> group) {
     JournalEntry control = group.get(0).control();
     if (control != null) {

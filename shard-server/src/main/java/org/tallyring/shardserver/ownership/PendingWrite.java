@@ -5,9 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 
-/**
- * A queued write: a batch, a duplicate that waits for its original, or a control entry.
- */
+/** A queued write: a batch, a duplicate that waits for its original, or a control entry. */
 record PendingWrite(
     @Nullable Submission submission,
     @Nullable AcceptedBatch batch,
@@ -24,9 +22,7 @@ record PendingWrite(
     return control(entry, null);
   }
 
-  /**
-   * A control entry with a future that completes when it is applied.
-   */
+  /** A control entry with a future that completes when it is applied. */
   static PendingWrite control(JournalEntry entry, @Nullable CompletableFuture<Void> applied) {
     return new PendingWrite(null, null, entry, applied, entry.getSerializedSize(), 0);
   }

@@ -14,33 +14,25 @@ final class QueryDispatcher {
 
   private final Executor loop;
 
-  /**
-   * The query target; the previous term's until the current one serves.
-   */
+  /** The query target; the previous term's until the current one serves. */
   private volatile @Nullable RangeQueries open;
 
   QueryDispatcher(Executor loop) {
     this.loop = loop;
   }
 
-  /**
-   * Ends the current target and replaces it.
-   */
+  /** Ends the current target and replaces it. */
   void begin(RangeQueries queries) {
     end();
     open = queries;
   }
 
-  /**
-   * Uses a target that is shared with another term.
-   */
+  /** Uses a target that is shared with another term. */
   void borrow(RangeQueries queries) {
     open = queries;
   }
 
-  /**
-   * Stops serving queries.
-   */
+  /** Stops serving queries. */
   void end() {
     RangeQueries ended = open;
     if (ended != null) {
@@ -49,16 +41,12 @@ final class QueryDispatcher {
     }
   }
 
-  /**
-   * The query target; null if there is none.
-   */
+  /** The query target; null if there is none. */
   @Nullable RangeQueries present() {
     return open;
   }
 
-  /**
-   * Runs a query; null if the range is not readable.
-   */
+  /** Runs a query; null if the range is not readable. */
   <T> CompletableFuture<@Nullable T> ask(
       Function<RangeQueries, CompletableFuture<@Nullable T>> query) {
     return onLoop(
@@ -71,9 +59,7 @@ final class QueryDispatcher {
         });
   }
 
-  /**
-   * Runs a query on the loop. An exception fails only that query's future.
-   */
+  /** Runs a query on the loop. An exception fails only that query's future. */
   <T> CompletableFuture<@Nullable T> onLoop(Supplier<CompletableFuture<@Nullable T>> query) {
     CompletableFuture<@Nullable T> response = new CompletableFuture<>();
     loop.execute(

@@ -3,8 +3,8 @@ package org.tallyring.shardserver.ownership;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.tallyring.shardserver.engine.MetricAccount;
-import org.tallyring.shardserver.engine.MetricTally;
+import org.tallyring.shardserver.engine.MetricCounters;
+import org.tallyring.shardserver.engine.MetricSummary;
 import org.tallyring.shardserver.engine.RangeEngine;
 
 /**
@@ -19,45 +19,40 @@ final class RangeAccounts {
 
   /**
    * The size of a range.
+   *
    * @param metrics all metrics ever counted in it
    * @param keys distinct keys, over all namespaces
    */
-  record Balance(List<MetricAccount> metrics, long keys, Map<String, Long> eventIdDiskBytes) {}
+  record Balance(List<MetricSummary> metrics, long keys, Map<String, Long> eventIdDiskBytes) {}
 
   private record Counted(long namespaceUid, String metric) {
-    static Counted of(MetricTally tally) {
+    static Counted of(MetricCounters tally) {
       return new Counted(tally.namespaceUid(), tally.metric());
     }
   }
 
   private final RangeEngine engine;
   private final ShardMeters meters;
-  private Map<Counted, MetricTally> last = new HashMap<>();
+  private Map<Counted, MetricCounters> last = new HashMap<>();
 
-  /**
-   * Uses the engine's current totals as the baseline.
-   */
+  /** Uses the engine's current totals as the baseline. */
   RangeAccounts(RangeEngine engine, ShardMeters meters) {
     this.engine = engine;
     this.meters = meters;
     engine.tallies().forEach(tally -> last.put(Counted.of(tally), tally));
   }
 
-  /**
-   * Adds the growth since the last call to the counters.
-   */
+  /** Adds the growth since the last call to the counters. */
   void raiseCounters() {
-    Map<Counted, MetricTally> next = new HashMap<>();
-    for (MetricTally tally : engine.tallies()) {
+    Map<Counted, MetricCounters> next = new HashMap<>();
+    for (MetricCounters tally : engine.tallies()) {
       meters.metrics().grew(last.get(Counted.of(tally)), tally);
       next.put(Counted.of(tally), tally);
     }
     last = next;
   }
 
-  /**
-   * Updates the counters and measures the range. Slow, see {@link RangeEngine#accounts}.
-   */
+  /** Updates the counters and measures the range. Slow, see {@link RangeEngine#accounts}. */
   Balance balance() {
     raiseCounters();
     return new Balance(engine.accounts(), engine.keys(), engine.history().eventIdDiskBytes());

@@ -22,9 +22,7 @@ public final class RangeAudit {
 
   private static final Logger log = LoggerFactory.getLogger(RangeAudit.class);
 
-  /**
-   * Verification is retried because it fails briefly after the journal rolls.
-   */
+  /** Verification is retried because it fails briefly after the journal rolls. */
   private static final int ATTEMPTS = 5;
 
   private static final long RETRY_MILLIS = 200;
@@ -37,6 +35,7 @@ public final class RangeAudit {
 
   /**
    * Creates an idle auditor.
+   *
    * @param executor applies entries and compares states; must not be a range's loop
    * @param scheduler runs retries
    */
@@ -117,9 +116,7 @@ public final class RangeAudit {
             .thenApply(done -> done);
   }
 
-  /**
-   * The journal of a range up to its last applied entry; null if the range is not serving.
-   */
+  /** The journal of a range up to its last applied entry; null if the range is not serving. */
   public CompletableFuture<@Nullable AppliedJournal> journal(OwnedRange range) {
     // Read the position first, so that the range's record includes its segment.
     return range

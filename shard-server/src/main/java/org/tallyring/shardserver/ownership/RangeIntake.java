@@ -66,14 +66,10 @@ final class RangeIntake {
 
   private static final long TIME_EVERY_MILLIS = 1_000;
 
-  /**
-   * Clients retry within a second, and alerts wait longer than a minute.
-   */
+  /** Clients retry within a second, and alerts wait longer than a minute. */
   private static final long AFTER_MOVE_MILLIS = 60_000;
 
-  /**
-   * Bytes reserved for a batch's framing in an entry.
-   */
+  /** Bytes reserved for a batch's framing in an entry. */
   private static final int ENVELOPE_BYTES = 256;
 
   private final int rangeId;
@@ -94,21 +90,15 @@ final class RangeIntake {
   private final AdmittedEventIds admittedEventIds = new AdmittedEventIds();
   private final AdmittedDecrements admittedDecrements = new AdmittedDecrements();
 
-  /**
-   * Scratch space for the batch being admitted.
-   */
+  /** Scratch space for the batch being admitted. */
   private final BatchColumns columns = new BatchColumns();
 
   private final List<CompletableFuture<Void>> drains = new ArrayList<>();
 
-  /**
-   * An upper bound on the sum of absolute deltas in flight; reset when nothing is in flight.
-   */
+  /** An upper bound on the sum of absolute deltas in flight; reset when nothing is in flight. */
   private long absoluteSumPending;
 
-  /**
-   * Whether an in-flight batch may add keys that the engine does not have yet.
-   */
+  /** Whether an in-flight batch may add keys that the engine does not have yet. */
   private boolean newKeysInFlight;
 
   /** The batch whose event ids are being looked up; later ones wait behind it. */
@@ -155,9 +145,7 @@ final class RangeIntake {
     this.limits = new RangeLimits(engine, quotas);
   }
 
-  /**
-   * Admits or rejects a batch. The response goes to the submission's callback.
-   */
+  /** Admits or rejects a batch. The response goes to the submission's callback. */
   void submit(Submission submission) {
     if (groupAppend.isOver()) {
       submission.answer(BatchResponses.recovering(rangeId));
@@ -188,9 +176,7 @@ final class RangeIntake {
     return applied;
   }
 
-  /**
-   * Journals the deletion of a namespace.
-   */
+  /** Journals the deletion of a namespace. */
   void deleteNamespace(long namespaceUid) {
     if (groupAppend.isOver()) {
       return;
@@ -211,7 +197,7 @@ final class RangeIntake {
     long now = clock.millis();
     if (!groupAppend.isOver() && Elapsed.atLeast(TIME_EVERY_MILLIS, timePassedAtMillis, now)) {
       timePassedAtMillis = now;
-      JournalEntry time = engine.passageOfTime(now);
+      JournalEntry time = engine.clockEntry(now);
       if (time != null) {
         enqueue(PendingWrite.control(time));
         flush();
@@ -219,9 +205,7 @@ final class RangeIntake {
     }
   }
 
-  /**
-   * Journals newer definitions of the namespaces that the range holds.
-   */
+  /** Journals newer definitions of the namespaces that the range holds. */
   void redefineNamespaces(Collection<NamespaceDefinition> namespaces) {
     if (groupAppend.isOver()) {
       return;
@@ -235,9 +219,7 @@ final class RangeIntake {
     flush();
   }
 
-  /**
-   * Queues a definition unless the same or a newer revision is applied or pending.
-   */
+  /** Queues a definition unless the same or a newer revision is applied or pending. */
   private void define(NamespaceDefinition namespace) {
     if (definitions.takeIfNewer(namespace)) {
       enqueue(
@@ -350,9 +332,7 @@ final class RangeIntake {
     flush();
   }
 
-  /**
-   * Handles a duplicate, a sequence gap or an expired session, and returns whether it did.
-   */
+  /** Handles a duplicate, a sequence gap or an expired session, and returns whether it did. */
   private boolean handledBySequence(Submission submission) {
     ByteString session = submission.sessionId();
     long sequence = submission.batch().sequence();
@@ -495,9 +475,7 @@ final class RangeIntake {
     completeDrains();
   }
 
-  /**
-   * Acknowledges an applied group, while the engine still has the outcomes of its rows.
-   */
+  /** Acknowledges an applied group, while the engine still has the outcomes of its rows. */
   private void acknowledgeAll(List<PendingWrite> group) {
     int batch = 0;
     for (PendingWrite pending : group) {
@@ -522,9 +500,7 @@ final class RangeIntake {
     }
   }
 
-  /**
-   * Acknowledges a duplicate whose original is applied, or completes a control entry.
-   */
+  /** Acknowledges a duplicate whose original is applied, or completes a control entry. */
   private static void finishDuplicateOrControl(PendingWrite pending) {
     Submission submission = pending.submission();
     if (submission != null) {

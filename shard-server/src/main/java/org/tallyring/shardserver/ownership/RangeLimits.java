@@ -26,17 +26,13 @@ final class RangeLimits {
 
   private static final int[] NO_ROWS = {};
 
-  /**
-   * The new keys of an in-flight batch.
-   */
+  /** The new keys of an in-flight batch. */
   private record Arrival(Submission with, long namespaceUid, Set<ByteString> keys) {}
 
   private final RangeEngine engine;
   private final Quotas quotas;
 
-  /**
-   * In apply order; only for namespaces with a key limit.
-   */
+  /** In apply order; only for namespaces with a key limit. */
   private final ArrayDeque<Arrival> arrivals = new ArrayDeque<>();
 
   /** The keys of the arrivals, by namespace. */
@@ -47,9 +43,7 @@ final class RangeLimits {
     this.quotas = quotas;
   }
 
-  /**
-   * The rate limit rejection for these increments; null if they are admitted.
-   */
+  /** The rate limit rejection for these increments; null if they are admitted. */
   RecordStreamResponse.@Nullable Builder refusal(NamespaceDefinition namespace, long increments) {
     long nanos = quotas.of(namespace).waitNanos(namespace.getLimits(), increments);
     return nanos == 0
@@ -59,6 +53,7 @@ final class RangeLimits {
 
   /**
    * Reserves quota for the new keys of a batch that is about to be journaled.
+   *
    * @return the rows whose keys exceed the quota, ascending; if there are any, nothing is reserved
    */
   int[] takeKeys(NamespaceDefinition namespace, Submission submission, BatchColumns columns) {
@@ -80,14 +75,16 @@ final class RangeLimits {
     long room =
         quotas
             .of(uid)
-            .takeKeys(namespace.getLimits(), engine, engine.keys(uid) + known.size(), newKeys.size());
+            .takeKeys(
+                namespace.getLimits(), engine, engine.keys(uid) + known.size(), newKeys.size());
     if (room >= newKeys.size()) {
       arrivals.add(new Arrival(submission, uid, newKeys));
       arriving.computeIfAbsent(uid, none -> new HashSet<>()).addAll(newKeys);
       return NO_ROWS;
     }
     // The first keys will fit when the batch is retried without the others.
-    Set<ByteString> rejected = new HashSet<>(List.copyOf(newKeys).subList((int) room, newKeys.size()));
+    Set<ByteString> rejected =
+        new HashSet<>(List.copyOf(newKeys).subList((int) room, newKeys.size()));
     int[] full = new int[rows.length];
     int count = 0;
     for (int i = 0; i < rows.length; i++) {
@@ -98,16 +95,12 @@ final class RangeLimits {
     return Arrays.copyOf(full, count);
   }
 
-  /**
-   * Charges an admitted batch to the rate limit.
-   */
+  /** Charges an admitted batch to the rate limit. */
   void take(NamespaceDefinition namespace, long increments) {
     quotas.of(namespace).take(namespace.getLimits(), increments);
   }
 
-  /**
-   * Stops tracking a batch's new keys, which the engine now has.
-   */
+  /** Stops tracking a batch's new keys, which the engine now has. */
   @SuppressWarnings("ReferenceEquality") // A duplicate can be equal, but added no keys.
   void applied(Submission submission) {
     Arrival first = arrivals.peek();
@@ -122,9 +115,7 @@ final class RangeLimits {
     }
   }
 
-  /**
-   * Reports the namespace's key count in this range to its quota, if it has a key limit.
-   */
+  /** Reports the namespace's key count in this range to its quota, if it has a key limit. */
   void look(NamespaceDefinition namespace) {
     if (namespace.getLimits().hasMaxKeys()) {
       long uid = namespace.getUid();

@@ -28,6 +28,7 @@ public final class RangeLoops implements AutoCloseable {
 
   /**
    * Starts the loops.
+   *
    * @param name the thread name prefix
    * @param count the number of loops; 0 for one per core
    */
@@ -46,16 +47,12 @@ public final class RangeLoops implements AutoCloseable {
     snapshotThrottle = new SnapshotThrottle(snapshotWriter, System::nanoTime);
   }
 
-  /**
-   * The loop that a range is permanently pinned to.
-   */
+  /** The loop that a range is permanently pinned to. */
   ExecutorService loopOf(int rangeId) {
     return loops.get(rangeId % loops.size());
   }
 
-  /**
-   * Restores snapshots and replays journals.
-   */
+  /** Restores snapshots and replays journals. */
   ExecutorService replayer() {
     return replayer;
   }

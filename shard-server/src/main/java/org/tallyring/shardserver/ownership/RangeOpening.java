@@ -42,6 +42,7 @@ final class RangeOpening {
 
   /**
    * Creates an opening that has read nothing yet.
+   *
    * @param replayer rebuilds the engine
    * @param reservation tracks the state's memory
    * @param snapshots tracks the length of the replay
@@ -62,54 +63,40 @@ final class RangeOpening {
     this.engine = new RangeEngine(rangeId);
   }
 
-  /**
-   * Opens the journal, fencing any current owner.
-   */
+  /** Opens the journal, fencing any current owner. */
   CompletableFuture<Opened> open(RangeJournals journals, List<JournalEntry> discards) {
     return opened(
         withInitialRanking(
             journals.open(rangeId, shardId, new Rebuild(journals.history(), discards), replayer)));
   }
 
-  /**
-   * Starts reading the journal while its owner still writes. An alternative to {@link #open}.
-   */
+  /** Starts reading the journal while its owner still writes. An alternative to {@link #open}. */
   void follow(RangeJournals journals) {
     follower =
         journals.follow(rangeId, shardId, new Rebuild(journals.history(), List.of()), replayer);
   }
 
-  /**
-   * Replays the owner's new entries, and completes with their number.
-   */
+  /** Replays the owner's new entries, and completes with their number. */
   CompletableFuture<Long> advance() {
     return withInitialRanking(followed().advance());
   }
 
-  /**
-   * Does the slow part of the takeover in advance.
-   */
+  /** Does the slow part of the takeover in advance. */
   CompletableFuture<Void> prepare() {
     return followed().prepare();
   }
 
-  /**
-   * Takes over the followed journal, as {@link #open} does.
-   */
+  /** Takes over the followed journal, as {@link #open} does. */
   CompletableFuture<Opened> take() {
     return opened(followed().take());
   }
 
-  /**
-   * Takes over the followed journal after its owner has closed it.
-   */
+  /** Takes over the followed journal after its owner has closed it. */
   CompletableFuture<Opened> takeHandedOff() {
     return opened(followed().takeHandedOff());
   }
 
-  /**
-   * Stops following, and discards what was prepared.
-   */
+  /** Stops following, and discards what was prepared. */
   void stop() {
     followed().stop();
   }
@@ -122,9 +109,7 @@ final class RangeOpening {
     return journal.thenApply(open -> new Opened(engine, open, applied));
   }
 
-  /**
-   * Computes the first ranking off the loop, so that it does not delay other ranges.
-   */
+  /** Computes the first ranking off the loop, so that it does not delay other ranges. */
   private <T> CompletableFuture<T> withInitialRanking(CompletableFuture<T> rebuilt) {
     return rebuilt.thenApplyAsync(
         result -> {

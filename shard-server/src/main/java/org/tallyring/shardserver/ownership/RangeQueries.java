@@ -20,14 +20,10 @@ import org.tallyring.topology.window.Elapsed;
  */
 final class RangeQueries {
 
-  /**
-   * The maximum length of a published ranking.
-   */
+  /** The maximum length of a published ranking. */
   private static final int PUBLISHED_K = Limits.RANKED_KEYS;
 
-  /**
-   * The minimum interval between recomputations, however many collectors poll.
-   */
+  /** The minimum interval between recomputations, however many collectors poll. */
   static final Duration PUBLISH_EVERY = Duration.ofMillis(200);
 
   private final RangeEngine engine;
@@ -38,11 +34,12 @@ final class RangeQueries {
   private final long publishedBytes;
 
   private @Nullable PublishedRankings latest;
-  private RankingFloors latestFloors = RankingFloors.OF_NOTHING;
+  private RankingFloors latestFloors = RankingFloors.NO_FLOORS;
   private boolean ended;
 
   /**
    * Creates the queries of a term that starts serving.
+   *
    * @param publishedBytes the memory limit for published rankings
    */
   RangeQueries(
@@ -67,16 +64,12 @@ final class RangeQueries {
     engine.publish(clock.millis(), PUBLISHED_K);
   }
 
-  /**
-   * The epoch of the term that built this state.
-   */
+  /** The epoch of the term that built this state. */
   long epoch() {
     return epoch;
   }
 
-  /**
-   * Runs a query, which may be retried; null if this ends first.
-   */
+  /** Runs a query, which may be retried; null if this ends first. */
   <T> CompletableFuture<@Nullable T> ask(Function<RangeEngine, T> query) {
     return queries.run(() -> query.apply(engine));
   }
@@ -101,9 +94,7 @@ final class RangeQueries {
     return ended;
   }
 
-  /**
-   * Stops serving. Queries in progress complete with null.
-   */
+  /** Stops serving. Queries in progress complete with null. */
   void end() {
     ended = true;
   }

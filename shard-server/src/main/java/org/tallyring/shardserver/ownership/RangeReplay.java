@@ -28,9 +28,7 @@ import org.tallyring.shardserver.ownership.RangeVerification.Mismatch;
  */
 final class RangeReplay {
 
-  /**
-   * The stored journal is corrupt or cannot be applied. Not retryable.
-   */
+  /** The stored journal is corrupt or cannot be applied. Not retryable. */
   static final class ReplayException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

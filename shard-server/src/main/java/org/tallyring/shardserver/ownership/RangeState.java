@@ -3,36 +3,24 @@ package org.tallyring.shardserver.ownership;
 import java.util.EnumSet;
 import java.util.Set;
 
-/**
- * The lifecycle state of a range on a shard. A term starts as following or recovering.
- */
+/** The lifecycle state of a range on a shard. A term starts as following or recovering. */
 public enum RangeState {
   /** Another shard serves the range, and its journal is replayed here without disturbing it. */
   FOLLOWING,
-  /**
-   * The journal is being fenced and replayed; the range is not serving yet.
-   */
+  /** The journal is being fenced and replayed; the range is not serving yet. */
   RECOVERING,
-  /**
-   * The range accepts increments and serves reads.
-   */
+  /** The range accepts increments and serves reads. */
   SERVING,
-  /**
-   * The range rejects new writes and finishes those in flight before it moves.
-   */
+  /** The range rejects new writes and finishes those in flight before it moves. */
   HANDING_OFF,
   /**
    * The journal was fenced, usually by a newer owner. Writes in flight are in doubt, and the next
    * view determines the owner.
    */
   FENCED,
-  /**
-   * An append, the opening of the journal or the engine failed. Writes in flight are in doubt.
-   */
+  /** An append, the opening of the journal or the engine failed. Writes in flight are in doubt. */
   LOST,
-  /**
-   * The term has ended. Owning the range again requires a new term.
-   */
+  /** The term has ended. Owning the range again requires a new term. */
   RELEASED;
 
   /** The states that may follow this one. */
@@ -49,6 +37,7 @@ public enum RangeState {
 
   /**
    * Validates a transition and returns its target.
+   *
    * @throws IllegalStateException if the transition is illegal
    */
   RangeState to(RangeState target) {

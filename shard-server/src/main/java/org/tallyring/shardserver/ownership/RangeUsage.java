@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import org.tallyring.proto.v1.RangeStatus;
-import org.tallyring.shardserver.engine.MetricAccount;
+import org.tallyring.shardserver.engine.MetricSummary;
 
 /**
  * Measures a range's increment rate over about the last minute of this term, and the memory of its
@@ -14,9 +14,7 @@ final class RangeUsage {
 
   static final long SPAN_MILLIS = 60_000;
 
-  /**
-   * The minimum interval between samples.
-   */
+  /** The minimum interval between samples. */
   static final long STEP_MILLIS = 5_000;
 
   private record Sample(long atMillis, long increments) {}
@@ -28,10 +26,8 @@ final class RangeUsage {
     samples.add(new Sample(nowMillis, increments));
   }
 
-  /**
-   * Samples the total number of increments and the size of the metrics.
-   */
-  void measure(long increments, List<MetricAccount> metrics, long nowMillis) {
+  /** Samples the total number of increments and the size of the metrics. */
+  void measure(long increments, List<MetricSummary> metrics, long nowMillis) {
     bytes = metrics.stream().mapToLong(metric -> metric.stats().bytes()).sum();
     Sample newest = samples.getLast();
     if (nowMillis < newest.atMillis()) {

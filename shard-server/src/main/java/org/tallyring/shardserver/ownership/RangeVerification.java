@@ -7,10 +7,11 @@ import org.tallyring.shardserver.journal.Position;
 
 /**
  * The result of comparing a range's live state and snapshots with a replay of its journal.
+ *
  * @param rangeId the range
  * @param epoch the epoch of the term whose live state was compared
  * @param from the snapshot that the replay started after; {@link Position#START} for the whole
- * journal
+ *     journal
  * @param upTo the last entry in the live state
  * @param entries the number of entries replayed
  * @param keys the number of keys in the live state
@@ -29,13 +30,12 @@ public record RangeVerification(
     long mismatchCount,
     List<Mismatch> mismatches) {
 
-  /**
-   * The maximum number of mismatches listed.
-   */
+  /** The maximum number of mismatches listed. */
   static final int MAX_LISTED_MISMATCHES = 20;
 
   /**
    * A difference between a state and the replay.
+   *
    * @param snapshot the position of the stored snapshot; empty for the live state
    * @param difference the difference
    */

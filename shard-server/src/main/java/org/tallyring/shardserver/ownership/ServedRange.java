@@ -3,7 +3,7 @@ package org.tallyring.shardserver.ownership;
 import java.time.InstantSource;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -54,25 +54,19 @@ final class ServedRange {
     applied = position;
   }
 
-  /**
-   * Adds the growth since the last call to the shard's counters.
-   */
+  /** Adds the growth since the last call to the shard's counters. */
   void countAccounts() {
     accounts.raiseCounters();
   }
 
-  /**
-   * Updates the counters and measures the range.
-   */
+  /** Updates the counters and measures the range. */
   RangeAccounts.Balance balance() {
     RangeAccounts.Balance balance = accounts.balance();
     usage.measure(engine.increments(), balance.metrics(), clock.millis());
     return balance;
   }
 
-  /**
-   * The range's status, without its id, owner and state.
-   */
+  /** The range's status, without its id, owner and state. */
   RangeStatus.Builder status() {
     JournalHealth health = journal.health();
     RangeStatus.Builder status =
@@ -89,9 +83,7 @@ final class ServedRange {
     return status;
   }
 
-  /**
-   * Captures the current state.
-   */
+  /** Captures the current state. */
   RangeCut cut() {
     int maxChunkBytes = journal.maxEntryBytes();
     return new RangeCut(
@@ -103,11 +95,9 @@ final class ServedRange {
         engine.history().files());
   }
 
-  /**
-   * Captures a namespace, to be serialized on another thread.
-   */
+  /** Captures a namespace, to be serialized on another thread. */
   NamespaceCut cut(long namespaceUid, int maxChunkBytes) {
-    SnapshotCut cut = engine.cutNamespace(namespaceUid, maxChunkBytes);
+    CapturedSnapshot cut = engine.captureNamespace(namespaceUid, maxChunkBytes);
     return new NamespaceCut(
         applied,
         journal.epoch(),

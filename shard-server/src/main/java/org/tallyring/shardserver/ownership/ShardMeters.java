@@ -30,9 +30,7 @@ import org.tallyring.shardserver.engine.event.EventPage;
  */
 public final class ShardMeters {
 
-  /**
-   * The observable states. A range in any other state is dropped at once.
-   */
+  /** The observable states. A range in any other state is dropped at once. */
   private static final List<RangeState> STATES =
       List.of(
           RangeState.FOLLOWING, RangeState.RECOVERING, RangeState.SERVING, RangeState.HANDING_OFF);
@@ -136,9 +134,7 @@ public final class ShardMeters {
         .register(registry);
   }
 
-  /**
-   * Registers a gauge of the number of ranges per state.
-   */
+  /** Registers a gauge of the number of ranges per state. */
   void ranges(ToIntFunction<RangeState> inState) {
     for (RangeState state : STATES) {
       Gauge.builder("tallyring.ranges", () -> inState.applyAsInt(state))
@@ -148,9 +144,7 @@ public final class ShardMeters {
     }
   }
 
-  /**
-   * Wraps a submission so that its response is recorded before it is sent.
-   */
+  /** Wraps a submission so that its response is recorded before it is sent. */
   Submission counting(Submission submission) {
     Timer.Sample begun = begin();
     return new Submission(
@@ -206,9 +200,7 @@ public final class ShardMeters {
     return Timer.start(registry);
   }
 
-  /**
-   * Records the latency of a durable append.
-   */
+  /** Records the latency of a durable append. */
   void appended(Timer.Sample since) {
     since.stop(appends);
   }
@@ -220,6 +212,7 @@ public final class ShardMeters {
 
   /**
    * Records how long a handed-off range was unavailable, and returns that in milliseconds.
+   *
    * @param stoppedMillis the unavailability that the previous owner reported
    * @param reportedNanos when it reported that
    */
@@ -229,16 +222,12 @@ public final class ShardMeters {
     return millis;
   }
 
-  /**
-   * Records the duration of a stored or failed snapshot.
-   */
+  /** Records the duration of a stored or failed snapshot. */
   void snapshotted(Timer.Sample since, boolean stored) {
     since.stop(stored ? storedSnapshots : failedSnapshots);
   }
 
-  /**
-   * Counts a range that was lost or could not be opened.
-   */
+  /** Counts a range that was lost or could not be opened. */
   void lost() {
     lostRanges.increment();
   }
@@ -247,9 +236,7 @@ public final class ShardMeters {
     mismatches.increment(count);
   }
 
-  /**
-   * Counts the missed events of a page delivered to a watcher.
-   */
+  /** Counts the missed events of a page delivered to a watcher. */
   void handedOver(EventPage page) {
     missedEvents.increment(page.missed() + page.missedHits());
   }

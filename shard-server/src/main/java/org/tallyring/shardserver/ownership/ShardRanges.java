@@ -48,9 +48,7 @@ public final class ShardRanges {
    */
   private static final int MAX_CONCURRENT_HAND_OFFS = 1;
 
-  /**
-   * The retry delay for a range that did not fit in memory.
-   */
+  /** The retry delay for a range that did not fit in memory. */
   private static final long MEMORY_RETRY_MILLIS = 5_000;
 
   private final String shardId;
@@ -72,19 +70,13 @@ public final class ShardRanges {
 
   private final Map<Integer, OwnedRange> held = new ConcurrentHashMap<>();
 
-  /**
-   * Ranges that other shards still serve and will hand off.
-   */
+  /** Ranges that other shards still serve and will hand off. */
   private final Map<Integer, HandOff> incoming = new ConcurrentHashMap<>();
 
-  /**
-   * Ranges in the last step of a hand-off: held, but not serving yet.
-   */
+  /** Ranges in the last step of a hand-off: held, but not serving yet. */
   private final Set<OwnedRange> arriving = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Released ranges whose journals are not closed yet.
-   */
+  /** Released ranges whose journals are not closed yet. */
   private final Map<OwnedRange, CompletableFuture<Optional<HandOffResult>>> leaving =
       new ConcurrentHashMap<>();
 
@@ -96,6 +88,7 @@ public final class ShardRanges {
 
   /**
    * Starts without ranges; {@link #reconcile} opens them.
+   *
    * @param scheduler runs retries
    */
   public ShardRanges(
@@ -123,9 +116,7 @@ public final class ShardRanges {
         StateMemory.ofProcess());
   }
 
-  /**
-   * Uses the given memory budget instead of the process's.
-   */
+  /** Uses the given memory budget instead of the process's. */
   ShardRanges(
       String shardId,
       RangeTable table,
@@ -227,9 +218,7 @@ public final class ShardRanges {
     }
   }
 
-  /**
-   * Opens a range that no live shard serves, or starts its hand-off.
-   */
+  /** Opens a range that no live shard serves, or starts its hand-off. */
   private void fetch(int rangeId, ClusterView view) {
     RangeRecord record = view.ranges().get(rangeId);
     String owner = record.getOwner();
@@ -283,7 +272,8 @@ public final class ShardRanges {
     }
     if (!memoryRetryScheduled) {
       memoryRetryScheduled = true;
-      scheduler.schedule(this::retryAfterMemoryShortage, MEMORY_RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      scheduler.schedule(
+          this::retryAfterMemoryShortage, MEMORY_RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
     return false;
   }
@@ -316,9 +306,7 @@ public final class ShardRanges {
         this::afterLoss);
   }
 
-  /**
-   * Takes over a followed range, unless it is no longer wanted.
-   */
+  /** Takes over a followed range, unless it is no longer wanted. */
   private CompletableFuture<Void> take(HandOff handOff, Optional<HandOffResult> handedOff) {
     OwnedRange range = handOff.range();
     synchronized (this) {
@@ -331,9 +319,7 @@ public final class ShardRanges {
     return range.term().take(handedOff).thenRun(() -> opened(range)).thenRun(this::fetchNext);
   }
 
-  /**
-   * Acquires more assigned ranges, now that a hand-off slot or memory may be free.
-   */
+  /** Acquires more assigned ranges, now that a hand-off slot or memory may be free. */
   private synchronized void fetchNext() {
     if (latest != null && !closed) {
       fetchMissing(latest);
@@ -365,11 +351,12 @@ public final class ShardRanges {
 
   /**
    * Hands off a range to the shard that it is assigned to.
+   *
    * @param epoch this shard's epoch, as the requester knows it
    * @param to the requesting shard
    * @return completes when the journal is closed, with the state that the requester must match;
-   * empty if this shard does not serve the range. Fails with {@link HandOffRefusedException} if it
-   * keeps serving
+   *     empty if this shard does not serve the range. Fails with {@link HandOffRefusedException} if
+   *     it keeps serving
    */
   public synchronized CompletableFuture<Optional<HandOffResult>> handOff(
       int rangeId, long epoch, String to) {
@@ -402,9 +389,7 @@ public final class ShardRanges {
     return release(range);
   }
 
-  /**
-   * Schedules the reopening of a lost range. One that is still readable stays held until then.
-   */
+  /** Schedules the reopening of a lost range. One that is still readable stays held until then. */
   private synchronized void afterLoss(OwnedRange range) {
     if (range.term().queriesLeft() == null || closed) {
       held.remove(range.rangeId(), range);
@@ -424,9 +409,7 @@ public final class ShardRanges {
     }
   }
 
-  /**
-   * Tries to make a read-only range writable again.
-   */
+  /** Tries to make a read-only range writable again. */
   private void reopen(OwnedRange range) {
     RangeQueries left = range.term().queriesLeft();
     if (left != null && !closed) {
@@ -441,16 +424,12 @@ public final class ShardRanges {
     all().forEach(range -> range.term().maintain());
   }
 
-  /**
-   * Signals changes in this shard's ranges.
-   */
+  /** Signals changes in this shard's ranges. */
   public ChangeNotifier news() {
     return news;
   }
 
-  /**
-   * The number of ranges in the cluster.
-   */
+  /** The number of ranges in the cluster. */
   public int rangeCount() {
     return table.rangeCount();
   }
@@ -502,9 +481,7 @@ public final class ShardRanges {
     return latest == null ? Map.of() : latest.namespaces();
   }
 
-  /**
-   * Releases all ranges and opens no more. Completes when all journals are closed.
-   */
+  /** Releases all ranges and opens no more. Completes when all journals are closed. */
   public CompletableFuture<Void> close() {
     synchronized (this) {
       closed = true;

@@ -36,14 +36,10 @@ final class SnapshotSchedule {
 
   private static final Logger log = LoggerFactory.getLogger(SnapshotSchedule.class);
 
-  /**
-   * The retry delay after a failed snapshot.
-   */
+  /** The retry delay after a failed snapshot. */
   private static final long RETRY_MILLIS = 10_000;
 
-  /**
-   * The minimum interval after a snapshot before entry count or a deletion triggers the next.
-   */
+  /** The minimum interval after a snapshot before entry count or a deletion triggers the next. */
   private static final long MIN_INTERVAL_MILLIS = 15_000;
 
   /**
@@ -64,9 +60,7 @@ final class SnapshotSchedule {
   /** Whether a frozen head is still on the heap, because its flush has not ended or has failed. */
   private boolean unflushed;
 
-  /**
-   * The value of {@link RangeEngine#deletions} at the last capture.
-   */
+  /** The value of {@link RangeEngine#deletions} at the last capture. */
   private long deletions;
 
   private boolean inProgress;
@@ -75,15 +69,14 @@ final class SnapshotSchedule {
   private long begunAtMillis = Elapsed.LONG_AGO;
   private long storedAtMillis = Elapsed.LONG_AGO;
 
-  /**
-   * The number of entries since the last snapshot, and that snapshot's size.
-   */
+  /** The number of entries since the last snapshot, and that snapshot's size. */
   private long entries;
 
   private long snapshotBytes;
 
   /**
    * Creates the schedule of one term.
+   *
    * @param throttle throttles and runs the serialization
    * @param serving whether the range still serves, so that a failed snapshot matters
    */
@@ -106,9 +99,7 @@ final class SnapshotSchedule {
     this.serving = serving;
   }
 
-  /**
-   * Resets the counts after a restore from a snapshot.
-   */
+  /** Resets the counts after a restore from a snapshot. */
   void restored(List<byte[]> chunks) {
     entries = 0;
     snapshotBytes = bytes(chunks);
@@ -119,23 +110,17 @@ final class SnapshotSchedule {
     erasure.replayed(entry);
   }
 
-  /**
-   * Called when the range starts serving.
-   */
+  /** Called when the range starts serving. */
   void serve(ServedRange range) {
     erasure.serve(range);
   }
 
-  /**
-   * Parts that share one stored entry count as one, because they cost one read.
-   */
+  /** Parts that share one stored entry count as one, because they cost one read. */
   private void count(Position position) {
     entries += position.part() == 0 ? 1 : 0;
   }
 
-  /**
-   * Counts an applied entry, and takes a snapshot if one is due.
-   */
+  /** Counts an applied entry, and takes a snapshot if one is due. */
   void applied(ServedRange range, JournalEntry entry) {
     count(range.applied());
     erasure.applied(range, entry, clock.millis());
@@ -254,9 +239,7 @@ final class SnapshotSchedule {
                 && entries >= settings.snapshotEntries()));
   }
 
-  /**
-   * Stores the serialized snapshot while the loop keeps applying entries.
-   */
+  /** Stores the serialized snapshot while the loop keeps applying entries. */
   private void store(
       ServedRange range, Checkpoint checkpoint, CompletableFuture<List<byte[]>> written) {
     Position position = range.applied();

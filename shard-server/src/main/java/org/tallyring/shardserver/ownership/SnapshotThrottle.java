@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
 /**
@@ -28,9 +28,7 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
  */
 final class SnapshotThrottle {
 
-  /**
-   * The pause as a multiple of the serialization time.
-   */
+  /** The pause as a multiple of the serialization time. */
   private static final int PAUSE_FACTOR = 20;
 
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -45,6 +43,7 @@ final class SnapshotThrottle {
 
   /**
    * Uses the process's memory budget.
+   *
    * @param writer serializes snapshots
    * @param nanoTime a monotonic clock
    */
@@ -59,9 +58,7 @@ final class SnapshotThrottle {
     freeAtNanos = nanoTime.getAsLong();
   }
 
-  /**
-   * Takes the turn, which {@link #write} ends; false if it is unavailable or during a pause.
-   */
+  /** Takes the turn, which {@link #write} ends; false if it is unavailable or during a pause. */
   synchronized boolean take() {
     if (!isFree() || hasFlushes() || nanoTime.getAsLong() - freeAtNanos < 0) {
       return false;
@@ -121,10 +118,11 @@ final class SnapshotThrottle {
 
   /**
    * Captures the state on the calling thread, and serializes it on the writer.
+   *
    * @return the chunks for {@link #store}, which is not part of the turn
    */
-  CompletableFuture<List<byte[]>> write(Supplier<SnapshotCut> capture) {
-    SnapshotCut cut;
+  CompletableFuture<List<byte[]>> write(Supplier<CapturedSnapshot> capture) {
+    CapturedSnapshot cut;
     try {
       cut = capture.get();
     } catch (RuntimeException | Error e) {
@@ -134,9 +132,7 @@ final class SnapshotThrottle {
     return CompletableFuture.supplyAsync(() -> written(cut), writer);
   }
 
-  /**
-   * Stores the chunks, counting them against the memory budget until that completes.
-   */
+  /** Stores the chunks, counting them against the memory budget until that completes. */
   <T> CompletableFuture<T> store(
       List<byte[]> chunks, Function<List<byte[]>, CompletableFuture<T>> storing) {
     long bytes = chunks.stream().mapToLong(chunk -> chunk.length).sum();
@@ -150,7 +146,7 @@ final class SnapshotThrottle {
             });
   }
 
-  private List<byte[]> written(SnapshotCut cut) {
+  private List<byte[]> written(CapturedSnapshot cut) {
     long begun = nanoTime.getAsLong();
     try {
       return cut.write();

@@ -10,6 +10,7 @@ import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 
 /**
  * A batch submitted to a range.
+ *
  * @param sessionId the producer session; empty to disable deduplication
  * @param batch as received
  * @param namespace the definition of the batch's namespace
@@ -41,9 +42,7 @@ public record Submission(
         answer -> reply.accept(answer.toBuilder().setSessionId(sessionId).build()));
   }
 
-  /**
-   * The same submission, with a step that runs before the response is sent.
-   */
+  /** The same submission, with a step that runs before the response is sent. */
   Submission beforeAnswer(Runnable step) {
     return new Submission(
         sessionId,

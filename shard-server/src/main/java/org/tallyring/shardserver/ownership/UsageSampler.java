@@ -14,9 +14,7 @@ import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
  */
 public final class UsageSampler {
 
-  /**
-   * The delay between rounds.
-   */
+  /** The delay between rounds. */
   private static final long PAUSE_SECONDS = 10;
 
   private final ShardRanges ranges;
@@ -29,9 +27,7 @@ public final class UsageSampler {
     this.scheduler = scheduler;
   }
 
-  /**
-   * Schedules the first round. Sampling stops with the scheduler.
-   */
+  /** Schedules the first round. Sampling stops with the scheduler. */
   public void start() {
     scheduler.schedule(this::round, PAUSE_SECONDS, TimeUnit.SECONDS);
   }

@@ -60,9 +60,7 @@ public final class ShardServer implements AutoCloseable {
 
   private static final long RELEASE_SECONDS = 10;
 
-  /**
-   * The timeout for registering a drain request.
-   */
+  /** The timeout for registering a drain request. */
   private static final long DRAIN_REQUEST_SECONDS = 5;
 
   private final ShardServerSettings settings;
@@ -199,6 +197,7 @@ public final class ShardServer implements AutoCloseable {
   /**
    * Connects the shards of one process. Each then accepts increments for all their ranges without
    * an RPC, so clients send one message instead of one per shard.
+   *
    * @param neighbours shards with the same cluster, clock and access rules
    */
   public static void introduce(List<ShardServer> neighbours) {
@@ -325,9 +324,7 @@ public final class ShardServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Requests a drain. Like an operator's request, it lasts until this process exits.
-   */
+  /** Requests a drain. Like an operator's request, it lasts until this process exits. */
   private void requestDrain() {
     new Drains(coordination)
         .add(settings.shardId())
@@ -364,9 +361,7 @@ public final class ShardServer implements AutoCloseable {
     return !owners.isEmpty();
   }
 
-  /**
-   * Whether the shard serves its assigned ranges and can reach its dependencies.
-   */
+  /** Whether the shard serves its assigned ranges and can reach its dependencies. */
   public ShardHealth health() {
     if (!servesItsShare(coordination.watch().view())) {
       return ShardHealth.NOT_SERVING;
@@ -397,23 +392,17 @@ public final class ShardServer implements AutoCloseable {
     return coordination.sessionState() == SessionState.CONNECTED;
   }
 
-  /**
-   * The number of its ranges whose new entries get fewer replicas than configured.
-   */
+  /** The number of its ranges whose new entries get fewer replicas than configured. */
   long degradedRanges() {
     return ranges.all().stream().filter(OwnedRange::isDegraded).count();
   }
 
-  /**
-   * The number of unwritable ranges in the cluster, as far as this shard knows.
-   */
+  /** The number of unwritable ranges in the cluster, as far as this shard knows. */
   long unservedRanges() {
     return outages.inCluster(coordination.watch().view());
   }
 
-  /**
-   * Serves the CollectTopK RPC directly to an aggregator in this process.
-   */
+  /** Serves the CollectTopK RPC directly to an aggregator in this process. */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return endpoint.collectTopK(request);
   }
@@ -442,8 +431,8 @@ public final class ShardServer implements AutoCloseable {
           .watch()
           .listen(
               view -> {
-                if (view.rangesNaming(settings.shardId()) == 0
-                    || view.takersBeside(settings.shardId()).isEmpty()) {
+                if (view.rangesOwnedOrAssigned(settings.shardId()) == 0
+                    || view.otherEligibleShards(settings.shardId()).isEmpty()) {
                   done.countDown();
                 }
               });
@@ -452,7 +441,7 @@ public final class ShardServer implements AutoCloseable {
             "{}: stopping with {} ranges not handed off after"
                 + " {} s; other shards will recover them",
             settings.shardId(),
-            coordination.watch().view().rangesNaming(settings.shardId()),
+            coordination.watch().view().rangesOwnedOrAssigned(settings.shardId()),
             timeout.toSeconds());
       }
     } catch (ExecutionException e) {
@@ -466,9 +455,7 @@ public final class ShardServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Stops the controller; for a process that stops several shards at once.
-   */
+  /** Stops the controller; for a process that stops several shards at once. */
   public void resign() {
     controller.close();
   }

@@ -538,7 +538,7 @@ final class ControllerTest {
 
     assertThat(load()).containsOnly(Map.entry("shard-1", 32), Map.entry("shard-3", 32));
     assertThat(moved(before).keySet()).allMatch(range -> before.get(range).equals("shard-2"));
-    assertThat(view().rangesNaming("shard-2")).isZero();
+    assertThat(view().rangesOwnedOrAssigned("shard-2")).isZero();
     shards.get(0).coordination.expire();
     time.settle();
     assertThat(owners()).as("not even those of a dead shard").containsOnly("shard-3");
@@ -552,7 +552,7 @@ final class ControllerTest {
   void aDrainContinuesAfterAControllerFailover() {
     List<Process> shards = threeShardsServing(4);
     Process fourth = shard("shard-4");
-    while (view().rangesNaming("shard-4") < RANGES / 4) {
+    while (view().rangesOwnedOrAssigned("shard-4") < RANGES / 4) {
       completeMoves(RANGES);
     }
     fourth.control(3);

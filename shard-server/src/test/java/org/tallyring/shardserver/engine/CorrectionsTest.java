@@ -205,10 +205,10 @@ class CorrectionsTest {
     flushing.apply(Rows.deleted(NOON, "spam", true));
     assertThat(flushing.engine.lastDeleted())
         .isEqualTo(new KeyMatches(1, List.of(ByteString.copyFromUtf8("spammer"))));
-    long events = flushing.engine.eventsSoFar();
+    long events = flushing.engine.eventCount();
     flushing.apply(inAllMetrics("desk", 1));
 
-    assertThat(flushing.engine.eventsSoFar())
+    assertThat(flushing.engine.eventCount())
         .as("the rule fires for the new key")
         .isEqualTo(events + 1);
     assertThat(text(flushing.engine)).doesNotContain("spammer");
@@ -312,7 +312,7 @@ class CorrectionsTest {
     NamespaceSplit split =
         new NamespaceSplit(Rows.NAMESPACE, new RangeTable(1), (range, piece) -> pieces.add(piece));
     split.begin(0, 1);
-    Objects.requireNonNull(source.engine.cutNamespace(UID, 4096)).write(split::add);
+    Objects.requireNonNull(source.engine.captureNamespace(UID, 4096)).write(split::add);
     RangeEngine target = new RangeEngine(0);
     JournalEntry defined = Rows.defined(definition().setKeyTtlMillis(2 * DAY));
     for (int i = 0; i < pieces.size(); i++) {

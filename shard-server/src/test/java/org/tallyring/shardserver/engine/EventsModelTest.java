@@ -501,7 +501,7 @@ class EventsModelTest {
   }
 
   private static long last(RangeEngine engine) {
-    return engine.eventsSoFar();
+    return engine.eventCount();
   }
 
   @Property(tries = 25)

@@ -14,7 +14,7 @@ import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.topology.window.WindowKey;
 
 /**
@@ -143,7 +143,7 @@ class RangeEngineModelTest {
       long maxBytes = history.random.nextInt(2_000);
 
       PublishedRankings published =
-          engine.publish(history.nowMillis, K, RankingFloors.OF_NOTHING, maxBytes);
+          engine.publish(history.nowMillis, K, RankingFloors.NO_FLOORS, maxBytes);
 
       assertThat(published.rankings()).hasSize(best.size());
       long bytes = 0;
@@ -198,11 +198,11 @@ class RangeEngineModelTest {
   void aCapturedSnapshotIgnoresLaterEntries(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     RangeEngine engine = new RangeEngine(RANGE);
-    Map<SnapshotCut, List<byte[]>> expected = new LinkedHashMap<>();
+    Map<CapturedSnapshot, List<byte[]>> expected = new LinkedHashMap<>();
     for (int i = 0; i < 40; i++) {
       engine.apply(history.next());
       if (history.random.nextInt(6) == 0) {
-        SnapshotCut cut = engine.cut(8192);
+        CapturedSnapshot cut = engine.cut(8192);
         expected.put(cut, engine.snapshot(8192));
       }
     }

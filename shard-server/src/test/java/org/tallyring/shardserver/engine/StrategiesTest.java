@@ -29,7 +29,7 @@ import org.tallyring.proto.v1.SlidingWindow;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.engine.state.MetricStats;
 import org.tallyring.shardserver.engine.strategy.MorrisScale;
 import org.tallyring.topology.window.Interval;
@@ -164,7 +164,7 @@ final class StrategiesTest {
       metrics[i] = anyStrategy(random, "metric-" + i);
     }
     range.apply(definition(1, metrics));
-    Map<SnapshotCut, List<SnapshotPiece>> expected = new LinkedHashMap<>();
+    Map<CapturedSnapshot, List<SnapshotPiece>> expected = new LinkedHashMap<>();
     long now = NOON;
     for (int i = 0; i < 40; i++) {
       now += random.nextInt(4) == 0 ? random.nextInt(10) * MINUTE : random.nextInt(3_000);
@@ -182,7 +182,7 @@ final class StrategiesTest {
         expected.put(range.cut(CHUNK_BYTES), pieces(range));
       }
     }
-    for (Map.Entry<SnapshotCut, List<SnapshotPiece>> each : expected.entrySet()) {
+    for (Map.Entry<CapturedSnapshot, List<SnapshotPiece>> each : expected.entrySet()) {
       assertThat(pieces(each.getKey().write())).isEqualTo(each.getValue());
     }
   }

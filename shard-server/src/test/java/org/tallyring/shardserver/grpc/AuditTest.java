@@ -38,9 +38,7 @@ import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
 import org.tallyring.proto.v1.Window;
 
-/**
- * Tests VerifyRanges and ReadLog with ranges spread over several shards.
- */
+/** Tests VerifyRanges and ReadLog with ranges spread over several shards. */
 final class AuditTest {
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();

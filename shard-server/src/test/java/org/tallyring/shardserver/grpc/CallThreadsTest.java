@@ -12,9 +12,7 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.recording.EncodedStream;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 
-/**
- * Tests which calls stay on the transport's event loop.
- */
+/** Tests which calls stay on the transport's event loop. */
 class CallThreadsTest {
 
   private static boolean staysOnEventLoop(MethodDescriptor<?, ?> method) {
@@ -38,9 +36,7 @@ class CallThreadsTest {
     assertThat(staysOnEventLoop(RangeServiceGrpc.getCollectTopKMethod())).isFalse();
   }
 
-  /**
-   * A stub call that only has a method descriptor.
-   */
+  /** A stub call that only has a method descriptor. */
   private static final class CallOf<Q, A> extends ServerCall<Q, A> {
     private final MethodDescriptor<Q, A> method;
 

@@ -37,9 +37,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
 
-/**
- * Tests error mapping with handlers that always fail.
- */
+/** Tests error mapping with handlers that always fail. */
 final class ErrorInterceptorTest {
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();

@@ -46,9 +46,7 @@ import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 
-/**
- * Tests a watch that merges the events of two shards with one range each.
- */
+/** Tests a watch that merges the events of two shards with one range each. */
 final class EventWatchTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);

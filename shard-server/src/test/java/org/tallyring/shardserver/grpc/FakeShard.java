@@ -22,9 +22,7 @@ import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
 
-/**
- * An in-process shard that streams the events of its ranges.
- */
+/** An in-process shard that streams the events of its ranges. */
 public final class FakeShard implements AutoCloseable {
 
   public final Map<Integer, EngineEvents> ranges = new ConcurrentHashMap<>();

@@ -12,9 +12,7 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceBlockingStub;
 import org.tallyring.proto.v1.ErrorReason;
 
-/**
- * Tests range hand-offs between two live shards.
- */
+/** Tests range hand-offs between two live shards. */
 final class HandOffCallsTest {
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();

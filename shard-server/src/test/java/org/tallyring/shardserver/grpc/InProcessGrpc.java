@@ -26,9 +26,7 @@ public final class InProcessGrpc implements AfterEachCallback {
 
   private final Deque<AutoCloseable> open = new ConcurrentLinkedDeque<>();
 
-  /**
-   * Starts a named server with the given services.
-   */
+  /** Starts a named server with the given services. */
   public Server serve(String name, UnaryOperator<InProcessServerBuilder> services) {
     try {
       Server server =
@@ -40,18 +38,14 @@ public final class InProcessGrpc implements AfterEachCallback {
     }
   }
 
-  /**
-   * Opens a channel to the named server, which need not exist.
-   */
+  /** Opens a channel to the named server, which need not exist. */
   public ManagedChannel channel(String name) {
     ManagedChannel channel = InProcessChannelBuilder.forName(name).directExecutor().build();
     closeAtEnd(() -> end(channel));
     return channel;
   }
 
-  /**
-   * Closes a resource at the end of the test, in reverse order of registration.
-   */
+  /** Closes a resource at the end of the test, in reverse order of registration. */
   void closeAtEnd(AutoCloseable resource) {
     open.push(resource);
   }
@@ -63,9 +57,7 @@ public final class InProcessGrpc implements AfterEachCallback {
     }
   }
 
-  /**
-   * Cancels open calls, which tests may leave behind.
-   */
+  /** Cancels open calls, which tests may leave behind. */
   private static void end(ManagedChannel channel) throws InterruptedException {
     if (!channel.shutdownNow().awaitTermination(TERMINATION_SECONDS, TimeUnit.SECONDS)) {
       throw new AssertionError("still open: " + channel);

@@ -105,9 +105,7 @@ final class RangeServiceTest {
     assertThat(rankings(second)).isEmpty();
   }
 
-  /**
-   * An aggregator treats an epoch older than the topology's as stale.
-   */
+  /** An aggregator treats an epoch older than the topology's as stale. */
   @Test
   void collectsAReadOnlyRangeAtItsReadEpoch() {
     long epoch = cluster.range(FIRST, 0).epoch();
@@ -515,9 +513,7 @@ final class RangeServiceTest {
     assertNothingIsRead();
   }
 
-  /**
-   * Simulates a process pause, which the clock reveals before any session event arrives.
-   */
+  /** Simulates a process pause, which the clock reveals before any session event arrives. */
   @Test
   void rejectsReadsAfterLeaseExpiryUntilTheSessionIsConfirmed() {
     cluster.connection(FIRST).outliveLease();
@@ -529,9 +525,7 @@ final class RangeServiceTest {
     assertThat(ranges.queryTopK(topK(1).build()).getRankingsList()).isNotEmpty();
   }
 
-  /**
-   * Simulates a process pause during a read, in which another owner may have counted more.
-   */
+  /** Simulates a process pause during a read, in which another owner may have counted more. */
   @Test
   void rejectsAReadThatOutlastsTheLease() {
     CountDownLatch untilTheLeaseHasEnded = new CountDownLatch(1);

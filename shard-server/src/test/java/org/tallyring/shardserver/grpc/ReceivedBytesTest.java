@@ -17,9 +17,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
 
-/**
- * Uses a real connection, because in-process messages have no wire size.
- */
+/** Uses a real connection, because in-process messages have no wire size. */
 final class ReceivedBytesTest {
 
   @Test

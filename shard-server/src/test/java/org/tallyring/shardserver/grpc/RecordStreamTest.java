@@ -286,9 +286,7 @@ final class RecordStreamTest {
     assertThat(again.getValues().get(0).getOutcome()).isEqualTo(Outcome.OUTCOME_DUPLICATE);
   }
 
-  /**
-   * Opens a stream for messages that generated classes cannot produce.
-   */
+  /** Opens a stream for messages that generated classes cannot produce. */
   private StreamObserver<EncodedStreamRequest> openRawStream() {
     return ClientCalls.asyncBidiStreamingCall(
         cluster.channel(FIRST).newCall(EncodedStream.METHOD, CallOptions.DEFAULT), answers);

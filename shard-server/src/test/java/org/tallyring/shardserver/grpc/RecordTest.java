@@ -280,9 +280,7 @@ final class RecordTest {
     return request.toBuilder().setOutcomesByRow(true).build();
   }
 
-  /**
-   * Rows 1 and 3 belong to the range that rejects row 1; the other rows belong to other ranges.
-   */
+  /** Rows 1 and 3 belong to the range that rejects row 1; the other rows belong to other ranges. */
   private static RecordRequest contradicted(ByteString requestId) {
     return request(
         requestId,
@@ -386,9 +384,7 @@ final class RecordTest {
     assertThat(entries()).isZero();
   }
 
-  /**
-   * gRPC clients accept 8 KiB of headers, including each header's name and length.
-   */
+  /** gRPC clients accept 8 KiB of headers, including each header's name and length. */
   @Test
   void theErrorOfTheLargestRequestFitsIntoItsTrailers() throws Exception {
     counters.record(request(ByteString.EMPTY, event(key(2), "known", 1)));

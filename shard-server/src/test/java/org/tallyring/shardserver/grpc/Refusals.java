@@ -8,9 +8,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
-/**
- * Assertions for rejected calls.
- */
+/** Assertions for rejected calls. */
 final class Refusals {
 
   private Refusals() {}

@@ -101,9 +101,7 @@ final class ShardCluster {
 
   private volatile long nowMillis = NOW;
 
-  /**
-   * The shards whose controllers received a rebalance request, with "dry" for a dry run.
-   */
+  /** The shards whose controllers received a rebalance request, with "dry" for a dry run. */
   final List<String> rebalanced = new CopyOnWriteArrayList<>();
 
   /** The methods that were called with a deadline. */
@@ -126,9 +124,7 @@ final class ShardCluster {
     assign(2, SECOND);
   }
 
-  /**
-   * Advances the shards' clocks.
-   */
+  /** Advances the shards' clocks. */
   void pass(Duration time) {
     nowMillis += time.toMillis();
   }
@@ -228,9 +224,7 @@ final class ShardCluster {
     return of(connections, id);
   }
 
-  /**
-   * Publishes the current state to the views of both shards.
-   */
+  /** Publishes the current state to the views of both shards. */
   void tell() {
     for (InMemoryCoordination connection : connections.values()) {
       connection.releaseViews();
@@ -238,9 +232,7 @@ final class ShardCluster {
     }
   }
 
-  /**
-   * Elects another controller and publishes the change.
-   */
+  /** Elects another controller and publishes the change. */
   void elect(String id) {
     if (candidate != null) {
       candidate.close();
@@ -250,9 +242,7 @@ final class ShardCluster {
     tell();
   }
 
-  /**
-   * Assigns a range to a shard, waits until it is served, and publishes the change.
-   */
+  /** Assigns a range to a shard, waits until it is served, and publishes the change. */
   void assign(int rangeId, String owner) {
     reassign(rangeId, owner);
     ShardRanges held = of(ranges, owner);
@@ -272,9 +262,7 @@ final class ShardCluster {
     ranges.forEach((id, held) -> held.reconcile(connection(id).view()));
   }
 
-  /**
-   * Unassigns a range and waits until no shard holds it.
-   */
+  /** Unassigns a range and waits until no shard holds it. */
   void abandon(int rangeId) {
     reassign(rangeId, "");
     await()
@@ -283,9 +271,7 @@ final class ShardCluster {
     tell();
   }
 
-  /**
-   * Delays a shard's scheduled tasks until the latch is released.
-   */
+  /** Delays a shard's scheduled tasks until the latch is released. */
   CountDownLatch holdTimers(String id) {
     CountDownLatch held = new CountDownLatch(1);
     of(schedulers, id).execute(() -> Uninterruptibles.awaitUninterruptibly(held));
@@ -299,9 +285,7 @@ final class ShardCluster {
     return held;
   }
 
-  /**
-   * Makes a shard unreachable while it remains a member.
-   */
+  /** Makes a shard unreachable while it remains a member. */
   void unplug(String id) {
     join(of(members, id).toBuilder().setAddress("nowhere").build());
     tell();
@@ -315,9 +299,7 @@ final class ShardCluster {
     tell();
   }
 
-  /**
-   * Registers both shards as running in one process.
-   */
+  /** Registers both shards as running in one process. */
   void introduce() {
     services.values().forEach(each -> each.meet(List.copyOf(services.values())));
   }
@@ -342,9 +324,7 @@ final class ShardCluster {
     return grpc.channel(address(id));
   }
 
-  /**
-   * Returns the n-th key of a namespace that hashes to a range.
-   */
+  /** Returns the n-th key of a namespace that hashes to a range. */
   static ByteString key(String namespace, int rangeId, int n) {
     KeyHash hash = new KeyHash(namespace);
     int found = -1;

@@ -84,9 +84,7 @@ class SnapshotsTest {
             .build());
   }
 
-  /**
-   * Adds {@code factor * (i + 1)} to key i.
-   */
+  /** Adds {@code factor * (i + 1)} to key i. */
   private void record(String namespace, long factor) {
     RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace(namespace);
     for (int i = 0; i < KEYS; i++) {
@@ -312,9 +310,7 @@ class SnapshotsTest {
     return blocks;
   }
 
-  /**
-   * Sends blocks sequentially and returns the responses, the last of which may be a failure.
-   */
+  /** Sends blocks sequentially and returns the responses, the last of which may be a failure. */
   private List<Object> importBlocks(String name, List<ByteString> blocks)
       throws InterruptedException {
     BlockingQueue<Object> answered = new LinkedBlockingQueue<>();

@@ -40,9 +40,7 @@ final class TopologyTest {
     cluster = new ShardCluster(grpc);
   }
 
-  /**
-   * A watcher with manual flow control that initially requests one topology.
-   */
+  /** A watcher with manual flow control that initially requests one topology. */
   private final class SlowWatcher
       implements ClientResponseObserver<WatchTopologyRequest, WatchTopologyResponse> {
     private @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
@@ -140,7 +138,8 @@ final class TopologyTest {
             .addDrains(Drain.newBuilder().setShardId("shard-9").setIncarnation(9))
             .build());
     cluster.tell();
-    assertThat(fetchTopology().getShards(1).getState()).isEqualTo(MemberState.MEMBER_STATE_DRAINING);
+    assertThat(fetchTopology().getShards(1).getState())
+        .isEqualTo(MemberState.MEMBER_STATE_DRAINING);
     assertThat(fetchTopology().getGoneShardsList())
         .containsExactly(
             ShardMember.newBuilder()

@@ -7,9 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Receives a stream's messages, with automatic or manual flow control.
- */
+/** Receives a stream's messages, with automatic or manual flow control. */
 public final class Watcher<Q, R> implements ClientResponseObserver<Q, R> {
 
   public final List<R> messages = new CopyOnWriteArrayList<>();
@@ -25,16 +23,12 @@ public final class Watcher<Q, R> implements ClientResponseObserver<Q, R> {
     return new Watcher<>(false);
   }
 
-  /**
-   * Creates a watcher that receives nothing until {@link #take} is called.
-   */
+  /** Creates a watcher that receives nothing until {@link #take} is called. */
   public static <Q, R> Watcher<Q, R> slow() {
     return new Watcher<>(true);
   }
 
-  /**
-   * Requests more messages.
-   */
+  /** Requests more messages. */
   public void take(int count) {
     ClientCallStreamObserver<Q> open = call;
     if (open != null) {

@@ -8,9 +8,7 @@ import java.util.Set;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
-/**
- * An in-process ZooKeeper whose sessions can be expired on demand.
- */
+/** An in-process ZooKeeper whose sessions can be expired on demand. */
 public final class ExpiringZooKeeper implements AutoCloseable {
 
   private static final int TICK_MILLIS = 500;
@@ -34,18 +32,14 @@ public final class ExpiringZooKeeper implements AutoCloseable {
     return "127.0.0.1:" + connections.getLocalPort();
   }
 
-  /**
-   * Expires all sessions and returns their ids.
-   */
+  /** Expires all sessions and returns their ids. */
   public Set<Long> expireAllSessions() {
     Set<Long> sessions = new HashSet<>(server.getZKDatabase().getSessions());
     sessions.forEach(server::closeSession);
     return sessions;
   }
 
-  /**
-   * Whether a session not in {@code otherThan} has an ephemeral node under the path.
-   */
+  /** Whether a session not in {@code otherThan} has an ephemeral node under the path. */
   public boolean hasEphemeral(String path, Set<Long> otherThan) {
     return server.getZKDatabase().getDataTree().getEphemerals().entrySet().stream()
         .filter(session -> !otherThan.contains(session.getKey()))

@@ -32,9 +32,7 @@ public final class LocalBookies implements AutoCloseable {
     return startBookie(id, zone, false);
   }
 
-  /**
-   * Starts a bookie; {@code copying} enables re-replication.
-   */
+  /** Starts a bookie; {@code copying} enables re-replication. */
   JournalBookie startBookie(String id, String zone, boolean copying) {
     JournalBookie bookie =
         JournalBookie.start(

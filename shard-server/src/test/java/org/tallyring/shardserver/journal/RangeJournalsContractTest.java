@@ -22,9 +22,7 @@ import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.InjectedFault;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
-/**
- * The contract of every {@link RangeJournals} implementation.
- */
+/** The contract of every {@link RangeJournals} implementation. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class RangeJournalsContractTest {
 

@@ -5,9 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Records all replayed entries. Its snapshot has one chunk per entry.
- */
+/** Records all replayed entries. Its snapshot has one chunk per entry. */
 public final class RecordingReplay implements JournalReplay {
 
   public final List<String> state = new ArrayList<>();

@@ -20,9 +20,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 
-/**
- * Replacing a bookie whose disk is lost.
- */
+/** Replacing a bookie whose disk is lost. */
 final class RegisteredBookiesTest {
 
   private static final List<String> ENTRIES = List.of("one", "two", "three");

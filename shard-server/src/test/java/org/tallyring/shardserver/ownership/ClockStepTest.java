@@ -13,9 +13,7 @@ import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/**
- * Tests counting when a shard's clock steps, or the next owner's clock is skewed.
- */
+/** Tests counting when a shard's clock steps, or the next owner's clock is skewed. */
 final class ClockStepTest {
 
   private static final long HOUR = 3_600_000;
@@ -108,7 +106,7 @@ final class ClockStepTest {
   }
 
   private long publishedVersion() {
-    CompletableFuture<PublishedRankings> published = range.published(RankingFloors.OF_NOTHING);
+    CompletableFuture<PublishedRankings> published = range.published(RankingFloors.NO_FLOORS);
     harness.loop.runAll();
     return published.join().version();
   }

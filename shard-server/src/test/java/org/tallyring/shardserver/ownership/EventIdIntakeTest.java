@@ -74,9 +74,7 @@ class EventIdIntakeTest {
         cause -> {});
   }
 
-  /**
-   * Replays the journal, as a new owner would.
-   */
+  /** Replays the journal, as a new owner would. */
   private RangeEngine replayed() {
     RangeEngine replayed = new RangeEngine(0);
     journal.entries.forEach(replayed::apply);

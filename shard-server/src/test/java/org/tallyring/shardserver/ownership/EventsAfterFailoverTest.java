@@ -35,9 +35,7 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
-/**
- * Tests a watcher that resumes on the next owner after the previous one is fenced.
- */
+/** Tests a watcher that resumes on the next owner after the previous one is fenced. */
 final class EventsAfterFailoverTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);

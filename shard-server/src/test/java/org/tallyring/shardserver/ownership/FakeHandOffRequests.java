@@ -6,14 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Queues hand-off requests for a test to complete. Thread-safe.
- */
+/** Queues hand-off requests for a test to complete. Thread-safe. */
 final class FakeHandOffRequests implements HandOffRequests {
 
-  /**
-   * A request and its response future.
-   */
+  /** A request and its response future. */
   record Asked(
       String owner, int rangeId, long epoch, CompletableFuture<Optional<HandOffResult>> answer) {}
 
@@ -29,9 +25,7 @@ final class FakeHandOffRequests implements HandOffRequests {
     return answer;
   }
 
-  /**
-   * Waits for the next request.
-   */
+  /** Waits for the next request. */
   Asked take() throws InterruptedException {
     Asked next = asked.poll(10, TimeUnit.SECONDS);
     if (next == null) {

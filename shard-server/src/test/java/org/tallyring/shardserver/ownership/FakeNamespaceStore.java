@@ -10,9 +10,7 @@ import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
-/**
- * A namespace store for reads that can simulate an outage.
- */
+/** A namespace store for reads that can simulate an outage. */
 final class FakeNamespaceStore implements NamespaceStore {
 
   final Map<String, NamespaceDefinition> stored = new ConcurrentHashMap<>();

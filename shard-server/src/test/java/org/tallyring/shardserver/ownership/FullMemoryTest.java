@@ -21,9 +21,7 @@ import org.tallyring.shardserver.ownership.memory.HeapMonitor;
 import org.tallyring.shardserver.ownership.memory.InFlightBudget;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
-/**
- * Tests admission when there is no memory for new keys, or the heap is exhausted.
- */
+/** Tests admission when there is no memory for new keys, or the heap is exhausted. */
 final class FullMemoryTest {
 
   private static final int A = 1;
@@ -137,7 +135,7 @@ final class FullMemoryTest {
   }
 
   private boolean remembersEventIds(RangeEngine engine) {
-    return engine.passageOfTime(harness.now) != null;
+    return engine.clockEntry(harness.now) != null;
   }
 
   @Test

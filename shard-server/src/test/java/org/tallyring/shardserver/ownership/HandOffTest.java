@@ -8,9 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the hand-off of a range between two shards.
- */
+/** Tests the hand-off of a range between two shards. */
 final class HandOffTest {
 
   private static final int A = 1;

@@ -14,9 +14,7 @@ import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
-/**
- * Tests admission under namespace limits.
- */
+/** Tests admission under namespace limits. */
 final class LimitedIntakeTest {
 
   private static final int A = 1;

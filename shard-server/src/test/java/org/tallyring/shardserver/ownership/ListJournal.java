@@ -13,9 +13,7 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotFootprint;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
-/**
- * A list-backed journal that acknowledges immediately unless it is paused.
- */
+/** A list-backed journal that acknowledges immediately unless it is paused. */
 final class ListJournal implements RangeJournal {
 
   final List<JournalEntry> entries = new ArrayList<>();
@@ -26,16 +24,12 @@ final class ListJournal implements RangeJournal {
     holding = true;
   }
 
-  /**
-   * Acknowledges the last append before the others.
-   */
+  /** Acknowledges the last append before the others. */
   void releaseLast() {
     held.removeLast().run();
   }
 
-  /**
-   * Acknowledges all pending appends, and later ones immediately.
-   */
+  /** Acknowledges all pending appends, and later ones immediately. */
   void release() {
     holding = false;
     while (!held.isEmpty()) {

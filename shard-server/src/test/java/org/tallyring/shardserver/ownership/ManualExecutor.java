@@ -4,9 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/**
- * Runs tasks in order, on demand and on the calling thread. Not thread-safe.
- */
+/** Runs tasks in order, on demand and on the calling thread. Not thread-safe. */
 final class ManualExecutor implements Executor {
 
   private final Queue<Runnable> tasks = new ArrayDeque<>();
@@ -20,9 +18,7 @@ final class ManualExecutor implements Executor {
     return tasks.isEmpty();
   }
 
-  /**
-   * The number of pending tasks.
-   */
+  /** The number of pending tasks. */
   int waiting() {
     return tasks.size();
   }

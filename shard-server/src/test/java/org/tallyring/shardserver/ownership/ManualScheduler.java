@@ -6,14 +6,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Queues delayed tasks for a test to take, and runs the others immediately. Thread-safe.
- */
+/** Queues delayed tasks for a test to take, and runs the others immediately. Thread-safe. */
 final class ManualScheduler {
 
-  /**
-   * A task and its delay.
-   */
+  /** A task and its delay. */
   record Scheduled(Runnable task, long delayMillis) {}
 
   private final BlockingQueue<Scheduled> scheduled = new LinkedBlockingQueue<>();
@@ -38,9 +34,7 @@ final class ManualScheduler {
             });
   }
 
-  /**
-   * Waits for the next scheduled task.
-   */
+  /** Waits for the next scheduled task. */
   Scheduled take() throws InterruptedException {
     Scheduled next = scheduled.poll(10, TimeUnit.SECONDS);
     if (next == null) {

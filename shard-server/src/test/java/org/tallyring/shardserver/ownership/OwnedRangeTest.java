@@ -31,9 +31,7 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 
-/**
- * Tests an ownership term: opening, snapshots and release.
- */
+/** Tests an ownership term: opening, snapshots and release. */
 final class OwnedRangeTest {
 
   private static final int A = 1;
@@ -49,9 +47,7 @@ final class OwnedRangeTest {
     return harness.store.record(RANGE).getSnapshot();
   }
 
-  /**
-   * Wraps the harness's journals to expose those that were opened.
-   */
+  /** Wraps the harness's journals to expose those that were opened. */
   private final class ShownJournals implements RangeJournals {
     private final List<RangeJournal> opened = new ArrayList<>();
 
@@ -286,9 +282,7 @@ final class OwnedRangeTest {
     }
   }
 
-  /**
-   * Responses of several ranges are merged only when the last one arrives.
-   */
+  /** Responses of several ranges are merged only when the last one arrives. */
   @Test
   void aResponseInFlightDuringAReleaseKeepsItsEpoch() {
     OwnedRange range = harness.open();
@@ -329,9 +323,7 @@ final class OwnedRangeTest {
     assertThat(harness.lost).containsExactly(range);
   }
 
-  /**
-   * An engine that applied a batch outside the journal cannot apply it again.
-   */
+  /** An engine that applied a batch outside the journal cannot apply it again. */
   @Test
   void aFailedApplyLosesTheRangeAndItsWritesInFlight() {
     OwnedRange range = harness.open();
@@ -406,9 +398,7 @@ final class OwnedRangeTest {
         .count();
   }
 
-  /**
-   * Wraps the harness's journals with a size limit too small for a snapshot chunk.
-   */
+  /** Wraps the harness's journals with a size limit too small for a snapshot chunk. */
   private final class NoRoomForSnapshots implements RangeJournals {
     @Override
     public CompletableFuture<RangeJournal> open(
@@ -458,7 +448,7 @@ final class OwnedRangeTest {
   }
 
   private PublishedRankings published(OwnedRange range) {
-    CompletableFuture<PublishedRankings> published = range.published(RankingFloors.OF_NOTHING);
+    CompletableFuture<PublishedRankings> published = range.published(RankingFloors.NO_FLOORS);
     harness.loop.runAll();
     return published.join();
   }

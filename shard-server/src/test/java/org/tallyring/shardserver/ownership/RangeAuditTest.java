@@ -24,9 +24,7 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 
-/**
- * Tests the verification of ranges against a replay of their journals.
- */
+/** Tests the verification of ranges against a replay of their journals. */
 final class RangeAuditTest {
 
   private static final int A = 1;
@@ -119,9 +117,7 @@ final class RangeAuditTest {
     assertThat(verify(open()).entries()).isZero();
   }
 
-  /**
-   * Changes a count without journaling it.
-   */
+  /** Changes a count without journaling it. */
   @Test
   void aCountChangedInTheLiveStateIsFound() {
     OwnedRange range = open();
@@ -182,9 +178,7 @@ final class RangeAuditTest {
     assertThat(found(range)).isNull();
   }
 
-  /**
-   * Journals whose reads fail a few times, as if a snapshot had deleted the data being read.
-   */
+  /** Journals whose reads fail a few times, as if a snapshot had deleted the data being read. */
   private final class MovingJournals implements RangeJournals {
     private int moves;
 

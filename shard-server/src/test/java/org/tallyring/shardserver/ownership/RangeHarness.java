@@ -56,16 +56,12 @@ final class RangeHarness {
   final ManualExecutor acks = new ManualExecutor();
   final ManualExecutor loop = new ManualExecutor();
 
-  /**
-   * Rebuilds ranges; the loop by default.
-   */
+  /** Rebuilds ranges; the loop by default. */
   ManualExecutor replayer = loop;
 
   final InMemoryJournals journals = new InMemoryJournals(store, acks);
 
-  /**
-   * The responses in arrival order.
-   */
+  /** The responses in arrival order. */
   final List<RecordStreamResponse> answers = new ArrayList<>();
 
   final MockClock meterTime = new MockClock();
@@ -107,9 +103,7 @@ final class RangeHarness {
     return range;
   }
 
-  /**
-   * Submits a batch and runs the loop, without acknowledging the append.
-   */
+  /** Submits a batch and runs the loop, without acknowledging the append. */
   void submit(OwnedRange range, int session, RecordBatch batch) {
     submit(range, session, batch, NAMESPACE);
   }
@@ -121,9 +115,7 @@ final class RangeHarness {
     loop.runAll();
   }
 
-  /**
-   * Acknowledges one append.
-   */
+  /** Acknowledges one append. */
   void acknowledgeOne() {
     acks.runOne();
     loop.runAll();
@@ -140,9 +132,7 @@ final class RangeHarness {
     return journals.entryCount(RANGE);
   }
 
-  /**
-   * Removes and returns the responses as {@code sequence:OUTCOME} or {@code sequence:REASON}.
-   */
+  /** Removes and returns the responses as {@code sequence:OUTCOME} or {@code sequence:REASON}. */
   List<String> takeAnswers() {
     List<String> words = answers.stream().map(RangeHarness::word).toList();
     answers.clear();
@@ -206,9 +196,7 @@ final class RangeHarness {
     return batch.setKeys(keys).build();
   }
 
-  /**
-   * A batch of about the given size.
-   */
+  /** A batch of about the given size. */
   static RecordBatch large(long sequence, int bytes) {
     String[] keys = new String[bytes / 500];
     for (int i = 0; i < keys.length; i++) {

@@ -20,9 +20,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.ownership.memory.InFlightBudget;
 
-/**
- * Tests the write path of a range step by step.
- */
+/** Tests the write path of a range step by step. */
 final class RangeIntakeTest {
 
   private static final int A = 1;
@@ -139,9 +137,7 @@ final class RangeIntakeTest {
     assertThat(harness.count(range, "x")).isEqualTo(2);
   }
 
-  /**
-   * A group of only duplicates, ahead of a batch that does not fit in the same entry.
-   */
+  /** A group of only duplicates, ahead of a batch that does not fit in the same entry. */
   @Test
   void aQueuedDuplicateIsNotAcknowledgedBeforeTheEntryInFlight() {
     submit(A, batch(1, "x"));

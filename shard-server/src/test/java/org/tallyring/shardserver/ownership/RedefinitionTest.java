@@ -23,9 +23,7 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
-/**
- * Tests how definitions are journaled.
- */
+/** Tests how definitions are journaled. */
 class RedefinitionTest {
 
   private static final long UID = 7;

@@ -20,9 +20,7 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
-/**
- * Tests that the meters match the recorded increments.
- */
+/** Tests that the meters match the recorded increments. */
 final class ShardMetersTest {
 
   private static final int A = 1;
@@ -170,9 +168,7 @@ final class ShardMetersTest {
         .build();
   }
 
-  /**
-   * The counters include all increments of an earlier term, even those that it never sampled.
-   */
+  /** The counters include all increments of an earlier term, even those that it never sampled. */
   @Test
   void aReopenedRangeCountsEachIncrementOnce() {
     OwnedRange first = harness.open();

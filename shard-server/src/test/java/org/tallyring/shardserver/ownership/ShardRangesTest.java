@@ -41,9 +41,7 @@ import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
-/**
- * Tests the reconciliation of held ranges with the assignment.
- */
+/** Tests the reconciliation of held ranges with the assignment. */
 final class ShardRangesTest {
 
   private static final String ME = "shard-1";
@@ -244,9 +242,7 @@ final class ShardRangesTest {
     assertThat(scheduler.isEmpty()).isTrue();
   }
 
-  /**
-   * Opens on demand, on the calling thread.
-   */
+  /** Opens on demand, on the calling thread. */
   private final class SlowJournals implements RangeJournals {
     private final CompletableFuture<Void> go = new CompletableFuture<>();
     private final CompletableFuture<RangeJournal> opened = new CompletableFuture<>();
@@ -465,9 +461,7 @@ final class ShardRangesTest {
 
   private static final List<String> BOTH = List.of(ME, OTHER);
 
-  /**
-   * The other shard serves the given number of ranges.
-   */
+  /** The other shard serves the given number of ranges. */
   private List<RangeJournal> servedByOther(int count) {
     return IntStream.range(0, count)
         .mapToObj(rangeId -> journals.open(rangeId, OTHER, NOTHING, Runnable::run).join())
@@ -671,14 +665,13 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aRangeWithoutBookiesServesReadsUntilItIsWritableAgain()
-      throws InterruptedException {
+  void aRangeWithoutBookiesServesReadsUntilItIsWritableAgain() throws InterruptedException {
     ShardRanges ranges = ranges(1, journals);
     withoutBookies(ranges, true);
     for (long delay : new long[] {100, 200}) {
       OwnedRange waiting = ranges.find(0).orElseThrow();
       assertThat(clicks(waiting)).isEqualTo(1);
-      assertThat(waiting.published(RankingFloors.OF_NOTHING).join()).isNotNull();
+      assertThat(waiting.published(RankingFloors.NO_FLOORS).join()).isNotNull();
       assertThat(send(waiting, 2).getOutcome()).isEqualTo(Outcome.OUTCOME_REFUSED);
       assertThat(waiting.status().join()).isNull();
       ManualScheduler.Scheduled retry = scheduler.take();

@@ -8,11 +8,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 
-/**
- * Tests turns and pauses with simulated serialization times.
- */
+/** Tests turns and pauses with simulated serialization times. */
 final class SnapshotThrottleTest {
 
   private final ManualExecutor writer = new ManualExecutor();
@@ -20,16 +18,14 @@ final class SnapshotThrottleTest {
   private long writing;
   private final SnapshotThrottle turns = new SnapshotThrottle(writer, this::time);
 
-  /**
-   * Each clock read advances the time by this much.
-   */
+  /** Each clock read advances the time by this much. */
   private long time() {
     long now = nanos;
     nanos += writing;
     return now;
   }
 
-  private static SnapshotCut cut() {
+  private static CapturedSnapshot cut() {
     return new RangeEngine(0).cut(1 << 20);
   }
 

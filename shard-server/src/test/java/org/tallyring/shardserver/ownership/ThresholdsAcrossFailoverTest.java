@@ -72,9 +72,7 @@ final class ThresholdsAcrossFailoverTest {
     return ThresholdRule.newBuilder().setName("rule-" + ++rules).setMetric(metric).setLimit(limit);
   }
 
-  /**
-   * One range, its journal and its current owner.
-   */
+  /** One range, its journal and its current owner. */
   private static final class Range {
 
     private final ManualExecutor acks = new ManualExecutor();
@@ -102,9 +100,7 @@ final class ThresholdsAcrossFailoverTest {
           lost -> {});
     }
 
-    /**
-     * Starts the next owner, which fences the previous one in any state.
-     */
+    /** Starts the next owner, which fences the previous one in any state. */
     OwnedRange fail(long snapshotBytes) {
       OwnedRange before = owner;
       owner = newOwner(snapshotBytes);
@@ -141,9 +137,7 @@ final class ThresholdsAcrossFailoverTest {
     }
   }
 
-  /**
-   * The delivered events, and the number to resume from.
-   */
+  /** The delivered events, and the number to resume from. */
   private static final class Seen {
 
     private final List<Event> events = new ArrayList<>();

@@ -68,13 +68,13 @@ public final class ClusterApi implements AutoCloseable {
   }
 
   /** The HTTP status and JSON body of a REST response. */
-  public record RestAnswer(int status, JsonNode body) {}
+  public record RestResponse(int status, JsonNode body) {}
 
-  public RestAnswer get(String pathAndQuery) {
+  public RestResponse get(String pathAndQuery) {
     return send(request(pathAndQuery).build());
   }
 
-  public RestAnswer post(String path, String document) {
+  public RestResponse post(String path, String document) {
     return send(
         request(path)
             .header("content-type", "application/json")
@@ -91,10 +91,10 @@ public final class ClusterApi implements AutoCloseable {
     return request;
   }
 
-  private RestAnswer send(HttpRequest request) {
+  private RestResponse send(HttpRequest request) {
     try {
       HttpResponse<byte[]> response = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
-      return new RestAnswer(response.statusCode(), json.readTree(response.body()));
+      return new RestResponse(response.statusCode(), json.readTree(response.body()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {

@@ -144,7 +144,7 @@ public final class TruthChecks {
   }
 
   private void assertRest(List<String> truth, String namespace, String metric, String query) {
-    ClusterApi.RestAnswer result =
+    ClusterApi.RestResponse result =
         api.get("/v1/namespaces/%s/metrics/%s/top-k?%s".formatted(namespace, metric, query));
     assertThat(result.status()).as("%s %s: %s", metric, query, result.body()).isEqualTo(200);
     List<String> rows = new ArrayList<>();

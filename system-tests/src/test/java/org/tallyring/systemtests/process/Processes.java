@@ -36,7 +36,7 @@ public final class Processes
   private final List<TallyProcess> started = new CopyOnWriteArrayList<>();
   private final AtomicInteger count = new AtomicInteger();
   private final Thread onExit = new Thread(this::killAll, "end-processes");
-  private final boolean besideShared;
+  private final boolean withShared;
   private @Nullable Path directory;
 
   /** For a class that does not use the shared processes, which are then killed. */
@@ -44,12 +44,12 @@ public final class Processes
     this(false);
   }
 
-  private Processes(boolean besideShared) {
-    this.besideShared = besideShared;
+  private Processes(boolean withShared) {
+    this.withShared = withShared;
   }
 
   /** For a class that also uses the shared processes. */
-  public static Processes besideShared() {
+  public static Processes withShared() {
     return new Processes(true);
   }
 
@@ -75,7 +75,7 @@ public final class Processes
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
-    if (!besideShared) {
+    if (!withShared) {
       endShared();
     }
     begin(context.getRequiredTestClass().getSimpleName());

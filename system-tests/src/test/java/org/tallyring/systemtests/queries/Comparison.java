@@ -40,9 +40,7 @@ record Comparison(QuerySpec query, Interval present) {
         .filter(query::isRetained);
   }
 
-  /**
-   * Whether the earlier local time exists; a daylight saving transition may have skipped it.
-   */
+  /** Whether the earlier local time exists; a daylight saving transition may have skipped it. */
   boolean exists(ZonedDateTime time) {
     return query.option("compare").equals("period") || shift(time).getHour() == time.getHour();
   }

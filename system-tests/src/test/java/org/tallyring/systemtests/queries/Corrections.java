@@ -13,9 +13,7 @@ import org.tallyring.client.SourceRecorder;
 import org.tallyring.client.SourceUndo;
 import org.tallyring.client.TallyringClient;
 
-/**
- * Loads a shop through a sequence that exercises every kind of correction.
- */
+/** Loads a shop through a sequence that exercises every kind of correction. */
 final class Corrections {
 
   private Corrections() {}

@@ -33,9 +33,7 @@ final class QueryGenerator {
           "cohorts",
           "funnel");
 
-  /**
-   * Longer series take more time without finding more bugs.
-   */
+  /** Longer series take more time without finding more bugs. */
   private static final int MAX_STEPS = 50;
 
   /** The same for the buckets that a funnel or a cycle reads one by one. */

@@ -19,9 +19,7 @@ import java.util.stream.Stream;
 enum Shop {
   UTC("UTC", false),
   BERLIN("Europe/Berlin", false),
-  /**
-   * A shop with a half-hour UTC offset, daylight saving time in January, and decimal counts.
-   */
+  /** A shop with a half-hour UTC offset, daylight saving time in January, and decimal counts. */
   ADELAIDE("Australia/Adelaide", false),
   NEW_YORK("America/New_York", true);
 
@@ -99,9 +97,7 @@ enum Shop {
     return ZonedDateTime.of(2024, 11, 20, 14, 20, 30, 0, zone);
   }
 
-  /**
-   * A time in the last 700 days, usually near the end or near a daylight saving transition.
-   */
+  /** A time in the last 700 days, usually near the end or near a daylight saving transition. */
   ZonedDateTime randomTime(Random random) {
     int kind = random.nextInt(10);
     if (kind < 2 && this != UTC) {

@@ -6,9 +6,7 @@ import java.time.temporal.ChronoUnit;
 import java.time.temporal.IsoFields;
 import java.util.Locale;
 
-/**
- * A calendar unit in a time zone's local time.
- */
+/** A calendar unit in a time zone's local time. */
 enum Unit {
   MINUTE,
   HOUR,

@@ -84,7 +84,7 @@ final class ApproximationIT {
   private static final DataSet INTERACTIONS =
       DataSelection.choose(Generators.interactions(), PublicDataSet.DESKDROP);
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

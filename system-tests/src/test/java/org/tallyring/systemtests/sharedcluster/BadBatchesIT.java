@@ -46,7 +46,7 @@ final class BadBatchesIT {
   private static final int RANGES = Standalone.RANGES;
   private static final String KEY = "sku-1";
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

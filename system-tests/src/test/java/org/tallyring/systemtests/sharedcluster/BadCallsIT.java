@@ -42,7 +42,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
-import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
+import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.process.Processes;
 
 /** Checks that invalid calls get a clear error, change nothing, and leave the servers running. */
@@ -51,7 +51,7 @@ final class BadCallsIT {
   private static final WindowSelector ALL =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -223,7 +223,7 @@ final class BadCallsIT {
   })
   void anInvalidRestCallReturnsStatusCodeAndReason(
       String path, int status, String code, String reason) {
-    RestAnswer response = cluster.api().get(path);
+    RestResponse response = cluster.api().get(path);
 
     assertThat(response.status()).as("%s", response.body()).isEqualTo(status);
     assertThat(response.body().path("code").asText()).isEqualTo(code);

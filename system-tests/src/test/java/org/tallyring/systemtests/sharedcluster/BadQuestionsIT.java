@@ -49,7 +49,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
-import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
+import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
@@ -62,7 +62,7 @@ final class BadQuestionsIT {
   private static final WindowSelector ALL =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -363,7 +363,7 @@ final class BadQuestionsIT {
         page("shop").setPageToken(token.substring(0, token.length() / 2)), invalid, badCursor);
     assertRejected(page("shop").setPageSize(0), invalid, ErrorReason.ERROR_REASON_BAD_SIZE);
 
-    RestAnswer rest =
+    RestResponse rest =
         api.get("/v1/namespaces/other/metrics/clicks/ranking?page_size=2&page_token=" + token);
     assertThat(rest.status()).isEqualTo(400);
     assertThat(rest.body().path("reason").textValue()).isEqualTo("BAD_CURSOR");
@@ -431,7 +431,7 @@ final class BadQuestionsIT {
         () -> api.counters().record(first.build()),
         Code.ALREADY_EXISTS,
         ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT);
-    RestAnswer response =
+    RestResponse response =
         api.post(
             "/v1/namespaces/shop/events",
             "{\"key\":\"conflict\",\"metric\":\"clicks\",\"delta\":3,\"event_id\":\"order-1\"}");
@@ -459,7 +459,7 @@ final class BadQuestionsIT {
     "window=all&include=sold, 404, METRIC_NOT_FOUND"
   })
   void restRejectsWithStatusAndReason(String query, int status, String reason) {
-    RestAnswer response = api.get("/v1/namespaces/shop/metrics/clicks/top-k?" + query);
+    RestResponse response = api.get("/v1/namespaces/shop/metrics/clicks/top-k?" + query);
 
     assertThat(response.body().path("reason").textValue()).as("%s", response).isEqualTo(reason);
     assertThat(response.status()).as("%s", response).isEqualTo(status);
@@ -470,7 +470,7 @@ final class BadQuestionsIT {
   @ParameterizedTest
   @CsvSource({"0x010, BAD_EVENT_ID", "0x01020304050607080g, BAD_EVENT_ID"})
   void restRejectsAMalformedHexEventId(String id, String reason) {
-    RestAnswer response =
+    RestResponse response =
         api.post(
             "/v1/namespaces/shop/events",
             "[{\"key\":\"good\",\"metric\":\"clicks\"},"

@@ -48,7 +48,7 @@ final class DecimalsIT {
   private static final String REVENUE = PATH + "/metrics/revenue/";
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -127,7 +127,7 @@ final class DecimalsIT {
       orders/top-k?window=all                            | /scale                    | ''
       """)
   void restShowsDecimals(String query, String field, String json) {
-    ClusterApi.RestAnswer response =
+    ClusterApi.RestResponse response =
         cluster.api().get(PATH + "/metrics/" + query + "&numbers=text");
 
     assertThat(response.status()).as("%s", response.body()).isEqualTo(200);

@@ -58,7 +58,7 @@ final class ExportIT {
   private static final List<String> KEYS =
       List.of("=1+1", "a, \"b\"", "-5", "@x", " led", "0012", "null", "\u00fcn\u00ef \u2603", "z");
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   /** The export formats, each with the SQL table expression that reads it. */
   private enum Format {

@@ -31,7 +31,7 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
-import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
+import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
@@ -44,7 +44,7 @@ final class FineSpansIT {
 
   private static final Instant NINE = Instant.parse("2012-07-04T09:00:00Z");
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -100,7 +100,7 @@ final class FineSpansIT {
   }
 
   private static JsonNode response(String query) {
-    RestAnswer response = cluster.api().get("/top-k?namespace=" + NAMESPACE + "&" + query);
+    RestResponse response = cluster.api().get("/top-k?namespace=" + NAMESPACE + "&" + query);
     assertThat(response.status()).as(response.body().toString()).isEqualTo(200);
     return response.body();
   }
@@ -206,7 +206,7 @@ final class FineSpansIT {
             });
     assertThat(lastTenSeconds(millis.get()).path("items").path(0).path("count").longValue())
         .isEqualTo(1);
-    RestAnswer expired =
+    RestResponse expired =
         cluster.api().get("/top-k?namespace=" + NAMESPACE + "&metric=pings&last=30s&at=" + end);
     assertThat(expired.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
     JsonNode before = topAround("pings", "30s", end);

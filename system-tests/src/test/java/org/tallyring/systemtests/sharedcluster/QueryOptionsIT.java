@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.systemtests.cluster.Standalone;
-import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
+import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Processes;
@@ -32,7 +32,7 @@ final class QueryOptionsIT {
 
   private static final String M = "options/metrics/m/";
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -76,12 +76,12 @@ final class QueryOptionsIT {
   }
 
   private static void post(String path, String body) {
-    RestAnswer response = cluster.api().post("/v1/namespaces" + path, body);
+    RestResponse response = cluster.api().post("/v1/namespaces" + path, body);
     assertThat(response.status()).as("%s", response.body()).isLessThan(300);
   }
 
   private static JsonNode get(String path) {
-    RestAnswer response = cluster.api().get("/v1/namespaces/" + path);
+    RestResponse response = cluster.api().get("/v1/namespaces/" + path);
     assertThat(response.status()).as("%s", response.body()).isEqualTo(200);
     return response.body();
   }
@@ -288,7 +288,7 @@ final class QueryOptionsIT {
           BAD_STRATEGY   | "metric":"hitters","rank_of":"a"
           """)
   void aMeaninglessCombinationIsRejected(String reason, String parameters) {
-    RestAnswer response =
+    RestResponse response =
         cluster.api().post("/v1/namespaces/options/query", "{" + parameters + "}");
 
     assertThat(response.body().path("reason").asText()).as("%s", response.body()).isEqualTo(reason);

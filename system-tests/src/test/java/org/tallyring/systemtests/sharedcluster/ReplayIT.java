@@ -28,7 +28,7 @@ final class ReplayIT {
 
   private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(60);
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

@@ -32,7 +32,7 @@ import org.tallyring.systemtests.dataset.DataSet;
 import org.tallyring.systemtests.dataset.Generators;
 import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.ClusterApi;
-import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
+import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
@@ -54,7 +54,7 @@ final class SpansIT {
   private static final long HOUR = 60 * MINUTE;
   private static final long DAY = 24 * HOUR;
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -166,7 +166,7 @@ final class SpansIT {
 
   @Test
   void rejectsASpanShorterThanTheBaseResolution() {
-    RestAnswer rejected = cluster.api().get("/top-k?namespace=archive&metric=rt&last=30s");
+    RestResponse rejected = cluster.api().get("/top-k?namespace=archive&metric=rt&last=30s");
     assertThat(rejected.status()).isEqualTo(400);
     assertThat(rejected.body().path("reason").textValue()).isEqualTo("BAD_WINDOW");
     Tally.Outcome top =
@@ -264,7 +264,7 @@ final class SpansIT {
   void aSpanNotAlignedWithRetainedBucketsIsRejectedOrWidened() {
     String query = "/top-k?namespace=brief&metric=rt&k=10&last=24h&at=2012-07-03T00:00:00-07:00";
 
-    RestAnswer rejected = cluster.api().get(query);
+    RestResponse rejected = cluster.api().get(query);
     assertThat(rejected.status()).isEqualTo(404);
     assertThat(rejected.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
     assertThat(rejected.body().path("message").textValue())
@@ -290,7 +290,7 @@ final class SpansIT {
 
   @Test
   void anExpiredWindowIsReportedAndASeriesStartsLater() {
-    RestAnswer expired =
+    RestResponse expired =
         cluster.api().get("/top-k?namespace=brief&metric=rt&window=hour&at=2012-07-02T10:00:00Z");
     assertThat(expired.status()).isEqualTo(404);
     assertThat(expired.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
@@ -352,7 +352,7 @@ final class SpansIT {
   }
 
   private static JsonNode top(String namespace, String last, String at) {
-    RestAnswer response =
+    RestResponse response =
         cluster
             .api()
             .get(

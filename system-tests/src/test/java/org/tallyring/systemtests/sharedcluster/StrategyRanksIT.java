@@ -65,7 +65,7 @@ final class StrategyRanksIT {
           .setLast(com.google.protobuf.Duration.newBuilder().setSeconds(1_800))
           .build();
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

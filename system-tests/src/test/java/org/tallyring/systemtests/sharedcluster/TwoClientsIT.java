@@ -30,7 +30,7 @@ final class TwoClientsIT {
 
   private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(90);
 
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

@@ -25,7 +25,7 @@ final class DemoIT {
   private static final String LOADED = "63 days of history loaded";
 
   @RegisterExtension static final Tab tab = new Tab();
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   private static TallyProcess start(String data, int port, String... options) {
     List<String> arguments = new ArrayList<>(List.of("standalone", "--port=" + port));

@@ -23,7 +23,7 @@ import org.tallyring.systemtests.process.Processes;
 final class RolesIT {
 
   @RegisterExtension static final Tab tab = new Tab();
-  @RegisterExtension static final Processes processes = Processes.besideShared();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   private static String origin;
   private static String reader;

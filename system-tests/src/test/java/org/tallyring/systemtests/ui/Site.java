@@ -20,7 +20,7 @@ final class Site implements BeforeAllCallback, AfterAllCallback {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final Processes processes = Processes.besideShared();
+  private final Processes processes = Processes.withShared();
   private @Nullable Standalone cluster;
 
   @Override
@@ -64,7 +64,7 @@ final class Site implements BeforeAllCallback, AfterAllCallback {
   }
 
   private void post(String path, String document) {
-    ClusterApi.RestAnswer response = api().post(path, document);
+    ClusterApi.RestResponse response = api().post(path, document);
     assertThat(response.status()).as("%s", response.body()).isEqualTo(200);
   }
 }

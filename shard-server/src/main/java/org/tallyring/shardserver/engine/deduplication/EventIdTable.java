@@ -87,7 +87,7 @@ public final class EventIdTable {
   }
 
   /** Runs a longer sweep, for an empty batch. */
-  public void sweepOn() {
+  public void sweepIdle() {
     sweep(STEPS_PER_EMPTY_BATCH);
   }
 

@@ -101,9 +101,9 @@ public final class EventIds {
     runs = runs.stream().filter(run -> run.newestTick() >= forgottenBefore()).toList();
   }
 
-  /** See {@link EventIdTable#sweepOn}. */
-  public void sweepOn() {
-    head.sweepOn();
+  /** See {@link EventIdTable#sweepIdle}. */
+  public void sweepIdle() {
+    head.sweepIdle();
   }
 
   /** Starts a lookup in the runs; null if there are none. */

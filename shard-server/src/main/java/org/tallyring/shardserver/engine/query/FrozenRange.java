@@ -19,9 +19,7 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
-/**
- * A point-in-time view of the counts that a scan reads, created on the range's writer.
- */
+/** A point-in-time view of the counts that a scan reads, created on the range's writer. */
 final class FrozenRange implements RangeCounts {
 
   private final Scan scan;

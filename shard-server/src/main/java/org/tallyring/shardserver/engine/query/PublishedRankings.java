@@ -4,8 +4,9 @@ import java.util.List;
 
 /**
  * An immutable snapshot of the rankings of a range's open windows, for readers on other threads.
+ *
  * @param version incremented by each publication that differs from the previous one; 0 for a range
- * that has nothing to publish. Not persisted: a new owner restarts at 0
+ *     that has nothing to publish. Not persisted: a new owner restarts at 0
  * @param publishedAtMillis the rankings include every write acknowledged before this time
  * @param rankings the windows that have counts
  * @param lateCorrections the metrics that were ever corrected
@@ -18,6 +19,7 @@ public record PublishedRankings(
 
   /**
    * Counts the corrections to a metric's final windows.
+   *
    * @param batches the number of batches that corrected a final window
    */
   public record LateCorrections(long namespaceUid, String metric, long batches) {}
@@ -27,9 +29,7 @@ public record PublishedRankings(
     lateCorrections = List.copyOf(lateCorrections);
   }
 
-  /**
-   * Returns a copy confirmed as still current at the given time.
-   */
+  /** Returns a copy confirmed as still current at the given time. */
   public PublishedRankings asOf(long millis) {
     return new PublishedRankings(version, millis, rankings, lateCorrections);
   }

@@ -9,17 +9,16 @@ import org.tallyring.topology.window.WindowKey;
  *
  * <p>An aggregator estimates the cluster's K-th highest count from its previous merge, so a range
  * that holds only a few of the top keys need not send K of its own.
+ *
  * @param byWindow the lowest count that is needed, by window; positive
  */
 public record RankingFloors(Map<WindowKey, Long> byWindow) {
 
-  /**
-   * No floor: every key is needed.
-   */
+  /** No floor: every key is needed. */
   public static final long NONE = RankingHeap.NO_FLOOR;
 
   /** Every key of every window is needed. */
-  public static final RankingFloors OF_NOTHING = new RankingFloors(Map.of());
+  public static final RankingFloors NO_FLOORS = new RankingFloors(Map.of());
 
   public RankingFloors {
     byWindow = Map.copyOf(byWindow);
@@ -29,9 +28,7 @@ public record RankingFloors(Map<WindowKey, Long> byWindow) {
     return byWindow.getOrDefault(window, NONE);
   }
 
-  /**
-   * Whether rankings truncated at {@code other} contain every key that these floors need.
-   */
+  /** Whether rankings truncated at {@code other} contain every key that these floors need. */
   public boolean isServedBy(RankingFloors other) {
     return other.byWindow.entrySet().stream()
         .allMatch(entry -> entry.getValue() <= of(entry.getKey()));

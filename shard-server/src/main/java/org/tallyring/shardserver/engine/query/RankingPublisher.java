@@ -22,6 +22,7 @@ public final class RankingPublisher {
 
   /**
    * A cached ranking and the inputs that decide whether it is still valid.
+   *
    * @param floor the requested floor; the ranking also serves any higher floor
    * @param maxBytes the size limit that the ranking was built with
    */
@@ -39,6 +40,7 @@ public final class RankingPublisher {
   /**
    * Publishes the open windows: the hour, day and month that contain {@code nowMillis}, and all
    * time.
+   *
    * @param floors the counts below which keys may be omitted
    * @param maxBytes the reader's size budget for this range, divided equally among the windows
    * @return the previous instance if the content is unchanged
@@ -89,9 +91,7 @@ public final class RankingPublisher {
     return publishIfNew(next, nowMillis, rankings, late);
   }
 
-  /**
-   * Returns the maximum number of open windows.
-   */
+  /** Returns the maximum number of open windows. */
   private static long windows(Iterable<NamespaceCounts> namespaces) {
     long metrics = 0;
     for (NamespaceCounts namespace : namespaces) {
@@ -141,9 +141,7 @@ public final class RankingPublisher {
     return new Scanned(bucket, bucket.lastBatch(), k, floor, maxBytes, published);
   }
 
-  /**
-   * Returns the previous k-th count, a lower bound on the new one unless a count has decreased.
-   */
+  /** Returns the previous k-th count, a lower bound on the new one unless a count has decreased. */
   private static long likelyFloor(@Nullable Scanned previous, int k) {
     return previous == null || previous.published.ranking().size() < k
         ? RankingHeap.NO_FLOOR

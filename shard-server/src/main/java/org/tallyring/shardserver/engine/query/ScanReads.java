@@ -14,9 +14,7 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
-/**
- * The steps of a scan that run on the range's writer. None of them reads counts or files.
- */
+/** The steps of a scan that run on the range's writer. None of them reads counts or files. */
 public final class ScanReads {
 
   private final EngineState state;
@@ -43,9 +41,7 @@ public final class ScanReads {
     return lacks ? Optional.of(all) : Optional.empty();
   }
 
-  /**
-   * Returns the retention of a scan's metrics at every level.
-   */
+  /** Returns the retention of a scan's metrics at every level. */
   public KeptBuckets retained(long namespaceUid, Scan scan) {
     NamespaceCounts namespace = state.held(namespaceUid);
     return namespace == null
@@ -63,9 +59,7 @@ public final class ScanReads {
             .reduce(KeptBuckets.EVERYTHING, KeptBuckets::and);
   }
 
-  /**
-   * Returns a version that stays equal while the counts that a scan reads are unchanged.
-   */
+  /** Returns a version that stays equal while the counts that a scan reads are unchanged. */
   public List<CountsVersion> version(long namespaceUid, Scan scan) {
     List<CountsVersion> versions = new ArrayList<>();
     scan.bounds()

@@ -30,7 +30,7 @@ public final class Checkpoint {
   /** Filled while the cut is written. */
   private final Set<Long> files = new TreeSet<>();
 
-  private final SnapshotCut cut;
+  private final CapturedSnapshot cut;
 
   /**
    * Cuts a state.
@@ -40,7 +40,7 @@ public final class Checkpoint {
   public Checkpoint(
       EngineState state, int maxChunkBytes, @Nullable Supplier<HistoryFileWriter> newFile) {
     this.state = state;
-    SnapshotCut.Parts parts = new SnapshotCut.Parts();
+    CapturedSnapshot.Parts parts = new CapturedSnapshot.Parts();
     if (newFile != null) {
       state.buckets().forEach(buckets -> buckets.sorted().forEach(BucketCounts::unshareLayers));
       HistoryFiles stored = state.history.files();
@@ -64,7 +64,7 @@ public final class Checkpoint {
   }
 
   /** The snapshot, to be written once. */
-  public SnapshotCut cut() {
+  public CapturedSnapshot cut() {
     return cut;
   }
 

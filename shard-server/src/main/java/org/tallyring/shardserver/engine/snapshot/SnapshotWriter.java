@@ -36,7 +36,8 @@ import org.tallyring.topology.window.WindowLevel;
  * equal bytes. Counts of 0 are omitted.
  *
  * <p>Small state is serialized immediately. Sessions, keys, event ids, counts and threshold state
- * can have millions of entries, so they are frozen, and serialized by {@link SnapshotCut#write}.
+ * can have millions of entries, so they are frozen, and serialized by {@link
+ * CapturedSnapshot#write}.
  */
 public final class SnapshotWriter {
 
@@ -53,7 +54,7 @@ public final class SnapshotWriter {
   private static final int EVENT_ID_BYTES = EventId.MAX_LENGTH + 1 + 5 + 8 + 5;
 
   private final int maxContentBytes;
-  private final SnapshotCut.Parts parts;
+  private final CapturedSnapshot.Parts parts;
 
   /** Null if the contents of history files go into the snapshot. */
   private final @Nullable Checkpoint checkpoint;
@@ -63,7 +64,7 @@ public final class SnapshotWriter {
 
   private SnapshotWriter(
       int maxChunkBytes,
-      SnapshotCut.Parts parts,
+      CapturedSnapshot.Parts parts,
       @Nullable Checkpoint checkpoint,
       boolean wholeRange) {
     this.parts = parts;
@@ -80,14 +81,14 @@ public final class SnapshotWriter {
    * Captures a state, including the contents of its history files, for chunks of at most {@code
    * maxChunkBytes}. The bytes do not depend on when the state was flushed.
    */
-  public static SnapshotCut cut(EngineState state, int maxChunkBytes) {
-    return cut(state, maxChunkBytes, new SnapshotCut.Parts(), null);
+  public static CapturedSnapshot cut(EngineState state, int maxChunkBytes) {
+    return cut(state, maxChunkBytes, new CapturedSnapshot.Parts(), null);
   }
 
-  static SnapshotCut cut(
+  static CapturedSnapshot cut(
       EngineState state,
       int maxChunkBytes,
-      SnapshotCut.Parts parts,
+      CapturedSnapshot.Parts parts,
       @Nullable Checkpoint checkpoint) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
     writer.writeHead(state);
@@ -106,14 +107,15 @@ public final class SnapshotWriter {
         pieces ->
             events.accept(
                 piece -> pieces.accept(SnapshotPiece.newBuilder().setEvents(piece).build())));
-    return new SnapshotCut(writer.parts, maxChunkBytes);
+    return new CapturedSnapshot(writer.parts, maxChunkBytes);
   }
 
   /** Captures one namespace, without the range's header. */
-  public static SnapshotCut cut(NamespaceCounts namespace, int maxChunkBytes) {
-    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, new SnapshotCut.Parts(), null, false);
+  public static CapturedSnapshot cut(NamespaceCounts namespace, int maxChunkBytes) {
+    SnapshotWriter writer =
+        new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, false);
     writer.writeNamespace(namespace, null);
-    return new SnapshotCut(writer.parts, maxChunkBytes);
+    return new CapturedSnapshot(writer.parts, maxChunkBytes);
   }
 
   private void writeHead(EngineState state) {

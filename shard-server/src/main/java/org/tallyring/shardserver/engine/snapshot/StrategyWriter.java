@@ -22,7 +22,7 @@ import org.tallyring.shardserver.engine.strategy.HitLog;
  * Writes one metric's strategy state other than exact counts.
  *
  * <p>Exponents, hits, sketches and frequent keys are frozen, and serialized by {@link
- * SnapshotCut#write}.
+ * CapturedSnapshot#write}.
  */
 final class StrategyWriter {
 
@@ -34,7 +34,7 @@ final class StrategyWriter {
 
   private final int metricIndex;
   private final int maxContentBytes;
-  private final SnapshotCut.Parts parts;
+  private final CapturedSnapshot.Parts parts;
 
   /**
    * Creates a writer for a metric.
@@ -42,7 +42,7 @@ final class StrategyWriter {
    * @param maxContentBytes the size limit of a piece's elements
    * @param parts receives the pieces and the deferred writers
    */
-  StrategyWriter(int metricIndex, int maxContentBytes, SnapshotCut.Parts parts) {
+  StrategyWriter(int metricIndex, int maxContentBytes, CapturedSnapshot.Parts parts) {
     this.metricIndex = metricIndex;
     this.maxContentBytes = maxContentBytes;
     this.parts = parts;

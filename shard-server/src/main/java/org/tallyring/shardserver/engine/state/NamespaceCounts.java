@@ -477,7 +477,7 @@ public final class NamespaceCounts {
           Namespaces.eventIdHorizonMillis(definition()),
           columns.eventIdLengths.size());
       if (columns.rows() == 0) {
-        eventIds.sweepOn();
+        eventIds.sweepIdle();
       }
       deletedKeys.release(eventIds.forgottenBefore());
     }

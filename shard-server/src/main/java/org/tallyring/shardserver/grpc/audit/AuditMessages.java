@@ -24,9 +24,7 @@ import org.tallyring.shardserver.engine.snapshot.StateDifference;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.topology.window.WindowLevel;
 
-/**
- * Converts verification results and journal entries to API messages.
- */
+/** Converts verification results and journal entries to API messages. */
 final class AuditMessages {
 
   private AuditMessages() {}
@@ -78,9 +76,7 @@ final class AuditMessages {
     return message.build();
   }
 
-  /**
-   * Converts an entry's content. The caller sets the position and owner.
-   */
+  /** Converts an entry's content. The caller sets the position and owner. */
   static LogEntry.Builder entry(JournalEntry entry) {
     LogEntry.Builder message = LogEntry.newBuilder();
     switch (entry.getContentCase()) {
@@ -140,9 +136,7 @@ final class AuditMessages {
         .build();
   }
 
-  /**
-   * Parses and expands a batch. It was parsed before it was accepted, so this should not fail.
-   */
+  /** Parses and expands a batch. It was parsed before it was accepted, so this should not fail. */
   static RecordBatch columns(AcceptedBatch batch) {
     try {
       return BatchExpander.of(RecordBatch.parseFrom(batch.getBatch()));

@@ -39,6 +39,7 @@ public final class HistoryRepairs {
 
   /**
    * Creates the handler.
+   *
    * @param executor must provide a thread per call
    */
   public HistoryRepairs(

@@ -38,6 +38,7 @@ public final class JournalLogs {
 
   /**
    * Starts a call. It must run before the gRPC handler returns.
+   *
    * @throws StatusRuntimeException if the request is invalid or no shard serves the range
    */
   public void begin(ReadLogRequest request, ServerCallStreamObserver<ReadLogResponse> call) {

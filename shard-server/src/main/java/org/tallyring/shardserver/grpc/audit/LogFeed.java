@@ -42,16 +42,12 @@ final class LogFeed {
   private final ServerCallStreamObserver<ReadLogResponse> call;
   private final Queue<StoredEntry> waiting = new ArrayDeque<>();
 
-  /**
-   * The uids seen for the requested namespace. Deletions carry only the uid.
-   */
+  /** The uids seen for the requested namespace. Deletions carry only the uid. */
   private final Set<Long> uids = new HashSet<>();
 
   private @Nullable AppliedJournal journal;
 
-  /**
-   * Replays entries to identify duplicate rows; null unless the request sets {@code counted}.
-   */
+  /** Replays entries to identify duplicate rows; null unless the request sets {@code counted}. */
   private @Nullable RangeEngine replay;
 
   private Position at = Position.START;
@@ -61,9 +57,7 @@ final class LogFeed {
   private boolean reading;
   private boolean ended;
 
-  /**
-   * Must be called before the gRPC handler returns.
-   */
+  /** Must be called before the gRPC handler returns. */
   LogFeed(ReadLogRequest request, ServerCallStreamObserver<ReadLogResponse> call) {
     this.request = request;
     this.call = call;
@@ -148,7 +142,9 @@ final class LogFeed {
     }
     reading = true;
     Position limit = upTo.compareTo(from.upTo()) < 0 ? upTo : from.upTo();
-    from.stored().after(at, limit).whenComplete((read, failure) -> onChunkRead(read, failure, from));
+    from.stored()
+        .after(at, limit)
+        .whenComplete((read, failure) -> onChunkRead(read, failure, from));
   }
 
   private synchronized void onChunkRead(

@@ -52,6 +52,7 @@ public final class RangeVerifications {
 
   /**
    * Starts a call. It must run before the gRPC handler returns.
+   *
    * @throws io.grpc.StatusRuntimeException if the request is invalid
    */
   public void begin(
@@ -73,8 +74,7 @@ public final class RangeVerifications {
     byOwner.forEach(
         (owner, owned) -> {
           if (owner.isEmpty()) {
-            owned.forEach(
-                rangeId -> sink.problem(rangeId, owner, "no shard is serving the range"));
+            owned.forEach(rangeId -> sink.problem(rangeId, owner, "no shard is serving the range"));
           } else if (owner.equals(shardId)) {
             new Local(owned, sink).next();
           } else {
@@ -103,9 +103,7 @@ public final class RangeVerifications {
     return wanted;
   }
 
-  /**
-   * Sends results to the caller and completes the call after the last one. Thread-safe.
-   */
+  /** Sends results to the caller and completes the call after the last one. Thread-safe. */
   private static final class ResultSink {
 
     private final ServerCallStreamObserver<VerifyRangesResponse> call;
@@ -140,9 +138,7 @@ public final class RangeVerifications {
     }
   }
 
-  /**
-   * Verifies local ranges sequentially.
-   */
+  /** Verifies local ranges sequentially. */
   private final class Local {
 
     private final List<Integer> remaining;
@@ -185,9 +181,7 @@ public final class RangeVerifications {
     }
   }
 
-  /**
-   * Relays another shard's results.
-   */
+  /** Relays another shard's results. */
   private static final class Remote implements StreamObserver<VerifyRangesResponse> {
 
     private final String owner;

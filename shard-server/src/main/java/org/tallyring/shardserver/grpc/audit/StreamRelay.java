@@ -16,9 +16,7 @@ final class StreamRelay<Q, R> implements ClientResponseObserver<Q, R> {
   private @Nullable ClientCallStreamObserver<Q> owner;
   private boolean requested = true;
 
-  /**
-   * Must be called before the gRPC handler returns.
-   */
+  /** Must be called before the gRPC handler returns. */
   StreamRelay(ServerCallStreamObserver<R> call) {
     this.call = call;
     call.setOnReadyHandler(this::requestNext);

@@ -36,9 +36,7 @@ import org.tallyring.topology.range.RangeTable;
  */
 public final class Corrections {
 
-  /**
-   * The keys' journal entry must fit the smallest allowed entry size limit.
-   */
+  /** The keys' journal entry must fit the smallest allowed entry size limit. */
   private static final int MAX_KEYS = 100;
 
   private final RangeTable table;
@@ -49,6 +47,7 @@ public final class Corrections {
 
   /**
    * Creates the handler.
+   *
    * @param executor must provide a thread per call
    */
   public Corrections(
@@ -71,9 +70,7 @@ public final class Corrections {
         .thenApplyAsync(namespace -> deleteKeys(namespace, request), executor);
   }
 
-  /**
-   * Bypasses the cache: after a restore, a stale uid would match nothing.
-   */
+  /** Bypasses the cache: after a restore, a stale uid would match nothing. */
   private CompletableFuture<NamespaceDefinition> find(String namespace) {
     return namespaces
         .findStored(namespace.isEmpty() ? Namespaces.DEFAULT : namespace)

@@ -18,23 +18,17 @@ import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.engine.counts.CountOverflowException;
 import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
 
-/**
- * Adapts gRPC observers, futures and errors to {@link CompletableFuture} and API errors.
- */
+/** Adapts gRPC observers, futures and errors to {@link CompletableFuture} and API errors. */
 public final class Calls {
 
   private static final Logger log = LoggerFactory.getLogger(Calls.class);
 
-  /**
-   * The suggested retry delay while ZooKeeper is unreachable.
-   */
+  /** The suggested retry delay while ZooKeeper is unreachable. */
   private static final Duration STORE_DELAY = Duration.ofMillis(200);
 
   private Calls() {}
 
-  /**
-   * Completes a unary call with the future's result or failure.
-   */
+  /** Completes a unary call with the future's result or failure. */
   public static <T> void answer(StreamObserver<T> call, CompletableFuture<T> result) {
     result.whenComplete(
         (response, failure) -> {
@@ -66,9 +60,7 @@ public final class Calls {
     return future;
   }
 
-  /**
-   * Maps a coordination failure of the future to a retryable UNAVAILABLE error.
-   */
+  /** Maps a coordination failure of the future to a retryable UNAVAILABLE error. */
   public static <T> CompletableFuture<T> reaching(CompletableFuture<T> answer) {
     return answer.exceptionallyCompose(
         thrown -> {
@@ -86,9 +78,7 @@ public final class Calls {
         });
   }
 
-  /**
-   * Converts a failure to the status for the caller, and logs unexpected failures.
-   */
+  /** Converts a failure to the status for the caller, and logs unexpected failures. */
   public static RuntimeException toStatus(Throwable thrown) {
     Throwable failure = toApiError(Errors.unwrap(thrown));
     if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
@@ -98,9 +88,7 @@ public final class Calls {
     return StatusProto.toStatusRuntimeException(Errors.toProto(failure));
   }
 
-  /**
-   * Maps the engine's query exceptions to API errors.
-   */
+  /** Maps the engine's query exceptions to API errors. */
   private static Throwable toApiError(Throwable failure) {
     if (failure instanceof CountOverflowException) {
       return Errors.of(

@@ -25,9 +25,7 @@ public final class ErrorInterceptor implements ServerInterceptor {
 
   private static final Logger log = LoggerFactory.getLogger(ErrorInterceptor.class);
 
-  /**
-   * The largest message that reaches a handler.
-   */
+  /** The largest message that reaches a handler. */
   public static final int MAX_MESSAGE_BYTES = 4 << 20;
 
   @Override

@@ -13,21 +13,15 @@ import org.tallyring.shardserver.ownership.HandOffRefusedException;
 import org.tallyring.shardserver.ownership.HandOffResult;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/**
- * Implements the owner's side of the hand-off RPC and decodes its results for the caller.
- */
+/** Implements the owner's side of the hand-off RPC and decodes its results for the caller. */
 public final class HandOffCalls {
 
-  /**
-   * The suggested retry delay when the owner's cluster view is stale.
-   */
+  /** The suggested retry delay when the owner's cluster view is stale. */
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private HandOffCalls() {}
 
-  /**
-   * Hands off a local range to the calling shard.
-   */
+  /** Hands off a local range to the calling shard. */
   public static void answer(
       ShardRanges ranges, HandOffRangeRequest request, StreamObserver<HandOffRangeResponse> call) {
     int rangeId = request.getRangeId();
@@ -60,9 +54,7 @@ public final class HandOffCalls {
         : failure;
   }
 
-  /**
-   * Decodes the response of the owner at the given epoch.
-   */
+  /** Decodes the response of the owner at the given epoch. */
   static Optional<HandOffResult> fromProto(HandOffRangeResponse response, long epoch) {
     return response.hasIncrements()
         ? Optional.of(
@@ -70,9 +62,7 @@ public final class HandOffCalls {
         : Optional.empty();
   }
 
-  /**
-   * Distinguishes a rejection, after which the owner keeps serving, from other failures.
-   */
+  /** Distinguishes a rejection, after which the owner keeps serving, from other failures. */
   static Throwable fromStatus(Throwable failure) {
     return Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF
         ? new HandOffRefusedException(String.valueOf(failure.getMessage()))

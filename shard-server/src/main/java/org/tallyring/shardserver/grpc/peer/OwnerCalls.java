@@ -42,9 +42,7 @@ public final class OwnerCalls {
    */
   private static final int BACKOFF_DIVISOR = 10;
 
-  /**
-   * Enough to keep the bookies busy without starving the write path.
-   */
+  /** Enough to keep the bookies busy without starving the write path. */
   private static final int PARALLELISM = 8;
 
   private final ClusterWatch watch;
@@ -53,6 +51,7 @@ public final class OwnerCalls {
 
   /**
    * Creates the caller.
+   *
    * @param executor must provide a thread per task
    */
   public OwnerCalls(ClusterWatch watch, PeerChannels peers, Executor executor) {
@@ -61,9 +60,7 @@ public final class OwnerCalls {
     this.executor = executor;
   }
 
-  /**
-   * Calls the owner of a range. The RPC must be idempotent.
-   */
+  /** Calls the owner of a range. The RPC must be idempotent. */
   public <T> T call(int rangeId, Function<RangeServiceFutureStub, ListenableFuture<T>> rpc) {
     return retry(
         rangeId,

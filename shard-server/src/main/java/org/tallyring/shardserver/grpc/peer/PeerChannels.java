@@ -30,19 +30,13 @@ import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceFutureStub;
  */
 public final class PeerChannels implements AutoCloseable {
 
-  /**
-   * Idle time before a keepalive ping, while calls are open.
-   */
+  /** Idle time before a keepalive ping, while calls are open. */
   private static final long KEEPALIVE_TIME_SECONDS = 30;
 
-  /**
-   * Must exceed a garbage collection pause.
-   */
+  /** Must exceed a garbage collection pause. */
   private static final long KEEPALIVE_TIMEOUT_SECONDS = 10;
 
-  /**
-   * A starting shard may treat its predecessor as dead after this long without a response.
-   */
+  /** A starting shard may treat its predecessor as dead after this long without a response. */
   private static final long PROBE_TIMEOUT_SECONDS = 2;
 
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
@@ -50,15 +44,14 @@ public final class PeerChannels implements AutoCloseable {
 
   /**
    * Creates an empty cache.
+   *
    * @param connect creates the channel to an address
    */
   public PeerChannels(Function<String, ManagedChannel> connect) {
     this.connect = connect;
   }
 
-  /**
-   * Creates a cache of network channels.
-   */
+  /** Creates a cache of network channels. */
   public static PeerChannels overNetwork(Credentials credentials) {
     return new PeerChannels(address -> connect(address, credentials));
   }
@@ -71,9 +64,7 @@ public final class PeerChannels implements AutoCloseable {
         .build();
   }
 
-  /**
-   * Starts connecting if the channel is idle.
-   */
+  /** Starts connecting if the channel is idle. */
   void connectTo(String address) {
     channel(address).getState(true);
   }
@@ -98,16 +89,12 @@ public final class PeerChannels implements AutoCloseable {
     return AdminServiceGrpc.newStub(channel(address));
   }
 
-  /**
-   * The health service name that identifies a specific shard.
-   */
+  /** The health service name that identifies a specific shard. */
   public static String healthName(String shardId) {
     return "tallyring.shard/" + shardId;
   }
 
-  /**
-   * Whether the shard with this id is running at the address. Blocks for up to 2 s.
-   */
+  /** Whether the shard with this id is running at the address. Blocks for up to 2 s. */
   public boolean isRunning(String shardId, String address) {
     try {
       HealthCheckRequest request =

@@ -11,14 +11,10 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.HandOffRequests;
 import org.tallyring.shardserver.ownership.HandOffResult;
 
-/**
- * Requests range hand-offs from other shards over gRPC. Thread-safe.
- */
+/** Requests range hand-offs from other shards over gRPC. Thread-safe. */
 public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
 
-  /**
-   * The owner waits for its in-flight appends, which take at most one bookie timeout.
-   */
+  /** The owner waits for its in-flight appends, which take at most one bookie timeout. */
   private static final long TIMEOUT_SECONDS = 5;
 
   private final String shardId;
@@ -33,6 +29,7 @@ public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
 
   /**
    * Creates an instance with its own network channels.
+   *
    * @param shardId the requesting shard
    */
   public static PeerHandOffs overNetwork(

@@ -12,9 +12,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 
-/**
- * Finds range owners in the latest cluster view, and builds routing errors.
- */
+/** Finds range owners in the latest cluster view, and builds routing errors. */
 public final class RangeOwners {
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
@@ -27,16 +25,12 @@ public final class RangeOwners {
     this.watch = watch;
   }
 
-  /**
-   * Returns the live shard that serves a range; empty if there is none or it is this shard.
-   */
+  /** Returns the live shard that serves a range; empty if there is none or it is this shard. */
   public Optional<Member> peerServing(int rangeId) {
     return serving(watch.view(), rangeId).filter(owner -> !owner.getId().equals(shardId));
   }
 
-  /**
-   * Returns the live shard that serves a range in the view, if any.
-   */
+  /** Returns the live shard that serves a range in the view, if any. */
   public static Optional<Member> serving(ClusterView view, int rangeId) {
     RangeRecord record = view.ranges().get(rangeId);
     return record.getServing()
@@ -44,9 +38,7 @@ public final class RangeOwners {
         : Optional.empty();
   }
 
-  /**
-   * The error for a request for a range that this shard does not own.
-   */
+  /** The error for a request for a range that this shard does not own. */
   public StatusRuntimeException notOwner(int rangeId) {
     RangeRecord record = watch.view().ranges().get(rangeId);
     String address = peerServing(rangeId).map(Member::getAddress).orElse("");
@@ -61,9 +53,7 @@ public final class RangeOwners {
             "epoch", Long.toString(record.getEpoch())));
   }
 
-  /**
-   * The error for a range id that is out of bounds.
-   */
+  /** The error for a range id that is out of bounds. */
   public static StatusRuntimeException noSuchRange(int rangeId, int rangeCount) {
     return Errors.of(
         Code.NOT_FOUND,
@@ -75,9 +65,7 @@ public final class RangeOwners {
             + ")");
   }
 
-  /**
-   * The retryable error for a range that no shard currently serves.
-   */
+  /** The retryable error for a range that no shard currently serves. */
   public static StatusRuntimeException unavailable(int rangeId) {
     return Errors.retryable(
         Code.UNAVAILABLE,

@@ -120,9 +120,7 @@ final class LegacyCriterion {
     return plan.build();
   }
 
-  /**
-   * The columns whose counts the response includes with each key.
-   */
+  /** The columns whose counts the response includes with each key. */
   List<Integer> extraColumns() {
     return extraColumns;
   }

@@ -95,9 +95,7 @@ public final class RangeScans implements AutoCloseable {
     return forEach(namespace, request, cancelled, merge::add).thenApply(done -> merge.result());
   }
 
-  /**
-   * Passes each selected range's result to the consumer, one at a time.
-   */
+  /** Passes each selected range's result to the consumer, one at a time. */
   CompletableFuture<Void> forEach(
       NamespaceDefinition namespace,
       ScanRequest request,
@@ -136,9 +134,7 @@ public final class RangeScans implements AutoCloseable {
     pool.shutdown();
   }
 
-  /**
-   * The execution of one scan request.
-   */
+  /** The execution of one scan request. */
   private final class Run {
 
     private final NamespaceDefinition namespace;

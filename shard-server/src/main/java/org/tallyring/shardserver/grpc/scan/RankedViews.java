@@ -28,14 +28,10 @@ final class RankedViews {
   static final long FRESH_MILLIS = 1_000;
   static final long IDLE_MILLIS = 60_000;
 
-  /**
-   * Enough for 100 first pages per second with 64 ranges.
-   */
+  /** Enough for 100 first pages per second with 64 ranges. */
   private static final int MAX_PINS = 500_000;
 
-  /**
-   * Identifies the range and plan of a ranking.
-   */
+  /** Identifies the range and plan of a ranking. */
   record Key(long namespaceUid, int rangeId, long epoch, ByteString plan) {}
 
   /**
@@ -70,8 +66,9 @@ final class RankedViews {
 
   /**
    * Creates an empty cache.
+   *
    * @param minViews the number of rankings retained regardless of size, so that any one query can
-   * be paged through
+   *     be paged through
    */
   RankedViews(long maxBytes, int minViews) {
     this.maxBytes = maxBytes;
@@ -156,9 +153,7 @@ final class RankedViews {
     return found;
   }
 
-  /**
-   * Evicts idle entries and entries over the limits.
-   */
+  /** Evicts idle entries and entries over the limits. */
   synchronized void expire(long nowMillis) {
     for (Iterator<CachedView> oldest = held.values().iterator(); oldest.hasNext(); ) {
       CachedView each = oldest.next();

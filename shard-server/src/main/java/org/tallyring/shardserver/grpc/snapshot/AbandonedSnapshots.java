@@ -28,9 +28,7 @@ public final class AbandonedSnapshots {
   /** The incarnations at the last check; empty to check at the next view. */
   private volatile Set<Long> checked = Set.of();
 
-  /**
-   * The executor must allow blocking tasks.
-   */
+  /** The executor must allow blocking tasks. */
   public AbandonedSnapshots(
       NamedSnapshots snapshots, String shardId, ClusterWatch watch, Executor executor) {
     this.snapshots = snapshots;

@@ -63,9 +63,7 @@ public final class NamedSnapshots {
     return archive;
   }
 
-  /**
-   * Rejects an invalid snapshot name.
-   */
+  /** Rejects an invalid snapshot name. */
   static void checkName(String name) {
     String violation = NameRules.violation("name", name);
     if (violation != null) {
@@ -73,9 +71,7 @@ public final class NamedSnapshots {
     }
   }
 
-  /**
-   * Lists all snapshots, sorted by name.
-   */
+  /** Lists all snapshots, sorted by name. */
   List<SnapshotInfo> list() {
     return all().stream()
         .map(NamedSnapshots::info)
@@ -153,9 +149,7 @@ public final class NamedSnapshots {
     return SnapshotReference.parse(snapshot.getName()).name();
   }
 
-  /**
-   * Reserves a name within its namespace for a new snapshot.
-   */
+  /** Reserves a name within its namespace for a new snapshot. */
   NamedSnapshot claim(NamedSnapshot begun) {
     String name = begun.getName();
     checkName(name);
@@ -299,7 +293,8 @@ public final class NamedSnapshots {
               var unused =
                   archive
                       .delete(ledgerId)
-                      .whenComplete((done, failure) -> logCleanupFailure(snapshot.getName(), failure));
+                      .whenComplete(
+                          (done, failure) -> logCleanupFailure(snapshot.getName(), failure));
             });
   }
 
@@ -315,9 +310,7 @@ public final class NamedSnapshots {
     }
   }
 
-  /**
-   * Converts a snapshot record to its API form.
-   */
+  /** Converts a snapshot record to its API form. */
   static SnapshotInfo info(NamedSnapshot snapshot) {
     return SnapshotInfo.newBuilder()
         .setName(nameOf(snapshot))

@@ -35,6 +35,7 @@ final class PacedCall<T> {
 
   /**
    * Blocks until the caller is ready, then sends the message.
+   *
    * @throws StatusRuntimeException if the caller has cancelled or stalls
    */
   synchronized void send(T message) {
@@ -61,17 +62,13 @@ final class PacedCall<T> {
     call.onNext(message);
   }
 
-  /**
-   * The error for work that stops because the caller cancelled.
-   */
+  /** The error for work that stops because the caller cancelled. */
   static StatusRuntimeException cancellation() {
     return Errors.of(
         Code.CANCELLED, ErrorReason.ERROR_REASON_DEADLINE, "the caller cancelled the call");
   }
 
-  /**
-   * Sends a progress message without blocking. Does nothing after cancellation.
-   */
+  /** Sends a progress message without blocking. Does nothing after cancellation. */
   synchronized void sendProgress(T message) {
     if (!aborted) {
       call.onNext(message);

@@ -19,7 +19,7 @@ import org.tallyring.proto.internal.v1.SettleNamespaceResponse;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.internal.v1.StageNamespaceResponse;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -28,19 +28,13 @@ import org.tallyring.shardserver.ownership.NamespaceCut;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/**
- * Implements the range owner's part of creating and restoring named snapshots.
- */
+/** Implements the range owner's part of creating and restoring named snapshots. */
 public final class RangeSnapshots {
 
-  /**
-   * The snapshot chunk size. A chunk must fit in a message and in a journal entry.
-   */
+  /** The snapshot chunk size. A chunk must fit in a message and in a journal entry. */
   static final int CHUNK_BYTES = 256 << 10;
 
-  /**
-   * Allows for a chunk, a piece that overflows it, and the envelope.
-   */
+  /** Allows for a chunk, a piece that overflows it, and the envelope. */
   private static final int MAX_STAGED_BYTES = 3 * CHUNK_BYTES;
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
@@ -94,7 +88,7 @@ public final class RangeSnapshots {
             .setRangeId(rangeId)
             .setEpoch(cut.epoch())
             .setKeys(cut.keys());
-    SnapshotCut state = cut.state();
+    CapturedSnapshot state = cut.state();
     if (state == null) {
       return part.build();
     }
@@ -137,9 +131,7 @@ public final class RangeSnapshots {
     return snapshots.createPart(claimed, request.getRangeId(), epoch);
   }
 
-  /**
-   * Journals one piece of the data to restore into a range.
-   */
+  /** Journals one piece of the data to restore into a range. */
   public CompletableFuture<StageNamespaceResponse> stage(StageNamespaceRequest request) {
     int bytes = request.getPiece().getSerializedSize();
     if (bytes > MAX_STAGED_BYTES) {
@@ -172,9 +164,7 @@ public final class RangeSnapshots {
             });
   }
 
-  /**
-   * Activates or discards the staged data.
-   */
+  /** Activates or discards the staged data. */
   public CompletableFuture<SettleNamespaceResponse> settle(SettleNamespaceRequest request) {
     int rangeId = request.getRangeId();
     JournalEntry.Builder entry = JournalEntry.newBuilder();

@@ -20,9 +20,7 @@ import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.shardserver.grpc.peer.Calls;
 
-/**
- * Serves the snapshot calls of AdminService, each on its own thread.
- */
+/** Serves the snapshot calls of AdminService, each on its own thread. */
 public final class SnapshotCalls {
 
   private final NamedSnapshots snapshots;
@@ -32,6 +30,7 @@ public final class SnapshotCalls {
 
   /**
    * Creates the handler.
+   *
    * @param executor must provide a thread per task
    */
   public SnapshotCalls(
@@ -75,9 +74,7 @@ public final class SnapshotCalls {
     run(call, paced -> restoration.restore(request, paced::sendProgress));
   }
 
-  /**
-   * Streams a snapshot in the portable format.
-   */
+  /** Streams a snapshot in the portable format. */
   public void export(ExportSnapshotRequest request, StreamObserver<ExportSnapshotResponse> call) {
     run(call, paced -> new SnapshotExport(snapshots).export(request, paced));
   }
@@ -95,9 +92,7 @@ public final class SnapshotCalls {
         });
   }
 
-  /**
-   * Imports a snapshot, requesting each block only after the previous one is stored.
-   */
+  /** Imports a snapshot, requesting each block only after the previous one is stored. */
   public StreamObserver<ImportSnapshotRequest> importBlocks(
       StreamObserver<ImportSnapshotResponse> call) {
     ServerCallStreamObserver<ImportSnapshotResponse> caller =

@@ -18,9 +18,7 @@ import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.topology.range.RangeTable;
 
-/**
- * Creates named snapshots by having each range's owner capture its part. Blocks.
- */
+/** Creates named snapshots by having each range's owner capture its part. Blocks. */
 public final class SnapshotCreation {
 
   private final RangeTable table;
@@ -70,7 +68,8 @@ public final class SnapshotCreation {
                     .setSnapshotName(claimed.getName())
                     .setSnapshotId(claimed.getId())
                     .build();
-            parts.add(owners.callWithoutDeadline(range, stub -> stub.cutNamespace(cut)).getPart());
+            parts.add(
+                owners.callWithoutDeadline(range, stub -> stub.captureNamespace(cut)).getPart());
             progress.accept(progress(parts.size()).build());
           });
       // A range that has dropped the namespace meanwhile returns an empty part.

@@ -9,14 +9,10 @@ import org.tallyring.proto.internal.v1.PortableHeader;
 import org.tallyring.proto.v1.ExportSnapshotRequest;
 import org.tallyring.proto.v1.ExportSnapshotResponse;
 
-/**
- * Exports named snapshots in the portable format. Blocks.
- */
+/** Exports named snapshots in the portable format. Blocks. */
 final class SnapshotExport {
 
-  /**
-   * The version of the portable format.
-   */
+  /** The version of the portable format. */
   static final int FORMAT = 1;
 
   private final NamedSnapshots snapshots;

@@ -38,9 +38,7 @@ final class SnapshotImport {
   private final Random random = new SecureRandom();
   private final List<NamedSnapshotPart> parts = new ArrayList<>();
 
-  /**
-   * The writer of the part being received.
-   */
+  /** The writer of the part being received. */
   private SnapshotArchive.@Nullable PartWriter open;
 
   private @Nullable NamedSnapshot claimed;
@@ -125,9 +123,7 @@ final class SnapshotImport {
     open.append(pieces);
   }
 
-  /**
-   * Finishes the open part, and records empty parts up to {@code nextPart}, exclusive.
-   */
+  /** Finishes the open part, and records empty parts up to {@code nextPart}, exclusive. */
   private void storeUpTo(int nextPart) {
     while (parts.size() < nextPart) {
       int part = parts.size();
@@ -141,9 +137,7 @@ final class SnapshotImport {
     }
   }
 
-  /**
-   * Discards the stored data unless the import is complete.
-   */
+  /** Discards the stored data unless the import is complete. */
   void abandon() {
     NamedSnapshot begun = claimed;
     if (begun != null && !done) {

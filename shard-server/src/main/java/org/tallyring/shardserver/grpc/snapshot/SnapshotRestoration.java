@@ -34,13 +34,14 @@ import org.tallyring.topology.range.RangeTable;
 
 /**
  * Restores named snapshots. Blocks.
+ *
  * <ol>
- * <li><b>Stage.</b> Each key is sent to its current range, which journals it under a new namespace
- * uid that is not served yet.
- * <li><b>Switch.</b> One compare-and-set of the definition points the name to the new uid. It fails
- * if the definition has changed since the restore started.
- * <li><b>Settle.</b> Each range journals the definition, which atomically replaces the old uid with
- * the new one. An unreachable range does so on its first batch or next cluster view.
+ *   <li><b>Stage.</b> Each key is sent to its current range, which journals it under a new
+ *       namespace uid that is not served yet.
+ *   <li><b>Switch.</b> One compare-and-set of the definition points the name to the new uid. It
+ *       fails if the definition has changed since the restore started.
+ *   <li><b>Settle.</b> Each range journals the definition, which atomically replaces the old uid
+ *       with the new one. An unreachable range does so on its first batch or next cluster view.
  * </ol>
  *
  * <p>A failure before the switch leaves the namespace unchanged, and a retry uses another uid.
@@ -74,9 +75,7 @@ public final class SnapshotRestoration {
     this.owners = owners;
   }
 
-  /**
-   * Restores a snapshot and reports progress.
-   */
+  /** Restores a snapshot and reports progress. */
   void restore(RestoreSnapshotRequest request, Consumer<RestoreSnapshotResponse> progress) {
     NamedSnapshot snapshot = snapshots.find(request.getName());
     String name =
@@ -219,9 +218,7 @@ public final class SnapshotRestoration {
     return split.keys();
   }
 
-  /**
-   * Points the namespace name to the new uid.
-   */
+  /** Points the namespace name to the new uid. */
   private void change(Versioned<NamespaceDefinition> stored, NamespaceDefinition wanted) {
     Calls.reaching(
             namespaces
@@ -250,9 +247,7 @@ public final class SnapshotRestoration {
         });
   }
 
-  /**
-   * Discards the staged data, unless the switch succeeded and only its response was lost.
-   */
+  /** Discards the staged data, unless the switch succeeded and only its response was lost. */
   private void discardUnlessStored(NamespaceDefinition wanted) {
     try {
       if (namespaces.read(wanted.getName()).join().value().getUid() == wanted.getUid()) {

@@ -29,6 +29,7 @@ final class SnapshotStaging implements NamespaceSplit.Sink {
 
   /**
    * Creates empty buffers.
+   *
    * @param basedOnRevision the stored definition's revision, 0 for none
    */
   SnapshotStaging(

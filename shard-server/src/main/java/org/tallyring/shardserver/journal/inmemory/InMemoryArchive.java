@@ -22,9 +22,7 @@ public final class InMemoryArchive implements SnapshotArchive {
     return parts.size();
   }
 
-  /**
-   * Overwrites the chunks of a stored part.
-   */
+  /** Overwrites the chunks of a stored part. */
   public void replace(SnapshotReference reference, List<byte[]> chunks) {
     parts.put(reference.getLedgerId(), chunks);
   }

@@ -46,9 +46,7 @@ public final class InMemoryJournals implements RangeJournals {
 
   static final int MAX_ENTRY_BYTES = 1 << 20;
 
-  /**
-   * The page size of reads, in entries.
-   */
+  /** The page size of reads, in entries. */
   private static final int PAGE = 8;
 
   private static final class Range {
@@ -84,6 +82,7 @@ public final class InMemoryJournals implements RangeJournals {
 
   /**
    * Fails the range's next append, and with it the journal.
+   *
    * @param isInJournal whether the failed entry is stored anyway
    */
   public synchronized void failNextAppend(int rangeId, boolean isInJournal) {
@@ -92,23 +91,17 @@ public final class InMemoryJournals implements RangeJournals {
     range.keepFailed = isInJournal;
   }
 
-  /**
-   * Simulates having too few bookies to prepare a segment.
-   */
+  /** Simulates having too few bookies to prepare a segment. */
   public void setWithoutBookies(boolean without) {
     withoutBookies = without;
   }
 
-  /**
-   * Delays acknowledgements until {@link #releaseAcks}. The entries are stored immediately.
-   */
+  /** Delays acknowledgements until {@link #releaseAcks}. The entries are stored immediately. */
   public synchronized void holdAcks(int rangeId) {
     range(rangeId).holding = true;
   }
 
-  /**
-   * Sends the delayed acknowledgements, before all later ones.
-   */
+  /** Sends the delayed acknowledgements, before all later ones. */
   public synchronized void releaseAcks(int rangeId) {
     Range range = range(rangeId);
     range.holding = false;
@@ -117,16 +110,12 @@ public final class InMemoryJournals implements RangeJournals {
     held.forEach(acks::execute);
   }
 
-  /**
-   * The last value passed to {@link RangeJournal#expectFollower} for the range.
-   */
+  /** The last value passed to {@link RangeJournal#expectFollower} for the range. */
   public synchronized boolean expectsFollower(int rangeId) {
     return range(rangeId).followerExpected;
   }
 
-  /**
-   * The number of retained entries of a range.
-   */
+  /** The number of retained entries of a range. */
   public synchronized int entryCount(int rangeId) {
     return range(rangeId).segments.values().stream().mapToInt(List::size).sum();
   }
@@ -323,9 +312,7 @@ public final class InMemoryJournals implements RangeJournals {
   @Override
   public void close() {}
 
-  /**
-   * Returns small pages, to exercise pagination in readers.
-   */
+  /** Returns small pages, to exercise pagination in readers. */
   private final class Stored implements StoredJournal {
 
     private final int rangeId;
@@ -505,9 +492,7 @@ public final class InMemoryJournals implements RangeJournals {
       return passedOn;
     }
 
-    /**
-     * An entry is in doubt if the journal was fenced while its acknowledgement was delayed.
-     */
+    /** An entry is in doubt if the journal was fenced while its acknowledgement was delayed. */
     private void answer(CompletableFuture<Position> done, Position position, boolean failed) {
       boolean lost;
       boolean fenced;
@@ -549,7 +534,7 @@ public final class InMemoryJournals implements RangeJournals {
           .change(
               range ->
                   JournalLayout.withSnapshot(
-                      range, footprint.addTo(reference), JournalLayout.KEEP_NOTHING))
+                      range, footprint.addTo(reference), JournalLayout.NO_RETENTION))
           .thenCompose(
               published -> {
                 synchronized (InMemoryJournals.this) {

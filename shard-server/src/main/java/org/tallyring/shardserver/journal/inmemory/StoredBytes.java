@@ -3,9 +3,7 @@ package org.tallyring.shardserver.journal.inmemory;
 import java.nio.ByteBuffer;
 import org.tallyring.shardserver.journal.EntryBytes;
 
-/**
- * An entry of opaque bytes.
- */
+/** An entry of opaque bytes. */
 public record StoredBytes(byte[] bytes) implements EntryBytes {
 
   /** The bytes that an append would store. */

@@ -39,9 +39,7 @@ import org.tallyring.shardserver.journal.RangeJournals;
  */
 final class AppendQueue {
 
-  /**
-   * A pending append. The size is saved because BookKeeper owns the buffer once it is sent.
-   */
+  /** A pending append. The size is saved because BookKeeper owns the buffer once it is sent. */
   private record Waiting(ByteBuf entry, int size, CompletableFuture<Position> done) {
 
     Waiting(ByteBuf entry) {
@@ -61,9 +59,7 @@ final class AppendQueue {
   private boolean closeRequested;
   private boolean busy;
 
-  /**
-   * Entries in flight.
-   */
+  /** Entries in flight. */
   private final List<Waiting> sent = new ArrayList<>();
 
   private final StallDetector stallDetector = new StallDetector();
@@ -95,18 +91,14 @@ final class AppendQueue {
     }
   }
 
-  /**
-   * Bytes acknowledged in the current segment.
-   */
+  /** Bytes acknowledged in the current segment. */
   long segmentBytes() {
     synchronized (lock) {
       return segmentBytes;
     }
   }
 
-  /**
-   * The position of the next entry; null unless the journal is open and not switching.
-   */
+  /** The position of the next entry; null unless the journal is open and not switching. */
   @Nullable Position next() {
     synchronized (lock) {
       return state == JournalState.OPEN && !closeRequested
@@ -115,9 +107,7 @@ final class AppendQueue {
     }
   }
 
-  /**
-   * Appends an entry and takes ownership of its buffer.
-   */
+  /** Appends an entry and takes ownership of its buffer. */
   CompletableFuture<Position> append(ByteBuf entry) {
     Waiting append = new Waiting(entry);
     Segment target;
@@ -144,6 +134,7 @@ final class AppendQueue {
 
   /**
    * Switches to another segment once the current one is fully acknowledged.
+   *
    * @param then called after the switch; never called if the journal ends first
    * @return false if the journal is not open, in which case the new segment stays unused
    */
@@ -160,9 +151,7 @@ final class AppendQueue {
     return true;
   }
 
-  /**
-   * Rejects further entries; completes when all accepted ones have completed.
-   */
+  /** Rejects further entries; completes when all accepted ones have completed. */
   CompletableFuture<Void> drain() {
     synchronized (lock) {
       closeRequested = true;
@@ -171,9 +160,7 @@ final class AppendQueue {
     return drained;
   }
 
-  /**
-   * Records that the segment was closed after {@link #drain}.
-   */
+  /** Records that the segment was closed after {@link #drain}. */
   void closed() {
     synchronized (lock) {
       if (state.mayBecome(JournalState.CLOSED)) {
@@ -182,9 +169,7 @@ final class AppendQueue {
     }
   }
 
-  /**
-   * Marks the journal as lost, failing all unacknowledged and future entries.
-   */
+  /** Marks the journal as lost, failing all unacknowledged and future entries. */
   void lose(Throwable cause) {
     synchronized (lock) {
       if (state.isFinal()) {
@@ -218,8 +203,9 @@ final class AppendQueue {
 
   /**
    * Marks the journal as lost if in-flight appends have stalled. Call at a fixed interval.
+   *
    * @param intervals the number of checks without progress that counts as a stall; must exceed the
-   * time needed to replace failed bookies
+   *     time needed to replace failed bookies
    */
   void loseIfStalled(int intervals) {
     List<Waiting> stalled;
@@ -322,9 +308,7 @@ final class AppendQueue {
     }
   }
 
-  /**
-   * Sends the entries queued during a switch, and ends the switch when the queue is empty.
-   */
+  /** Sends the entries queued during a switch, and ends the switch when the queue is empty. */
   private void sendWaiting() {
     while (true) {
       Waiting append;

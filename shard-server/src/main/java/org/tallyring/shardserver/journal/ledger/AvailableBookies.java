@@ -26,6 +26,7 @@ final class AvailableBookies implements AutoCloseable {
 
   /**
    * Creates the cache; {@link #start} registers the watch.
+   *
    * @param changed called on a metadata thread after each change; must not block
    */
   AvailableBookies(RegistrationClient registration, boolean singleMachine, Runnable changed) {
@@ -54,24 +55,18 @@ final class AvailableBookies implements AutoCloseable {
     return Quorum.writable(now.registered(), now.writable(), singleMachine);
   }
 
-  /**
-   * Whether a quorum has the replica count expected for the registered bookies.
-   */
+  /** Whether a quorum has the replica count expected for the registered bookies. */
   boolean suffices(Quorum quorum) {
-    return quorum.copies() >= Quorum.wantedCopies(counts.registered());
+    return quorum.copies() >= Quorum.targetReplicas(counts.registered());
   }
 
-  /**
-   * Summarizes bookie availability for log and error messages.
-   */
+  /** Summarizes bookie availability for log and error messages. */
   String describe() {
     BookieCounts now = counts;
     return now.writable() + " of " + now.registered() + " bookies writable";
   }
 
-  /**
-   * A stopped bookie stays registered through its cookie, so missing bookies can be counted.
-   */
+  /** A stopped bookie stays registered through its cookie, so missing bookies can be counted. */
   private void recount(int writable) {
     registration
         .getAllBookies()
@@ -123,7 +118,7 @@ final class AvailableBookies implements AutoCloseable {
           "{}: new segments get {} replicas instead of {}. Start the missing bookies",
           describe(),
           quorum.get().copies(),
-          Quorum.wantedCopies(counts.registered()));
+          Quorum.targetReplicas(counts.registered()));
     } else if (quorum.get().copies() == 1) {
       log.info(
           "One replica: data survives a process or system crash, but not the loss of the disk");

@@ -19,9 +19,7 @@ final class BlockingLedger {
   /** BookKeeper's client can lose a response when a bookie fails, so no wait is unbounded. */
   private static final long TIMEOUT_SECONDS = 30;
 
-  /**
-   * Bounded because increments share the bookies' queues.
-   */
+  /** Bounded because increments share the bookies' queues. */
   private static final int BYTES_IN_FLIGHT = 2 << 20;
 
   private record Append(CompletableFuture<Long> done, int bytes) {}
@@ -36,6 +34,7 @@ final class BlockingLedger {
 
   /**
    * Waits for a result.
+   *
    * @throws CompletionException on failure, timeout or interruption
    */
   static <T> T await(CompletableFuture<T> future) {

@@ -11,9 +11,7 @@ import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 
-/**
- * Stores each part of a named snapshot in its own ledger.
- */
+/** Stores each part of a named snapshot in its own ledger. */
 final class BookKeeperArchive implements SnapshotArchive {
 
   private static final Logger log = LoggerFactory.getLogger(BookKeeperArchive.class);
@@ -27,6 +25,7 @@ final class BookKeeperArchive implements SnapshotArchive {
 
   /**
    * Creates the archive.
+   *
    * @param readBytes the approximate size of one read
    */
   BookKeeperArchive(Ledgers ledgers, AvailableBookies bookies, int readBytes) {

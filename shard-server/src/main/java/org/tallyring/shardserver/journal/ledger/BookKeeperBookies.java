@@ -52,16 +52,15 @@ final class BookKeeperBookies implements RegisteredBookies {
   private final RegistrationClient registration;
   private final AvailableBookies availableBookies;
 
-  BookKeeperBookies(JournalSettings settings, BookKeeper client, AvailableBookies availableBookies) {
+  BookKeeperBookies(
+      JournalSettings settings, BookKeeper client, AvailableBookies availableBookies) {
     this.settings = settings;
     this.client = client;
     this.registration = client.getMetadataClientDriver().getRegistrationClient();
     this.availableBookies = availableBookies;
   }
 
-  /**
-   * The ids of all, writable and read-only bookies.
-   */
+  /** The ids of all, writable and read-only bookies. */
   private record Ids(Set<BookieId> all, Set<BookieId> writable, Set<BookieId> readOnly) {
 
     BookieState state(BookieId id) {
@@ -123,9 +122,7 @@ final class BookKeeperBookies implements RegisteredBookies {
     return row.setZone(BookieZone.of(info));
   }
 
-  /**
-   * Adds a timeout, because a request can hang while ZooKeeper is unreachable.
-   */
+  /** Adds a timeout, because a request can hang while ZooKeeper is unreachable. */
   private static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> future) {
     return future
         .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -151,7 +148,8 @@ final class BookKeeperBookies implements RegisteredBookies {
               "bookie_id",
               String.valueOf(malformed.getMessage())));
     }
-    return withTimeout(ids().thenCompose(ids -> requireGone(bookie, ids)).thenCompose(this::ledgersOn))
+    return withTimeout(
+            ids().thenCompose(ids -> requireGone(bookie, ids)).thenCompose(this::ledgersOn))
         .thenApplyAsync(
             left -> {
               if (left == 0) {
@@ -183,9 +181,7 @@ final class BookKeeperBookies implements RegisteredBookies {
         "cannot remove bookie " + id + " while it is running. Stop it first");
   }
 
-  /**
-   * Counts the ledgers whose entries on a bookie are not yet re-replicated.
-   */
+  /** Counts the ledgers whose entries on a bookie are not yet re-replicated. */
   private CompletableFuture<Integer> ledgersOn(BookieId bookie) {
     CompletableFuture<Integer> future = new CompletableFuture<>();
     BookKeeperAdmin admin = new BookKeeperAdmin(client);

@@ -18,12 +18,14 @@ import org.tallyring.shardserver.journal.record.OwnedRecord;
  * Transfers a range's journal from its previous owner to this shard, with or without following it
  * first.
  *
- * <p>A takeover has five steps; step 4 runs concurrently with steps 2 and 3: <ol>
- * <li>raise the epoch in the record, so that no earlier owner can update it;
- * <li>open every segment with recovery, so that no earlier owner can append;
- * <li>restore the newest readable snapshot and replay the entries after it;
- * <li>create an unpublished ledger with a header;
- * <li>publish it in the record as the last segment, and mark this owner as serving.
+ * <p>A takeover has five steps; step 4 runs concurrently with steps 2 and 3:
+ *
+ * <ol>
+ *   <li>raise the epoch in the record, so that no earlier owner can update it;
+ *   <li>open every segment with recovery, so that no earlier owner can append;
+ *   <li>restore the newest readable snapshot and replay the entries after it;
+ *   <li>create an unpublished ledger with a header;
+ *   <li>publish it in the record as the last segment, and mark this owner as serving.
  * </ol>
  *
  * <p>The order of steps 1 to 3 makes the replay complete: after step 2 no entry can be
@@ -38,17 +40,14 @@ import org.tallyring.shardserver.journal.record.OwnedRecord;
  */
 final class BookKeeperFollower implements JournalFollower {
 
-  /**
-   * The state that an owner holds once it has claimed the record.
-   */
+  /** The state that an owner holds once it has claimed the record. */
   record Claim(OwnedRecord record, LedgerCollector garbage, SegmentStarter segments) {}
 
-  /**
-   * Creates the writable journal after a takeover.
-   */
+  /** Creates the writable journal after a takeover. */
   interface JournalFactory {
     /**
      * Creates the journal.
+     *
      * @param first the new segment, already published in the record
      * @param replayedBytes the bytes replayed since the snapshot
      */
@@ -161,7 +160,8 @@ final class BookKeeperFollower implements JournalFollower {
       OwnedRecord record, CompletableFuture<PreparedSegment> prepared) {
     Claim claim = claim(record);
     RangeRecord before = record.value();
-    CompletableFuture<List<SharedEntry>> shared = sharedLedgerReader.begin(rangeId, before, executor);
+    CompletableFuture<List<SharedEntry>> shared =
+        sharedLedgerReader.begin(rangeId, before, executor);
     CompletableFuture<Recovered> recovered = recovery.run(before);
     return CompletableFuture.allOf(prepared, recovered, shared)
         .thenCompose(
@@ -184,7 +184,8 @@ final class BookKeeperFollower implements JournalFollower {
                                 .toBuilder()
                                 .setServing(true)
                                 .build())
-                    .thenApply(segment -> journalFactory.begin(claim, segment, result.replayedBytes())));
+                    .thenApply(
+                        segment -> journalFactory.begin(claim, segment, result.replayedBytes())));
   }
 
   private Claim claim(OwnedRecord record) {
@@ -193,9 +194,7 @@ final class BookKeeperFollower implements JournalFollower {
         record, garbage, new SegmentStarter(ledgers, bookies, rangeId, record, garbage, clock));
   }
 
-  /**
-   * A prepared segment that includes the entries recovered from the shared ledger.
-   */
+  /** A prepared segment that includes the entries recovered from the shared ledger. */
   private record RecoveredSegment(PreparedSegment segment, long replayedBytes) {}
 
   /**
@@ -261,14 +260,13 @@ final class BookKeeperFollower implements JournalFollower {
                       recovered ->
                           journalFactory.begin(
                               claim,
-                              reserved.segment(JournalLayout.segmentNumber(record.value(), ledgerId)),
+                              reserved.segment(
+                                  JournalLayout.segmentNumber(record.value(), ledgerId)),
                               recovered.bytes()));
             });
   }
 
-  /**
-   * Skips publishing if a shared tail remains, which means that the hand-off was not clean.
-   */
+  /** Skips publishing if a shared tail remains, which means that the hand-off was not clean. */
   private RangeRecord handedOff(RangeRecord range, long ledgerId) {
     RangeRecord named =
         JournalLayout.hasSharedTail(range)
@@ -278,9 +276,7 @@ final class BookKeeperFollower implements JournalFollower {
     return named.toBuilder().setServing(true).build();
   }
 
-  /**
-   * The claim may have been applied even though it reported a failure.
-   */
+  /** The claim may have been applied even though it reported a failure. */
   private void discardIfUnnamed(PreparedSegment prepared, Throwable cause) {
     LedgerCollector.discardIfUnnamed(
         ledgers,

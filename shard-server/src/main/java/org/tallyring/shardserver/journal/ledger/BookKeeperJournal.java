@@ -46,9 +46,7 @@ final class BookKeeperJournal implements RangeJournal {
 
   private static final Logger log = LoggerFactory.getLogger(BookKeeperJournal.class);
 
-  /**
-   * A failed roll is retried after the roll size divided by this value has been appended.
-   */
+  /** A failed roll is retried after the roll size divided by this value has been appended. */
   private static final int ROLL_RETRY_FRACTION = 8;
 
   private final JournalSettings settings;
@@ -71,9 +69,7 @@ final class BookKeeperJournal implements RangeJournal {
   /** Bytes of entries appended so far. */
   private final LongAdder bytes = new LongAdder();
 
-  /**
-   * Added to {@link #bytes} to give {@link #bytesSinceSnapshot}; negative after a snapshot.
-   */
+  /** Added to {@link #bytes} to give {@link #bytesSinceSnapshot}; negative after a snapshot. */
   private volatile long bytesOffset;
 
   BookKeeperJournal(
@@ -164,16 +160,12 @@ final class BookKeeperJournal implements RangeJournal {
         quorum.copies());
   }
 
-  /**
-   * Marks the journal as lost if appends have stalled for the given number of checks.
-   */
+  /** Marks the journal as lost if appends have stalled for the given number of checks. */
   void loseIfStalled(int intervals) {
     queue.loseIfStalled(intervals);
   }
 
-  /**
-   * Rolls if the available bookies allow more replicas than the current segment has.
-   */
+  /** Rolls if the available bookies allow more replicas than the current segment has. */
   void bookiesChanged() {
     int copies = queue.segment().quorum().copies();
     if (bookies.quorum().filter(better -> better.copies() > copies).isPresent()) {
@@ -235,9 +227,7 @@ final class BookKeeperJournal implements RangeJournal {
         failure.toString());
   }
 
-  /**
-   * Closes a segment. If that fails, the next owner's recovery closes it.
-   */
+  /** Closes a segment. If that fails, the next owner's recovery closes it. */
   private void end(Segment segment) {
     segment
         .ledger()
@@ -291,7 +281,7 @@ final class BookKeeperJournal implements RangeJournal {
 
   private long retainedFromMillis() {
     return settings.retention().isZero()
-        ? JournalLayout.KEEP_NOTHING
+        ? JournalLayout.NO_RETENTION
         : clock.millis() - settings.retention().toMillis();
   }
 
@@ -384,9 +374,7 @@ final class BookKeeperJournal implements RangeJournal {
         .whenComplete((closed, failure) -> onEnd.accept(this));
   }
 
-  /**
-   * Logs one line in place of BookKeeper's stack traces for a fenced writer.
-   */
+  /** Logs one line in place of BookKeeper's stack traces for a fenced writer. */
   private void lost(Throwable cause) {
     entries.lost();
     if (Ledgers.isFenced(cause)) {

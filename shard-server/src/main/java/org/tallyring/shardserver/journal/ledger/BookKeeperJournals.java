@@ -44,9 +44,7 @@ public final class BookKeeperJournals implements RangeJournals {
    */
   private static final int STALL_TIMEOUTS = 4;
 
-  /**
-   * Enough to saturate a bookie and the event loops.
-   */
+  /** Enough to saturate a bookie and the event loops. */
   private static final int MAX_CONCURRENT_REPLAYS = 8;
 
   private final JournalSettings settings;
@@ -126,9 +124,10 @@ public final class BookKeeperJournals implements RangeJournals {
 
   /**
    * Connects to BookKeeper. Blocks until the list of bookies, possibly empty, is loaded.
+   *
    * @param store the store of range records
    * @throws IllegalStateException if the bookies' metadata cannot be reached, for instance because
-   * no bookie has ever been started
+   *     no bookie has ever been started
    */
   public static BookKeeperJournals connect(JournalSettings settings, RangeStore store) {
     return connect(settings, store, InstantSource.system());
@@ -148,9 +147,7 @@ public final class BookKeeperJournals implements RangeJournals {
         BookKeeperClient.connect(settings, bookie::inProcessClient));
   }
 
-  /**
-   * As {@link #connect(JournalSettings, RangeStore)}, with the clock used for retention.
-   */
+  /** As {@link #connect(JournalSettings, RangeStore)}, with the clock used for retention. */
   static BookKeeperJournals connect(
       JournalSettings settings, RangeStore store, InstantSource clock) {
     return connect(settings, store, clock, BookKeeperClient.connect(settings));

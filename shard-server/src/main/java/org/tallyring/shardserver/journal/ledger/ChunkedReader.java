@@ -19,21 +19,18 @@ final class ChunkedReader {
 
   /**
    * A contiguous run of entries in one ledger.
+   *
    * @param segment the segment number to report in their positions
    * @param last inclusive; less than {@code first} if the run is empty
    */
   record Stretch(long segment, ReadHandle ledger, long first, long last) {}
 
   interface EntryConsumer {
-    /**
-     * Consumes the next entry. An exception aborts the read.
-     */
+    /** Consumes the next entry. An exception aborts the read. */
     void accept(Position position, byte[] entry);
   }
 
-  /**
-   * Caps the number of requests when entries are small.
-   */
+  /** Caps the number of requests when entries are small. */
   private static final long MAX_ENTRIES_PER_CHUNK = 1_024;
 
   private final List<Stretch> chunks;
@@ -49,6 +46,7 @@ final class ChunkedReader {
 
   /**
    * Reads the stretches in order.
+   *
    * @param chunkBytes the approximate size of one read
    * @param executor where the consumer is called, one entry at a time
    */
@@ -71,9 +69,7 @@ final class ChunkedReader {
     return reader.done;
   }
 
-  /**
-   * Estimates the number of entries per chunk from the ledger's average entry size.
-   */
+  /** Estimates the number of entries per chunk from the ledger's average entry size. */
   static long entriesPerChunk(ReadHandle ledger, int chunkBytes) {
     long entries = ledger.getLastAddConfirmed() + 1;
     long average = Math.max(1, ledger.getLength() / Math.max(1, entries));

@@ -22,9 +22,7 @@ final class ConcurrencyLimiter {
     permits = maxConcurrency;
   }
 
-  /**
-   * Runs a task once a permit is free, and holds the permit until its future completes.
-   */
+  /** Runs a task once a permit is free, and holds the permit until its future completes. */
   <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> task) {
     CompletableFuture<Void> permit = new CompletableFuture<>();
     acquire(() -> permit.complete(null));

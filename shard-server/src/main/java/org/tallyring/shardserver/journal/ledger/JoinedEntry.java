@@ -36,9 +36,7 @@ final class JoinedEntry {
     return field << 3 | wireType;
   }
 
-  /**
-   * Serializes a single entry into a pooled buffer, which BookKeeper releases.
-   */
+  /** Serializes a single entry into a pooled buffer, which BookKeeper releases. */
   static ByteBuf alone(EntryBytes entry, int size) {
     ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(size, size);
     try {
@@ -50,9 +48,7 @@ final class JoinedEntry {
     }
   }
 
-  /**
-   * Serializes the parts as one entry into a pooled buffer, which BookKeeper releases.
-   */
+  /** Serializes the parts as one entry into a pooled buffer, which BookKeeper releases. */
   static ByteBuf of(List<byte[]> parts) {
     int size = 0;
     for (byte[] part : parts) {
@@ -81,9 +77,7 @@ final class JoinedEntry {
     return bytes.writerIndex(totalSize);
   }
 
-  /**
-   * Splits a joined entry. An unjoined entry is its own only part.
-   */
+  /** Splits a joined entry. An unjoined entry is its own only part. */
   static List<byte[]> parts(byte[] entry) {
     if (entry.length < 2 || entry[0] != FIRST_BYTE || entry[1] != SECOND_BYTE) {
       return List.of(entry);

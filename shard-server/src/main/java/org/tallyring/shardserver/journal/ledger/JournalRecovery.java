@@ -48,6 +48,7 @@ final class JournalRecovery {
 
   /**
    * The result of a recovery.
+   *
    * @param bytes the number of bytes replayed
    * @param snapshot the restored snapshot; empty if the whole journal was replayed
    * @param lost the permanently unreadable snapshots, excluding temporarily unavailable ones
@@ -61,18 +62,14 @@ final class JournalRecovery {
       Set<Long> headerOnly,
       Map<Long, Long> lastEntries) {
 
-    /**
-     * Returns the record without lost snapshots and trailing empty segments.
-     */
+    /** Returns the record without lost snapshots and trailing empty segments. */
     RangeRecord cleaned(RangeRecord range) {
       return JournalLayout.withoutEmptyEnd(
           JournalLayout.withoutLostSnapshots(range, lost), headerOnly);
     }
   }
 
-  /**
-   * A segment opened for reading up to entry {@code last}.
-   */
+  /** A segment opened for reading up to entry {@code last}. */
   private record Opened(JournalSegment segment, ReadHandle ledger, long last) {}
 
   private final Ledgers ledgers;
@@ -92,9 +89,7 @@ final class JournalRecovery {
    */
   private @Nullable Position reached;
 
-  /**
-   * The record last passed to {@link #advance}.
-   */
+  /** The record last passed to {@link #advance}. */
   private @Nullable RangeRecord followed;
 
   /** The segments that {@link #runAhead} has fenced and replayed, if it has. */
@@ -123,6 +118,7 @@ final class JournalRecovery {
   /**
    * Fences and replays the followed segments before the record is claimed. If the claim finds the
    * same segments, as it usually does, {@link #run} has nothing left to do.
+   *
    * @return always completes normally; {@link #run} reports any failure
    */
   CompletableFuture<Void> runAhead() {
@@ -141,9 +137,7 @@ final class JournalRecovery {
     return ahead.handle((segments, failure) -> null);
   }
 
-  /**
-   * Fences immediately, then restores and replays the remainder, subject to the limiter.
-   */
+  /** Fences immediately, then restores and replays the remainder, subject to the limiter. */
   CompletableFuture<Recovered> run(RangeRecord range) {
     return ahead
         .thenCompose(
@@ -175,6 +169,7 @@ final class JournalRecovery {
 
   /**
    * Restores and replays confirmed entries without fencing, subject to the limiter.
+   *
    * @return the number of entries replayed
    */
   CompletableFuture<Long> advance(RangeRecord range) {
@@ -193,9 +188,7 @@ final class JournalRecovery {
                     (done, failure) -> opened.forEach(segment -> segment.ledger().closeAsync())));
   }
 
-  /**
-   * Opens the remaining segments in order, up to and including the first unclosed one.
-   */
+  /** Opens the remaining segments in order, up to and including the first unclosed one. */
   private CompletableFuture<Void> follow(RangeRecord range, int index, List<Opened> opened) {
     if (index == range.getSegmentsCount()) {
       return CompletableFuture.completedFuture(null);
@@ -306,9 +299,7 @@ final class JournalRecovery {
     return CompletableFuture.completedFuture(Optional.empty());
   }
 
-  /**
-   * Checks that each fenced segment has a header, and records its last entry.
-   */
+  /** Checks that each fenced segment has a header, and records its last entry. */
   private List<Opened> checked(List<CompletableFuture<Opened>> fenced) {
     List<Opened> segments = fenced.stream().map(CompletableFuture::join).toList();
     for (Opened opened : segments) {
@@ -375,6 +366,7 @@ final class JournalRecovery {
 
   /**
    * Replays entries that were only in a shared ledger. Called after {@link #run}.
+   *
    * @param segment the segment that they were copied to
    * @param joined that segment's first entries
    * @return the number of bytes replayed

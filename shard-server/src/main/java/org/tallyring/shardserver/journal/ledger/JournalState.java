@@ -3,25 +3,17 @@ package org.tallyring.shardserver.journal.ledger;
 import java.util.EnumSet;
 import java.util.Set;
 
-/**
- * The lifecycle of a journal under one owner.
- */
+/** The lifecycle of a journal under one owner. */
 enum JournalState {
-  /**
-   * Entries go to the current segment.
-   */
+  /** Entries go to the current segment. */
   OPEN,
   /**
    * Entries queue until the last of the old segment is acknowledged; then they go to the new one.
    */
   SWITCHING,
-  /**
-   * All accepted entries are acknowledged, new ones are rejected, and the segment is closing.
-   */
+  /** All accepted entries are acknowledged, new ones are rejected, and the segment is closing. */
   CLOSING,
-  /**
-   * Closed by its owner.
-   */
+  /** Closed by its owner. */
   CLOSED,
   /** Not writable any more: fenced, failed or taken. */
   LOST;
@@ -35,16 +27,12 @@ enum JournalState {
     };
   }
 
-  /**
-   * Whether the transition to {@code state} is legal.
-   */
+  /** Whether the transition to {@code state} is legal. */
   boolean mayBecome(JournalState state) {
     return next().contains(state);
   }
 
-  /**
-   * Whether this state is terminal.
-   */
+  /** Whether this state is terminal. */
   boolean isFinal() {
     return next().isEmpty();
   }

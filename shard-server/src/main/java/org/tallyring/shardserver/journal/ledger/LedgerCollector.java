@@ -60,16 +60,12 @@ final class LedgerCollector {
     return pins.deletable(record.value());
   }
 
-  /**
-   * Deletes the unpinned garbage. Never fails: undeleted ledgers stay listed.
-   */
+  /** Deletes the unpinned garbage. Never fails: undeleted ledgers stay listed. */
   CompletableFuture<Void> collect() {
     return collectShared().thenCompose(done -> collectOwn());
   }
 
-  /**
-   * Deletes the shared ledgers that this range has left, unless another range references them.
-   */
+  /** Deletes the shared ledgers that this range has left, unless another range references them. */
   private CompletableFuture<Void> collectShared() {
     List<Long> left = record.value().getLeftSharedLedgerIdsList();
     if (left.isEmpty()) {
@@ -122,9 +118,7 @@ final class LedgerCollector {
     return null;
   }
 
-  /**
-   * Deletes a ledger that the record does not need.
-   */
+  /** Deletes a ledger that the record does not need. */
   void discard(long ledgerId) {
     discard(ledgers, rangeId, ledgerId);
   }
@@ -152,6 +146,7 @@ final class LedgerCollector {
 
   /**
    * Deletes a ledger if the record does not and never will reference it.
+   *
    * @param settled tests whether a stored record is final
    */
   static void discardIfUnnamed(

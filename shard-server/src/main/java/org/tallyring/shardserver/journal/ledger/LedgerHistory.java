@@ -182,9 +182,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
     return new Writer(new BlockingLedger(ledger));
   }
 
-  /**
-   * Evicts files that no snapshot references any more.
-   */
+  /** Evicts files that no snapshot references any more. */
   void evict(Set<Long> files) {
     handles.invalidateAll(files);
     cache.evict(files);

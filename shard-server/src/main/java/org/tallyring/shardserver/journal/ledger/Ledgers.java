@@ -13,26 +13,18 @@ import org.apache.bookkeeper.client.api.DigestType;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.api.WriteHandle;
 
-/**
- * Creates, opens and deletes a cluster's ledgers. Thread-safe.
- */
+/** Creates, opens and deletes a cluster's ledgers. Thread-safe. */
 final class Ledgers {
 
-  /**
-   * The type of a ledger's content.
-   */
+  /** The type of a ledger's content. */
   enum Kind {
     /** A segment of a journal. */
     JOURNAL("journal"),
-    /**
-     * A snapshot from which its range recovers.
-     */
+    /** A snapshot from which its range recovers. */
     SNAPSHOT("snapshot"),
     /** A part of a named snapshot. */
     NAMED_SNAPSHOT("named snapshot"),
-    /**
-     * Counts or event ids referenced by a range's snapshots.
-     */
+    /** Counts or event ids referenced by a range's snapshots. */
     HISTORY("history"),
     /** Small entries of many ranges. */
     SHARED("shared");
@@ -44,9 +36,7 @@ final class Ledgers {
     }
   }
 
-  /**
-   * Access to the bookies protects ledgers; passwords are not used.
-   */
+  /** Access to the bookies protects ledgers; passwords are not used. */
   private static final byte[] NO_PASSWORD = {};
 
   private final BookKeeper client;
@@ -57,26 +47,20 @@ final class Ledgers {
     this.cluster = cluster;
   }
 
-  /**
-   * Creates a ledger, with metadata that identifies its range and epoch for operators.
-   */
+  /** Creates a ledger, with metadata that identifies its range and epoch for operators. */
   CompletableFuture<WriteHandle> create(Kind kind, int rangeId, long epoch, Quorum quorum) {
     return create(
         kind, quorum, Map.of("range", Integer.toString(rangeId), "epoch", Long.toString(epoch)));
   }
 
-  /**
-   * The ledger's callback executor, or a direct executor if the client has none.
-   */
+  /** The ledger's callback executor, or a direct executor if the client has none. */
   Executor threadOf(WriteHandle ledger) {
     return client instanceof org.apache.bookkeeper.client.BookKeeper threaded
         ? threaded.getMainWorkerPool().chooseThread(ledger.getId())
         : Runnable::run;
   }
 
-  /**
-   * Creates a shared ledger.
-   */
+  /** Creates a shared ledger. */
   CompletableFuture<WriteHandle> createShared(Quorum quorum) {
     return create(Kind.SHARED, quorum, Map.of());
   }
@@ -107,9 +91,7 @@ final class Ledgers {
     return open(ledgerId, true);
   }
 
-  /**
-   * Opens a ledger without fencing it. Close the handle, because it watches the metadata.
-   */
+  /** Opens a ledger without fencing it. Close the handle, because it watches the metadata. */
   CompletableFuture<ReadHandle> follow(long ledgerId) {
     return open(ledgerId, false);
   }
@@ -124,9 +106,7 @@ final class Ledgers {
         .execute();
   }
 
-  /**
-   * Opens a ledger without fencing it. Its last entry is known only if it is closed.
-   */
+  /** Opens a ledger without fencing it. Its last entry is known only if it is closed. */
   CompletableFuture<ReadHandle> read(long ledgerId) {
     return client
         .newOpenLedgerOp()
@@ -137,9 +117,7 @@ final class Ledgers {
         .execute();
   }
 
-  /**
-   * Deletes a ledger. Idempotent.
-   */
+  /** Deletes a ledger. Idempotent. */
   CompletableFuture<Void> delete(long ledgerId) {
     return client
         .newDeleteLedgerOp()
@@ -171,9 +149,7 @@ final class Ledgers {
     return isMissing(failure) || code(failure) == BKException.Code.NoSuchEntryException;
   }
 
-  /**
-   * Whether a failure means that another client fenced or closed the ledger.
-   */
+  /** Whether a failure means that another client fenced or closed the ledger. */
   static boolean isFenced(Throwable failure) {
     int code = code(failure);
     return code == BKException.Code.LedgerFencedException

@@ -10,6 +10,7 @@ import org.tallyring.proto.internal.v1.SegmentHeader;
 
 /**
  * A ledger with a durable segment header that is not yet published in the range record.
+ *
  * @param epoch the owner's epoch, as written in the header
  * @param next the index of the next entry
  */
@@ -19,9 +20,7 @@ record PreparedSegment(WriteHandle ledger, Quorum quorum, long epoch, long next)
     return new Segment(number, ledger, quorum, next);
   }
 
-  /**
-   * Appends each group of parts as one joined entry, and returns the advanced segment.
-   */
+  /** Appends each group of parts as one joined entry, and returns the advanced segment. */
   CompletableFuture<PreparedSegment> with(List<List<byte[]>> entries) {
     List<CompletableFuture<?>> written = new ArrayList<>();
     entries.forEach(parts -> written.add(ledger.appendAsync(JoinedEntry.of(parts))));
@@ -29,9 +28,7 @@ record PreparedSegment(WriteHandle ledger, Quorum quorum, long epoch, long next)
         .thenApply(all -> new PreparedSegment(ledger, quorum, epoch, next + entries.size()));
   }
 
-  /**
-   * Creates a segment with as many replicas as the bookies allow.
-   */
+  /** Creates a segment with as many replicas as the bookies allow. */
   static CompletableFuture<PreparedSegment> prepare(
       Ledgers ledgers, AvailableBookies bookies, int rangeId, String owner, long epoch) {
     return bookies

@@ -9,6 +9,7 @@ import java.util.Optional;
  * if enough replicas could be written. Three bookies therefore use ensembles of two, so that losing
  * one fails no append. Measured with one bookie killed under load: 3/3/2 on three bookies failed
  * within 0.2 s, while 2/2/2 on three and 3/3/2 on four continued.
+ *
  * @param ensemble the ensemble size
  * @param copies the write quorum: the number of replicas of each entry
  * @param acks the ack quorum: the replicas that must be durable before an entry is acknowledged
@@ -22,6 +23,7 @@ record Quorum(int ensemble, int copies, int acks) {
   /**
    * The strongest quorum that is writable now; empty if none is safe. One replica is allowed only
    * if the cluster has a single bookie and the operator has opted in.
+   *
    * @param registered the number of bookies, reachable or not
    * @param writable the number of writable bookies
    * @param singleMachine whether the operator allows a single replica
@@ -37,10 +39,8 @@ record Quorum(int ensemble, int copies, int acks) {
     return singleMachine && onlyOne ? Optional.of(ONE) : Optional.empty();
   }
 
-  /**
-   * The replica count when all registered bookies are writable.
-   */
-  static int wantedCopies(int registered) {
+  /** The replica count when all registered bookies are writable. */
+  static int targetReplicas(int registered) {
     return registered >= 4 ? 3 : Math.min(2, Math.max(1, registered));
   }
 }

@@ -38,9 +38,7 @@ final class SegmentStarter {
     this.clock = clock;
   }
 
-  /**
-   * Creates an unpublished ledger for the next segment.
-   */
+  /** Creates an unpublished ledger for the next segment. */
   CompletableFuture<PreparedSegment> prepare() {
     return PreparedSegment.prepare(
         ledgers, bookies, rangeId, record.value().getOwner(), record.epoch());
@@ -48,6 +46,7 @@ final class SegmentStarter {
 
   /**
    * Publishes a prepared ledger as the journal's last segment.
+   *
    * @param before a change applied to the record first, in the same atomic update
    */
   CompletableFuture<Segment> publish(PreparedSegment prepared, UnaryOperator<RangeRecord> before) {

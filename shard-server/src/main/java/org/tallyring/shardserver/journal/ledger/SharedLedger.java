@@ -40,9 +40,7 @@ final class SharedLedger {
   private int waitingBytes;
   private boolean sending;
 
-  /**
-   * Bundles in flight.
-   */
+  /** Bundles in flight. */
   private final List<List<Waiting>> sent = new ArrayList<>();
 
   private final StallDetector stallDetector = new StallDetector();
@@ -52,12 +50,16 @@ final class SharedLedger {
 
   /**
    * Wraps a new ledger.
-   * @param callbackExecutor runs append callbacks in order. BookKeeper invokes them while holding locks
-   * that an append may need, and ranges append from their callbacks
+   *
+   * @param callbackExecutor runs append callbacks in order. BookKeeper invokes them while holding
+   *     locks that an append may need, and ranges append from their callbacks
    * @param onCompletion called after each bundle completes
    */
   SharedLedger(
-      WriteHandle ledger, Quorum quorum, Executor callbackExecutor, Consumer<SharedLedger> onCompletion) {
+      WriteHandle ledger,
+      Quorum quorum,
+      Executor callbackExecutor,
+      Consumer<SharedLedger> onCompletion) {
     this.ledger = ledger;
     this.quorum = quorum;
     this.callbackExecutor = callbackExecutor;
@@ -106,9 +108,7 @@ final class SharedLedger {
     return append.written();
   }
 
-  /**
-   * Appends an empty entry to prove that the ledger is still writable.
-   */
+  /** Appends an empty entry to prove that the ledger is still writable. */
   CompletableFuture<Void> confirm() {
     Waiting probe = new Waiting(SharedEntry.getDefaultInstance(), new CompletableFuture<>());
     List<Waiting> bundle = List.of(probe);
@@ -128,9 +128,7 @@ final class SharedLedger {
     sent.add(bundle);
   }
 
-  /**
-   * Fails the in-flight entries if they have stalled; see {@link AppendQueue#loseIfStalled}.
-   */
+  /** Fails the in-flight entries if they have stalled; see {@link AppendQueue#loseIfStalled}. */
   void failIfStalled(int intervals) {
     List<List<Waiting>> stalled;
     synchronized (this) {
@@ -144,9 +142,7 @@ final class SharedLedger {
     stalled.forEach(bundle -> onBundleComplete(bundle, stallError));
   }
 
-  /**
-   * Only one thread sends at a time, which preserves arrival order.
-   */
+  /** Only one thread sends at a time, which preserves arrival order. */
   private void send() {
     while (true) {
       List<Waiting> bundle;
@@ -169,7 +165,8 @@ final class SharedLedger {
         bytes += size;
         sending = false;
       }
-      appended.whenCompleteAsync((entryId, failed) -> onBundleComplete(bundle, failed), callbackExecutor);
+      appended.whenCompleteAsync(
+          (entryId, failed) -> onBundleComplete(bundle, failed), callbackExecutor);
     }
   }
 
@@ -231,9 +228,7 @@ final class SharedLedger {
     }
   }
 
-  /**
-   * Wraps an array without copying; the caller must not modify it afterwards.
-   */
+  /** Wraps an array without copying; the caller must not modify it afterwards. */
   static ByteString content(byte[] bytes) {
     return UnsafeByteOperations.unsafeWrap(bytes);
   }

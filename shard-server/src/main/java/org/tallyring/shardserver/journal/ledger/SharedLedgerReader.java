@@ -23,7 +23,8 @@ final class SharedLedgerReader {
 
   private record RangeEpoch(int rangeId, long epoch) {}
 
-  private record SharedRead(CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> entries, int readers) {}
+  private record SharedRead(
+      CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> entries, int readers) {}
 
   private final Ledgers ledgers;
   private final int chunkBytes;
@@ -37,6 +38,7 @@ final class SharedLedgerReader {
   /**
    * Reads a range's entries, in order, for the shared ledger and epoch in its record. Call {@link
    * #end} after consuming them.
+   *
    * @param executor where entries are decoded
    */
   CompletableFuture<List<SharedEntry>> begin(int rangeId, RangeRecord range, Executor executor) {
@@ -55,9 +57,7 @@ final class SharedLedgerReader {
         all -> all.getOrDefault(new RangeEpoch(rangeId, use.getEpoch()), List.of()));
   }
 
-  /**
-   * Releases the reference acquired by {@link #begin}.
-   */
+  /** Releases the reference acquired by {@link #begin}. */
   synchronized void end(RangeRecord range) {
     if (JournalLayout.hasSharedTail(range)) {
       readings.computeIfPresent(
@@ -69,7 +69,8 @@ final class SharedLedgerReader {
     }
   }
 
-  private CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> read(long ledgerId, Executor executor) {
+  private CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> read(
+      long ledgerId, Executor executor) {
     Map<RangeEpoch, List<SharedEntry>> entries = new HashMap<>();
     return ledgers
         .recover(ledgerId)

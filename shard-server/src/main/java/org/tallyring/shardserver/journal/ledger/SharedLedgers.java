@@ -34,9 +34,7 @@ final class SharedLedgers implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(SharedLedgers.class);
 
-  /**
-   * How long shutdown waits for deletions. A leaked ledger costs only metadata.
-   */
+  /** How long shutdown waits for deletions. A leaked ledger costs only metadata. */
   private static final long CLOSE_TIMEOUT_SECONDS = 3;
 
   /**
@@ -56,16 +54,12 @@ final class SharedLedgers implements AutoCloseable {
    */
   private final Map<SharedLedger, Set<SmallEntryWriter>> users = new HashMap<>();
 
-  /**
-   * Ledgers that a lost journal used, which this process must not delete.
-   */
+  /** Ledgers that a lost journal used, which this process must not delete. */
   private final Set<SharedLedger> leftToOthers = new HashSet<>();
 
   private final Map<Long, CompletableFuture<Boolean>> deletions = new HashMap<>();
 
-  /**
-   * In-progress closes and deletions of unused ledgers.
-   */
+  /** In-progress closes and deletions of unused ledgers. */
   private final Set<CompletableFuture<?>> cleanups = ConcurrentHashMap.newKeySet();
 
   /** Unused ledgers whose deletion has failed. No record names them. */
@@ -81,6 +75,7 @@ final class SharedLedgers implements AutoCloseable {
 
   /**
    * Starts with sharing disabled.
+   *
    * @param fullBytes the size at which a ledger is retired
    */
   SharedLedgers(Ledgers ledgers, AvailableBookies bookies, RangeStore store, long fullBytes) {
@@ -90,9 +85,7 @@ final class SharedLedgers implements AutoCloseable {
     this.fullBytes = fullBytes;
   }
 
-  /**
-   * Enables or disables sharing. Disabling it retires the current ledger.
-   */
+  /** Enables or disables sharing. Disabling it retires the current ledger. */
   void allow(boolean sharing) {
     CompletableFuture<SharedLedger> former;
     synchronized (this) {
@@ -108,9 +101,7 @@ final class SharedLedgers implements AutoCloseable {
     return allowed;
   }
 
-  /**
-   * Returns the current ledger, creating it if needed, and registers the journal as a user.
-   */
+  /** Returns the current ledger, creating it if needed, and registers the journal as a user. */
   synchronized CompletableFuture<SharedLedger> use(SmallEntryWriter journal) {
     CompletableFuture<SharedLedger> ledger = current;
     if (!allowed) {
@@ -152,9 +143,7 @@ final class SharedLedgers implements AutoCloseable {
     return created;
   }
 
-  /**
-   * Whether the ledger is retired, so that its users must leave it.
-   */
+  /** Whether the ledger is retired, so that its users must leave it. */
   synchronized boolean isRetired(SharedLedger ledger) {
     return currentLedger() != ledger;
   }
@@ -171,9 +160,7 @@ final class SharedLedgers implements AutoCloseable {
     }
   }
 
-  /**
-   * Fails the ledgers whose appends have stalled.
-   */
+  /** Fails the ledgers whose appends have stalled. */
   void failIfStalled(int intervals) {
     List<SharedLedger> inUse;
     synchronized (this) {
@@ -182,9 +169,7 @@ final class SharedLedgers implements AutoCloseable {
     inUse.forEach(ledger -> ledger.failIfStalled(intervals));
   }
 
-  /**
-   * Retires the current ledger if it is old, and retries failed deletions. Called periodically.
-   */
+  /** Retires the current ledger if it is old, and retries failed deletions. Called periodically. */
   void expire(long nowMillis) {
     SharedLedger ledger = currentLedger();
     if (ledger != aging) {
@@ -198,9 +183,7 @@ final class SharedLedgers implements AutoCloseable {
     }
   }
 
-  /**
-   * Retires the current ledger if the available bookies allow more replicas.
-   */
+  /** Retires the current ledger if the available bookies allow more replicas. */
   void bookiesChanged() {
     SharedLedger ledger = currentLedger();
     if (ledger != null
@@ -223,9 +206,7 @@ final class SharedLedgers implements AutoCloseable {
     closeIfUnused(ledger);
   }
 
-  /**
-   * Deregisters a range that has flushed its tail and removed the ledger from its record.
-   */
+  /** Deregisters a range that has flushed its tail and removed the ledger from its record. */
   void left(SharedLedger ledger, SmallEntryWriter journal) {
     boolean unused;
     synchronized (this) {
@@ -240,9 +221,7 @@ final class SharedLedgers implements AutoCloseable {
     closeIfUnused(ledger);
   }
 
-  /**
-   * Deregisters a lost journal whose record may still reference the ledger.
-   */
+  /** Deregisters a lost journal whose record may still reference the ledger. */
   void lost(SharedLedger ledger, SmallEntryWriter journal) {
     synchronized (this) {
       if (users.containsKey(ledger)) {
@@ -287,6 +266,7 @@ final class SharedLedgers implements AutoCloseable {
 
   /**
    * Deletes a closed ledger unless a range record references it.
+   *
    * @return whether it was deleted
    */
   synchronized CompletableFuture<Boolean> deleteUnlessNamed(long ledgerId) {
@@ -313,9 +293,7 @@ final class SharedLedgers implements AutoCloseable {
     return deletion;
   }
 
-  /**
-   * Retires the current ledger and waits briefly for unused ledgers to be deleted.
-   */
+  /** Retires the current ledger and waits briefly for unused ledgers to be deleted. */
   @Override
   public void close() {
     allow(false);

@@ -6,25 +6,22 @@ import java.util.Map;
 import org.tallyring.proto.internal.v1.SharedEntry;
 import org.tallyring.shardserver.journal.Position;
 
-/**
- * Finds the entries that reached a shared ledger but not the range's own segment. Stateless.
- */
+/** Finds the entries that reached a shared ledger but not the range's own segment. Stateless. */
 final class SharedTail {
 
-  /**
-   * The target size of a joined entry in the next segment.
-   */
+  /** The target size of a joined entry in the next segment. */
   private static final int JOINED_BYTES = 64 << 10;
 
   private SharedTail() {}
 
   /**
    * Selects the entries that no segment contains.
+   *
    * @param shared the range's entries in the shared ledger, in order
    * @param lastEntries the index of each segment's last entry, by segment number
    * @return their contents in order, grouped into one list per joined entry
    * @throws IllegalStateException if there is a gap, or a segment has entries although the previous
-   * one is incomplete
+   *     one is incomplete
    */
   static List<List<byte[]>> missing(List<SharedEntry> shared, Map<Long, Long> lastEntries) {
     List<List<byte[]>> groups = new ArrayList<>();
@@ -53,9 +50,7 @@ final class SharedTail {
     return groups;
   }
 
-  /**
-   * A segment receives entries only after the previous one is complete.
-   */
+  /** A segment receives entries only after the previous one is complete. */
   private static void requireNothingAfter(long segment, Map<Long, Long> lastEntries) {
     Long next = lastEntries.get(segment + 1);
     if (next != null && next > 0) {

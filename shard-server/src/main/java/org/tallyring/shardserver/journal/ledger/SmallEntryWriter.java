@@ -49,14 +49,10 @@ final class SmallEntryWriter {
 
   private static final Logger log = LoggerFactory.getLogger(SmallEntryWriter.class);
 
-  /**
-   * Larger entries are appended directly to the segment.
-   */
+  /** Larger entries are appended directly to the segment. */
   private static final int SMALL_BYTES = 8 << 10;
 
-  /**
-   * The tail size that triggers a flush; reduced if segments are small.
-   */
+  /** The tail size that triggers a flush; reduced if segments are small. */
   private static final int TAIL_BYTES = 64 << 10;
 
   private static final int TAILS_IN_SEGMENT = 16;
@@ -67,14 +63,10 @@ final class SmallEntryWriter {
    */
   private static final int MAX_FOLLOWED_TAIL_PARTS = 16;
 
-  /**
-   * The minimum interval between attempts to start using a shared ledger.
-   */
+  /** The minimum interval between attempts to start using a shared ledger. */
   private static final long RETRY_MILLIS = 1_000;
 
-  /**
-   * A tail entry. It is written to the shared ledger and the segment; either success suffices.
-   */
+  /** A tail entry. It is written to the shared ledger and the segment; either success suffices. */
   private static final class TailEntry {
     private final Position assignedPosition;
     private final byte[] content;
@@ -105,9 +97,7 @@ final class SmallEntryWriter {
   private final InstantSource clock;
   private final long maxTailBytes;
 
-  /**
-   * The number of direct appends in flight.
-   */
+  /** The number of direct appends in flight. */
   private final AtomicInteger alone = new AtomicInteger();
 
   private List<TailEntry> tail = new ArrayList<>();
@@ -117,14 +107,10 @@ final class SmallEntryWriter {
   /** Where small entries go; null while they go to the segment. */
   private @Nullable SharedLedger used;
 
-  /**
-   * The shared ledger that the record references, or may reference.
-   */
+  /** The shared ledger that the record references, or may reference. */
   private @Nullable SharedLedger named;
 
-  /**
-   * Whether a record update is in flight.
-   */
+  /** Whether a record update is in flight. */
   private boolean changingRecord;
 
   private volatile boolean followed;
@@ -133,6 +119,7 @@ final class SmallEntryWriter {
 
   /**
    * Creates a writer for a journal whose record references no shared ledger.
+   *
    * @param segmentBytes the size at which a segment is rolled
    */
   SmallEntryWriter(
@@ -150,9 +137,7 @@ final class SmallEntryWriter {
     this.maxTailBytes = Math.min(TAIL_BYTES, segmentBytes / TAILS_IN_SEGMENT);
   }
 
-  /**
-   * Appends an entry through the shared ledger or directly to the segment.
-   */
+  /** Appends an entry through the shared ledger or directly to the segment. */
   CompletableFuture<Position> append(EntryBytes entry, int size) {
     boolean small = size <= Math.min(SMALL_BYTES, maxTailBytes);
     SharedLedger ledger;
@@ -181,7 +166,8 @@ final class SmallEntryWriter {
   private TailEntry addToTail(Position next, EntryBytes entry, int size) {
     byte[] content = new byte[size];
     entry.writeTo(ByteBuffer.wrap(content));
-    TailEntry small = new TailEntry(new Position(next.segment(), next.entry(), tail.size()), content);
+    TailEntry small =
+        new TailEntry(new Position(next.segment(), next.entry(), tail.size()), content);
     tail.add(small);
     tailBytes += size;
     return small;
@@ -205,9 +191,7 @@ final class SmallEntryWriter {
     return small.written;
   }
 
-  /**
-   * Flushes the tail to the segment. Completes when all tails so far are durable there.
-   */
+  /** Flushes the tail to the segment. Completes when all tails so far are durable there. */
   synchronized CompletableFuture<Void> join() {
     if (!tail.isEmpty()) {
       List<TailEntry> parts = tail;
@@ -216,15 +200,14 @@ final class SmallEntryWriter {
       joined =
           queue
               .append(JoinedEntry.of(parts.stream().map(small -> small.content).toList()))
-              .whenComplete((position, failure) -> parts.forEach(small -> small.onWriteComplete(failure)))
+              .whenComplete(
+                  (position, failure) -> parts.forEach(small -> small.onWriteComplete(failure)))
               .thenAccept(position -> {});
     }
     return joined;
   }
 
-  /**
-   * Flushes the tail and then changes the queue, with no append in between.
-   */
+  /** Flushes the tail and then changes the queue, with no append in between. */
   synchronized boolean afterTail(BooleanSupplier change) {
     join();
     return change.getAsBoolean();
@@ -239,9 +222,7 @@ final class SmallEntryWriter {
     return tailBytes >= maxTailBytes || (followed && tail.size() >= MAX_FOLLOWED_TAIL_PARTS);
   }
 
-  /**
-   * Starts using a shared ledger, unless an attempt is in progress or was made recently.
-   */
+  /** Starts using a shared ledger, unless an attempt is in progress or was made recently. */
   private void startSharing() {
     boolean unregistered;
     synchronized (this) {
@@ -300,9 +281,7 @@ final class SmallEntryWriter {
     return ended;
   }
 
-  /**
-   * Leaves the shared ledger if it is retired or unusable, or the journal has ended.
-   */
+  /** Leaves the shared ledger if it is retired or unusable, or the journal has ended. */
   void leaveIfDue() {
     SharedLedger leaving;
     synchronized (this) {
@@ -336,25 +315,19 @@ final class SmallEntryWriter {
     return range.toBuilder().clearSharedLedger().build();
   }
 
-  /**
-   * Flushes the tail and stops sharing permanently.
-   */
+  /** Flushes the tail and stops sharing permanently. */
   synchronized void end() {
     ended = true;
     used = null;
     join();
   }
 
-  /**
-   * Removes the shared ledger from the record on a clean close.
-   */
+  /** Removes the shared ledger from the record on a clean close. */
   CompletableFuture<Void> leave() {
     return record.change(SmallEntryWriter::withoutLedger).thenRun(this::leaveIfDue);
   }
 
-  /**
-   * Handles the loss of the journal. The next owner reads the recorded shared ledger.
-   */
+  /** Handles the loss of the journal. The next owner reads the recorded shared ledger. */
   void lost() {
     SharedLedger left;
     synchronized (this) {

@@ -16,9 +16,7 @@ import org.tallyring.shardserver.journal.Position;
  */
 final class SnapshotLedger {
 
-  /**
-   * Bounded so that a snapshot does not fill the bookies' queues, which increments share.
-   */
+  /** Bounded so that a snapshot does not fill the bookies' queues, which increments share. */
   private static final int BYTES_IN_FLIGHT = 4 << 20;
 
   private final WriteHandle ledger;
@@ -30,9 +28,7 @@ final class SnapshotLedger {
     this.chunks = chunks;
   }
 
-  /**
-   * Writes the chunks and footer, closes the ledger and returns the reference for the record.
-   */
+  /** Writes the chunks and footer, closes the ledger and returns the reference for the record. */
   static CompletableFuture<SnapshotReference> write(
       WriteHandle ledger, Position upTo, List<byte[]> chunks) {
     SnapshotLedger snapshot = new SnapshotLedger(ledger, chunks);
@@ -57,9 +53,7 @@ final class SnapshotLedger {
     return rest == chunks.size() ? written : written.thenCompose(done -> writeFrom(rest));
   }
 
-  /**
-   * Reads a snapshot; fails with {@link DamagedSnapshotException} if it is corrupt.
-   */
+  /** Reads a snapshot; fails with {@link DamagedSnapshotException} if it is corrupt. */
   static CompletableFuture<List<byte[]>> read(
       ReadHandle ledger, SnapshotReference reference, int chunkBytes, Executor executor) {
     List<byte[]> entries = new ArrayList<>();
@@ -71,9 +65,7 @@ final class SnapshotLedger {
         .thenApply(read -> checked(entries, reference));
   }
 
-  /**
-   * Verifies the entries against the footer and the reference, and returns the chunks.
-   */
+  /** Verifies the entries against the footer and the reference, and returns the chunks. */
   static List<byte[]> checked(List<byte[]> entries, SnapshotReference reference) {
     if (entries.isEmpty()) {
       throw damaged(reference, "no footer");
@@ -85,9 +77,7 @@ final class SnapshotLedger {
     return chunks;
   }
 
-  /**
-   * Whether a read failure is permanent.
-   */
+  /** Whether a read failure is permanent. */
   static boolean isLost(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof DamagedSnapshotException) {
@@ -102,9 +92,7 @@ final class SnapshotLedger {
         "Snapshot in ledger %d: %s".formatted(reference.getLedgerId(), what));
   }
 
-  /**
-   * Thrown when a snapshot fails verification.
-   */
+  /** Thrown when a snapshot fails verification. */
   static final class DamagedSnapshotException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -10,15 +10,14 @@ final class StallDetector {
   private boolean progressed;
   private int stalledChecks;
 
-  /**
-   * Records progress: a response arrived, or an append was sent while none was in flight.
-   */
+  /** Records progress: a response arrived, or an append was sent while none was in flight. */
   void end() {
     progressed = true;
   }
 
   /**
    * Runs one periodic check.
+   *
    * @param inFlight whether any append awaits a response
    * @return the number of consecutive checks with appends in flight and no progress
    */

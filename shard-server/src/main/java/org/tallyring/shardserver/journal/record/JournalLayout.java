@@ -32,6 +32,7 @@ public final class JournalLayout {
 
   /**
    * Appends a ledger as the last segment.
+   *
    * @param begunAtMillis the current time
    */
   public static RangeRecord withSegment(RangeRecord range, long ledgerId, long begunAtMillis) {
@@ -47,9 +48,7 @@ public final class JournalLayout {
         .build();
   }
 
-  /**
-   * Removes the segment stored in a ledger.
-   */
+  /** Removes the segment stored in a ledger. */
   public static RangeRecord withoutSegment(RangeRecord range, long ledgerId) {
     return range.toBuilder()
         .clearSegments()
@@ -70,6 +69,7 @@ public final class JournalLayout {
   /**
    * Marks trailing header-only segments as garbage, so that an idle range does not grow with every
    * restart. Reusing their numbers is safe, because no entry or snapshot has a position in them.
+   *
    * @param headerOnly the ledgers in which recovery found only a header
    */
   public static RangeRecord withoutEmptyEnd(RangeRecord range, Collection<Long> headerOnly) {
@@ -91,17 +91,16 @@ public final class JournalLayout {
     return changed.build();
   }
 
-  /**
-   * The retention cutoff that makes {@link #withSnapshot} retain only required segments.
-   */
-  public static final long KEEP_NOTHING = Long.MAX_VALUE;
+  /** The retention cutoff that makes {@link #withSnapshot} retain only required segments. */
+  public static final long NO_RETENTION = Long.MAX_VALUE;
 
   /**
    * Adds a snapshot and demotes the newest one to previous. Marks as garbage the segments that end
    * before it, the old previous snapshot, and history files that neither remaining snapshot
    * references.
+   *
    * @param keepFromMillis the retention cutoff: a segment that ended later is retained, as are all
-   * after it; {@link #KEEP_NOTHING} for no extra retention
+   *     after it; {@link #NO_RETENTION} for no extra retention
    */
   public static RangeRecord withSnapshot(
       RangeRecord range, SnapshotReference snapshot, long keepFromMillis) {
@@ -128,6 +127,7 @@ public final class JournalLayout {
 
   /**
    * Marks the segments that end before the previous snapshot as garbage.
+   *
    * @param keepFromMillis as for {@link #withSnapshot}
    */
   public static RangeRecord withoutExpiredSegments(RangeRecord range, long keepFromMillis) {
@@ -144,18 +144,14 @@ public final class JournalLayout {
     return changed.addAllSegments(segments.subList(first, segments.size())).build();
   }
 
-  /**
-   * Records a history file or snapshot before it is written, so that it is never orphaned.
-   */
+  /** Records a history file or snapshot before it is written, so that it is never orphaned. */
   public static RangeRecord withPendingLedger(RangeRecord range, long ledgerId) {
     return refersTo(range, ledgerId)
         ? range
         : range.toBuilder().addPendingHistoryLedgerIds(ledgerId).build();
   }
 
-  /**
-   * Marks the pending ledgers as garbage, except for the history files that the state needs.
-   */
+  /** Marks the pending ledgers as garbage, except for the history files that the state needs. */
   public static RangeRecord withoutPendingLedgers(RangeRecord range, Set<Long> needed) {
     RangeRecord.Builder changed = range.toBuilder().clearPendingHistoryLedgerIds();
     for (long ledgerId : range.getPendingHistoryLedgerIdsList()) {
@@ -168,9 +164,7 @@ public final class JournalLayout {
     return changed.build();
   }
 
-  /**
-   * The history files that the snapshots reference.
-   */
+  /** The history files that the snapshots reference. */
   public static Set<Long> historyFiles(RangeRecordOrBuilder range) {
     Set<Long> files = new HashSet<>(range.getSnapshot().getHistoryLedgerIdsList());
     files.addAll(range.getPreviousSnapshot().getHistoryLedgerIdsList());
@@ -195,9 +189,7 @@ public final class JournalLayout {
     return changed.build();
   }
 
-  /**
-   * Removes deleted ledgers from the garbage list.
-   */
+  /** Removes deleted ledgers from the garbage list. */
   public static RangeRecord withoutGarbage(RangeRecord range, Collection<Long> deleted) {
     List<Long> rest = new ArrayList<>(range.getGarbageLedgerIdsList());
     return rest.removeAll(deleted)
@@ -205,9 +197,7 @@ public final class JournalLayout {
         : range;
   }
 
-  /**
-   * Whether the record references a ledger, not counting shared ledgers.
-   */
+  /** Whether the record references a ledger, not counting shared ledgers. */
   public static boolean refersTo(RangeRecord range, long ledgerId) {
     return range.getSegmentsList().stream().anyMatch(s -> s.getLedgerId() == ledgerId)
         || (range.hasSnapshot() && range.getSnapshot().getLedgerId() == ledgerId)
@@ -229,9 +219,7 @@ public final class JournalLayout {
     return snapshots;
   }
 
-  /**
-   * The position before the first retained entry.
-   */
+  /** The position before the first retained entry. */
   public static Position beginning(RangeRecord range) {
     if (range.getSegmentsCount() == 0) {
       return snapshotPosition(range);
@@ -240,16 +228,12 @@ public final class JournalLayout {
     return first == 1 ? Position.START : new Position(first, -1);
   }
 
-  /**
-   * The last position that the newest snapshot covers.
-   */
+  /** The last position that the newest snapshot covers. */
   public static Position snapshotPosition(RangeRecord range) {
     return range.hasSnapshot() ? position(range.getSnapshot()) : Position.START;
   }
 
-  /**
-   * The last position that a snapshot covers.
-   */
+  /** The last position that a snapshot covers. */
   public static Position position(SnapshotReference snapshot) {
     return new Position(snapshot.getSegment(), snapshot.getEntry(), snapshot.getPart());
   }
@@ -274,9 +258,7 @@ public final class JournalLayout {
     return changed.build();
   }
 
-  /**
-   * Removes deleted shared ledgers from the record.
-   */
+  /** Removes deleted shared ledgers from the record. */
   public static RangeRecord withoutLeftShared(RangeRecord range, Collection<Long> deleted) {
     List<Long> rest = new ArrayList<>(range.getLeftSharedLedgerIdsList());
     return rest.removeAll(deleted)

@@ -24,14 +24,10 @@ import org.tallyring.shardserver.journal.JournalLostException;
  */
 public final class OwnedRecord {
 
-  /**
-   * The maximum attempts of a claim that conflicts with updates by the previous owner.
-   */
+  /** The maximum attempts of a claim that conflicts with updates by the previous owner. */
   private static final int CLAIM_ATTEMPTS = 8;
 
-  /**
-   * The maximum attempts of a change whose outcome is ambiguous.
-   */
+  /** The maximum attempts of a change whose outcome is ambiguous. */
   private static final int CHANGE_ATTEMPTS = 3;
 
   private final RangeStore store;
@@ -57,6 +53,7 @@ public final class OwnedRecord {
 
   /**
    * Takes a range and changes the record in one atomic update.
+   *
    * @param change applied to the record with the new epoch and owner
    */
   public static CompletableFuture<OwnedRecord> claim(
@@ -112,9 +109,10 @@ public final class OwnedRecord {
 
   /**
    * Updates the record after all previously queued changes.
+   *
    * @param change must be idempotent, because it may be reapplied to its own result
    * @return the stored record; fails with {@link JournalLostException} if another owner has taken
-   * the range, or with another exception if the outcome is unknown
+   *     the range, or with another exception if the outcome is unknown
    */
   public synchronized CompletableFuture<RangeRecord> change(UnaryOperator<RangeRecord> change) {
     CompletableFuture<RangeRecord> changed =

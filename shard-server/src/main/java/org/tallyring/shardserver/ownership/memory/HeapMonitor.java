@@ -28,23 +28,17 @@ public final class HeapMonitor {
 
   private static final Logger log = LoggerFactory.getLogger(HeapMonitor.class);
 
-  /**
-   * Percent of the heap, and of the old generation where that has a fixed size.
-   */
+  /** Percent of the heap, and of the old generation where that has a fixed size. */
   private static final int EXHAUSTED_PERCENT = 85;
 
   private static final int EXHAUSTED_OLD_PERCENT = 92;
 
-  /**
-   * The minimum interval between requests for a full GC.
-   */
+  /** The minimum interval between requests for a full GC. */
   private static final long COLLECT_EVERY_NANOS = 10_000_000_000L;
 
   private static final long WARN_EVERY_NANOS = 60_000_000_000L;
 
-  /**
-   * The JVM's action names for the end of a full GC.
-   */
+  /** The JVM's action names for the end of a full GC. */
   private static final Set<String> FULL_GC_ACTIONS = Set.of("end of major GC", "end of GC cycle");
 
   private final long bytes;
@@ -57,6 +51,7 @@ public final class HeapMonitor {
 
   /**
    * Creates a monitor that has seen no GC yet.
+   *
    * @param bytes the capacity for long-lived objects
    * @param heapBytes the size of the heap
    * @param collector runs a full GC
@@ -70,9 +65,7 @@ public final class HeapMonitor {
     this.warnedNanos = nanoTime.getAsLong() - WARN_EVERY_NANOS;
   }
 
-  /**
-   * Creates a monitor that listens to this JVM's collections.
-   */
+  /** Creates a monitor that listens to this JVM's collections. */
   static HeapMonitor ofProcess() {
     List<MemoryPoolMXBean> pools =
         ManagementFactory.getMemoryPoolMXBeans().stream()
@@ -137,6 +130,7 @@ public final class HeapMonitor {
 
   /**
    * Records the result of a full GC.
+   *
    * @param oldBytes the old generation's usage afterwards
    * @param allBytes the total usage afterwards
    */
@@ -167,19 +161,16 @@ public final class HeapMonitor {
   }
 
   private boolean isTooFull(long oldBytes, long allBytes) {
-    return allBytes > heapBytes / 100 * EXHAUSTED_PERCENT || oldBytes > bytes / 100 * EXHAUSTED_OLD_PERCENT;
+    return allBytes > heapBytes / 100 * EXHAUSTED_PERCENT
+        || oldBytes > bytes / 100 * EXHAUSTED_OLD_PERCENT;
   }
 
-  /**
-   * The capacity for long-lived objects.
-   */
+  /** The capacity for long-lived objects. */
   long bytes() {
     return bytes;
   }
 
-  /**
-   * Whether writes must be rejected. If so, periodically requests a full GC.
-   */
+  /** Whether writes must be rejected. If so, periodically requests a full GC. */
   boolean isExhausted() {
     if (exhausted) {
       collect();

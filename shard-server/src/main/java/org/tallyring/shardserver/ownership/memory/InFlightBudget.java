@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * filling the heap. The process has a limit too, which depends on its other heap usage.
  * Thread-safe.
  *
- * <p>One namespace may use at most {@value #MAX_USED_TO_FREE_RATIO} times the budget that remains free. So
- * others always find room, and each share shrinks as more namespaces compete.
+ * <p>One namespace may use at most {@value #MAX_USED_TO_FREE_RATIO} times the budget that remains
+ * free. So others always find room, and each share shrinks as more namespaces compete.
  */
 public final class InFlightBudget {
 
@@ -18,9 +18,7 @@ public final class InFlightBudget {
   private final StateMemory memory;
   private final AtomicLong used = new AtomicLong();
 
-  /**
-   * Uses the process's memory budget.
-   */
+  /** Uses the process's memory budget. */
   public InFlightBudget(long limit) {
     this(limit, StateMemory.ofProcess());
   }
@@ -32,6 +30,7 @@ public final class InFlightBudget {
 
   /**
    * Acquires bytes unless that would exceed the limit. An oversized batch passes if it is alone.
+   *
    * @param namespaceBytes the namespace's bytes in flight on this shard, including these
    */
   public boolean tryTake(int bytes, long namespaceBytes) {

@@ -14,11 +14,13 @@ import org.tallyring.shardserver.engine.counts.StateSize;
  *
  * <p>Usage is computed from the states ({@link StateSize}), not from GC statistics, so that
  * admission of keys does not depend on other activity. It includes headroom for the next minutes:
+ *
  * <ul>
- * <li>a second copy of the largest state, for a range that is handed off or reopened while its
- * previous term is still read, and for its snapshot, which stays in memory until it is stored;
- * <li>a second copy of the counts of the newest minute, hour, day and month, because existing keys
- * continue in the next ones.
+ *   <li>a second copy of the largest state, for a range that is handed off or reopened while its
+ *       previous term is still read, and for its snapshot, which stays in memory until it is
+ *       stored;
+ *   <li>a second copy of the counts of the newest minute, hour, day and month, because existing
+ *       keys continue in the next ones.
  * </ul>
  *
  * <p>At the limit, new keys are rejected. The remaining 25% of the heap is for the unbounded growth
@@ -38,16 +40,12 @@ public final class StateMemory {
    */
   private static final long BASELINE_BYTES = 40 * MEBIBYTE;
 
-  /**
-   * Percent of the heap up to which new keys are accepted, and ranges are opened.
-   */
+  /** Percent of the heap up to which new keys are accepted, and ranges are opened. */
   private static final int NEW_KEYS_PERCENT = 75;
 
   private static final int OPENING_PERCENT = 88;
 
-  /**
-   * Percent of the limit at which the warning starts, the warning ends, and rejections end.
-   */
+  /** Percent of the limit at which the warning starts, the warning ends, and rejections end. */
   private static final int WARNING_PERCENT = 80;
 
   private static final int WARNING_END_PERCENT = 75;
@@ -59,24 +57,16 @@ public final class StateMemory {
    */
   private static final int PUBLISHED_DIVISOR = 32;
 
-  /**
-   * The heap divisor for snapshots that await storage.
-   */
+  /** The heap divisor for snapshots that await storage. */
   private static final int SNAPSHOTS_DIVISOR = 32;
 
-  /**
-   * The heap divisor for the heads of all ranges.
-   */
+  /** The heap divisor for the heads of all ranges. */
   private static final int HEADS_DIVISOR = 8;
 
-  /**
-   * A head is held twice while it is flushed, so no single one gets the whole share.
-   */
+  /** A head is held twice while it is flushed, so no single one gets the whole share. */
   private static final int MIN_HEADS = 4;
 
-  /**
-   * Published rankings are in memory twice: cached and incoming.
-   */
+  /** Published rankings are in memory twice: cached and incoming. */
   private static final int PUBLISHED_COPIES = 2;
 
   /**
@@ -85,14 +75,10 @@ public final class StateMemory {
    */
   private static final int IN_FLIGHT_COPIES = 3;
 
-  /**
-   * The heap divisor for the guaranteed budget of batches in flight.
-   */
+  /** The heap divisor for the guaranteed budget of batches in flight. */
   private static final int IN_FLIGHT_DIVISOR = 32;
 
-  /**
-   * Advice for error messages on how to free memory.
-   */
+  /** Advice for error messages on how to free memory. */
   public static final String REMEDY =
       "Raise -Xmx, add shards, delete a namespace, or use the heavy_hitters strategy";
 
@@ -105,24 +91,16 @@ public final class StateMemory {
   private final long limitBytes;
   private final long openingBytes;
 
-  /**
-   * Bytes of unacknowledged batches.
-   */
+  /** Bytes of unacknowledged batches. */
   private final AtomicLong inFlight = new AtomicLong();
 
-  /**
-   * Bytes of snapshots that are serialized but not yet stored.
-   */
+  /** Bytes of snapshots that are serialized but not yet stored. */
   private final AtomicLong snapshots = new AtomicLong();
 
-  /**
-   * By ownership term.
-   */
+  /** By ownership term. */
   private final Map<Object, StateSize> held = new HashMap<>();
 
-  /**
-   * The ranges that did not fit, and the bytes that each needs.
-   */
+  /** The ranges that did not fit, and the bytes that each needs. */
   private final Map<AssignedRange, Long> unopened = new HashMap<>();
 
   private StateSize sum = StateSize.NONE;
@@ -141,37 +119,27 @@ public final class StateMemory {
     return Math.max(heapBytes / 10, heapBytes / 100 * percent - overhead(heapBytes));
   }
 
-  /**
-   * The heap used by neither state nor work in progress.
-   */
+  /** The heap used by neither state nor work in progress. */
   private static long overhead(long heapBytes) {
     return BASELINE_BYTES + PUBLISHED_COPIES * heapBytes / PUBLISHED_DIVISOR;
   }
 
-  /**
-   * The budget of this process.
-   */
+  /** The budget of this process. */
   public static StateMemory ofProcess() {
     return OF_PROCESS;
   }
 
-  /**
-   * Whether there is memory for another serialized snapshot.
-   */
+  /** Whether there is memory for another serialized snapshot. */
   public boolean takesSnapshots() {
     return snapshots.get() < heap.bytes() / SNAPSHOTS_DIVISOR;
   }
 
-  /**
-   * Adds to the bytes of snapshots that await storage; negative to release them.
-   */
+  /** Adds to the bytes of snapshots that await storage; negative to release them. */
   public void holdSnapshot(long bytes) {
     snapshots.addAndGet(bytes);
   }
 
-  /**
-   * Acquires memory for a batch; false if there is none. A lone batch always succeeds.
-   */
+  /** Acquires memory for a batch; false if there is none. A lone batch always succeeds. */
   boolean takeInFlight(int bytes) {
     long before = inFlight.getAndAdd(bytes);
     if (before > 0 && before + bytes > inFlightLimit()) {
@@ -185,9 +153,7 @@ public final class StateMemory {
     inFlight.addAndGet(-bytes);
   }
 
-  /**
-   * The current limit on bytes in flight.
-   */
+  /** The current limit on bytes in flight. */
   long inFlightLimit() {
     return Math.max(heap.bytes() / IN_FLIGHT_DIVISOR, (limitBytes - usedBytes) / IN_FLIGHT_COPIES);
   }
@@ -205,16 +171,12 @@ public final class StateMemory {
     return heap.bytes() / HEADS_DIVISOR / Math.max(MIN_HEADS, held.size());
   }
 
-  /**
-   * The size of the states, including headroom.
-   */
+  /** The size of the states, including headroom. */
   public long usedBytes() {
     return usedBytes;
   }
 
-  /**
-   * The usage at which new keys are rejected.
-   */
+  /** The usage at which new keys are rejected. */
   public long limitBytes() {
     return limitBytes;
   }
@@ -223,23 +185,17 @@ public final class StateMemory {
     return !full;
   }
 
-  /**
-   * False while the heap is exhausted.
-   */
+  /** False while the heap is exhausted. */
   public boolean takesIncrements() {
     return !heap.isExhausted();
   }
 
-  /**
-   * Records the current size of a term's state.
-   */
+  /** Records the current size of a term's state. */
   public synchronized void hold(Object term, StateSize size) {
     replace(held.put(term, size), size);
   }
 
-  /**
-   * Releases a term's memory.
-   */
+  /** Releases a term's memory. */
   public synchronized void letGo(Object term) {
     StateSize before = held.remove(term);
     if (before != null) {
@@ -249,6 +205,7 @@ public final class StateMemory {
 
   /**
    * Reserves memory for a range that is about to be opened or followed.
+   *
    * @param bytes the minimum needed
    * @return false if there is not enough, which is logged once
    */
@@ -266,23 +223,17 @@ public final class StateMemory {
     return false;
   }
 
-  /**
-   * Whether the states exceed the limit for opening ranges, so that a rebuild must abort.
-   */
+  /** Whether the states exceed the limit for opening ranges, so that a rebuild must abort. */
   synchronized boolean isOver() {
     return sum.bytes() > openingBytes;
   }
 
-  /**
-   * Records that a rebuild did not fit. The next {@link #reserve} requests at least that size.
-   */
+  /** Records that a rebuild did not fit. The next {@link #reserve} requests at least that size. */
   synchronized void outgrown(String shardId, int rangeId, StateSize size) {
     unopened.merge(new AssignedRange(shardId, rangeId), size.bytes(), Math::max);
   }
 
-  /**
-   * Clears the failed reservation of a range that is no longer assigned to a shard.
-   */
+  /** Clears the failed reservation of a range that is no longer assigned to a shard. */
   public synchronized void notWanted(String shardId, int rangeId) {
     if (!unopened.isEmpty()) {
       unopened.remove(new AssignedRange(shardId, rangeId));
@@ -312,9 +263,7 @@ public final class StateMemory {
         .formatted(needed / MEBIBYTE, heap.bytes() / MEBIBYTE, heapFor(needed) / MEBIBYTE + 1);
   }
 
-  /**
-   * The heap size whose limit equals the given state size.
-   */
+  /** The heap size whose limit equals the given state size. */
   private static long heapFor(long stateBytes) {
     double share = NEW_KEYS_PERCENT / 100.0 - (double) PUBLISHED_COPIES / PUBLISHED_DIVISOR;
     return (long) ((stateBytes + BASELINE_BYTES) / share);
@@ -354,16 +303,12 @@ public final class StateMemory {
     }
   }
 
-  /**
-   * Describes the usage and the remedy.
-   */
+  /** Describes the usage and the remedy. */
   public String fill() {
     return use() + ". " + REMEDY;
   }
 
-  /**
-   * Describes the usage.
-   */
+  /** Describes the usage. */
   public String use() {
     return "%d of %d MiB for counts are in use, in a heap of %d MiB"
         .formatted(usedBytes / MEBIBYTE, limitBytes / MEBIBYTE, heap.bytes() / MEBIBYTE);

@@ -13,9 +13,7 @@ public final class StateReservation {
 
   private static final long MEASURE_EVERY_MILLIS = 1_000;
 
-  /**
-   * Up to this many new keys do not trigger a measurement.
-   */
+  /** Up to this many new keys do not trigger a measurement. */
   private static final int FEW_KEYS = 1_024;
 
   private final StateMemory memory;
@@ -33,6 +31,7 @@ public final class StateReservation {
 
   /**
    * Reserves memory in advance.
+   *
    * @param bytes the minimum that the state needs
    * @return false if there is not enough
    */
@@ -40,9 +39,7 @@ public final class StateReservation {
     return memory.reserve(this, shardId, rangeId, bytes);
   }
 
-  /**
-   * Measures after an applied entry, if that is due.
-   */
+  /** Measures after an applied entry, if that is due. */
   public void applied(RangeEngine engine, long nowMillis) {
     if (isDue(engine, nowMillis)) {
       look(engine, nowMillis);
@@ -51,6 +48,7 @@ public final class StateReservation {
 
   /**
    * Measures after a replayed entry, if that is due.
+   *
    * @throws IllegalStateException if the state no longer fits
    */
   public void replayed(RangeEngine engine, long nowMillis) {
@@ -70,9 +68,7 @@ public final class StateReservation {
         || nowMillis < measuredAtMillis;
   }
 
-  /**
-   * Measures the state now.
-   */
+  /** Measures the state now. */
   public synchronized void look(RangeEngine engine, long nowMillis) {
     keys = engine.keys();
     measuredAtMillis = nowMillis;
@@ -81,9 +77,7 @@ public final class StateReservation {
     }
   }
 
-  /**
-   * Releases the reservation permanently.
-   */
+  /** Releases the reservation permanently. */
   public synchronized void end() {
     ended = true;
     memory.letGo(this);

@@ -25,9 +25,7 @@ public final class Quota {
   private final LongSupplier nanoTime;
   private final RateMeter demand;
 
-  /**
-   * Key counts by range.
-   */
+  /** Key counts by range. */
   private final Map<Object, Long> keys = new HashMap<>();
 
   private @Nullable TokenBucket bucket;
@@ -42,6 +40,7 @@ public final class Quota {
 
   /**
    * Records demand and checks the rate limit.
+   *
    * @return the nanoseconds to wait; 0 if the increments may be admitted now
    */
   public synchronized long waitNanos(NamespaceLimits limits, long increments) {
@@ -50,9 +49,7 @@ public final class Quota {
     return limits.hasMaxRate() ? bucket(limits.getMaxRate(), now).waitNanos(increments, now) : 0;
   }
 
-  /**
-   * Charges admitted increments to the rate limit.
-   */
+  /** Charges admitted increments to the rate limit. */
   public synchronized void take(NamespaceLimits limits, long increments) {
     if (limits.hasMaxRate()) {
       long now = nanoTime.getAsLong();
@@ -82,6 +79,7 @@ public final class Quota {
 
   /**
    * Reserves quota for all new keys of a range, or for none if it is insufficient.
+   *
    * @param held the range's key count, including keys in flight
    * @param newKeys the number of new keys
    * @return the number of keys that fit
@@ -95,16 +93,12 @@ public final class Quota {
     return room;
   }
 
-  /**
-   * Sets a range's key count.
-   */
+  /** Sets a range's key count. */
   public synchronized void holdKeys(Object range, long held) {
     keys.put(range, held);
   }
 
-  /**
-   * Removes a range that has left this shard.
-   */
+  /** Removes a range that has left this shard. */
   synchronized void letGo(Object range) {
     keys.remove(range);
   }
@@ -112,6 +106,7 @@ public final class Quota {
   /**
    * Acquires bytes in flight for a batch. A lone batch always passes, and so does usage within an
    * equal share per shard, because the other shards' reports are quickly stale.
+   *
    * @return the bytes in flight including these; 0 if they are rejected
    */
   public synchronized long takeBytes(NamespaceLimits limits, int more) {
@@ -130,9 +125,7 @@ public final class Quota {
     bytes -= released;
   }
 
-  /**
-   * Admits a watcher; false if the limit is reached.
-   */
+  /** Admits a watcher; false if the limit is reached. */
   public synchronized boolean takeWatcher(NamespaceLimits limits) {
     if (limits.hasMaxWatchers()
         && watchers + elsewhere(NamespaceUse::getWatchers) >= limits.getMaxWatchers()) {
@@ -150,9 +143,7 @@ public final class Quota {
     return others.stream().mapToLong(figure).sum();
   }
 
-  /**
-   * Updates the usage that the other shards last reported.
-   */
+  /** Updates the usage that the other shards last reported. */
   public synchronized void hear(Collection<NamespaceUse> reported) {
     others = List.copyOf(reported);
     if (bucket != null) {
@@ -160,9 +151,7 @@ public final class Quota {
     }
   }
 
-  /**
-   * The namespace's usage on this shard.
-   */
+  /** The namespace's usage on this shard. */
   public synchronized GetNamespaceUseResponse used(NamespaceDefinition namespace) {
     return GetNamespaceUseResponse.newBuilder()
         .setRate(demand.perSecond(nanoTime.getAsLong()))
@@ -177,9 +166,7 @@ public final class Quota {
     return keys.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /**
-   * The usage to report to other shards, without the keys.
-   */
+  /** The usage to report to other shards, without the keys. */
   public synchronized NamespaceUse.Builder use() {
     return NamespaceUse.newBuilder()
         .setDebt(bucket == null ? 0 : bucket.debt(nanoTime.getAsLong()))

@@ -2,9 +2,7 @@ package org.tallyring.shardserver.ownership.quota;
 
 import java.util.Arrays;
 
-/**
- * Divides a limit among shards by their demand.
- */
+/** Divides a limit among shards by their demand. */
 final class QuotaShares {
 
   /**
@@ -18,6 +16,7 @@ final class QuotaShares {
   /**
    * Returns one shard's share: its demand plus an equal part of the spare capacity or, if total
    * demand exceeds the limit, a proportional part. The shares sum to the limit.
+   *
    * @param own this shard's demand
    * @param others the demand of each other shard
    */

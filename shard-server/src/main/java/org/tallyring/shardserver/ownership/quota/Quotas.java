@@ -7,9 +7,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/**
- * The quota of each namespace on this shard. Thread-safe.
- */
+/** The quota of each namespace on this shard. Thread-safe. */
 public final class Quotas {
 
   private final LongSupplier nanoTime;
@@ -30,16 +28,12 @@ public final class Quotas {
         : known;
   }
 
-  /**
-   * Removes a range that has left this shard from all quotas.
-   */
+  /** Removes a range that has left this shard from all quotas. */
   public void letGo(Object range) {
     quotas.values().forEach(quota -> quota.letGo(range));
   }
 
-  /**
-   * Retains only the quotas of these namespaces.
-   */
+  /** Retains only the quotas of these namespaces. */
   public void keep(Collection<NamespaceDefinition> namespaces) {
     quotas
         .keySet()

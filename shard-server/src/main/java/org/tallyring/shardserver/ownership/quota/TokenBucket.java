@@ -14,14 +14,10 @@ final class TokenBucket {
 
   private static final double SECOND = 1e9;
 
-  /**
-   * The maximum debt after a batch of any size, in seconds.
-   */
+  /** The maximum debt after a batch of any size, in seconds. */
   private static final double MAX_DEBT_SECONDS = 60;
 
-  /**
-   * The maximum delay caused by other waiting callers, in seconds.
-   */
+  /** The maximum delay caused by other waiting callers, in seconds. */
   private static final double MAX_QUEUE_SECONDS = 5;
 
   private final long limit;
@@ -29,13 +25,12 @@ final class TokenBucket {
   private double tokens;
   private long atNanos;
 
-  /**
-   * The next free retry slot, in seconds after {@link #atNanos}.
-   */
+  /** The next free retry slot, in seconds after {@link #atNanos}. */
   private double queue;
 
   /**
    * Creates a full bucket.
+   *
    * @param limit the maximum increments per second
    */
   TokenBucket(long limit, long nowNanos) {
@@ -49,17 +44,13 @@ final class TokenBucket {
     return limit;
   }
 
-  /**
-   * The number of tokens overdrawn and not yet repaid.
-   */
+  /** The number of tokens overdrawn and not yet repaid. */
   long debt(long nowNanos) {
     advance(nowNanos);
     return (long) Math.ceil(Math.max(0, -tokens));
   }
 
-  /**
-   * Sets the refill rate, keeping the current tokens.
-   */
+  /** Sets the refill rate, keeping the current tokens. */
   void refill(double perSecond, long nowNanos) {
     advance(nowNanos);
     rate = perSecond;
@@ -79,9 +70,7 @@ final class TokenBucket {
     return (long) (wait * SECOND) + 1;
   }
 
-  /**
-   * Takes tokens, going into debt if necessary.
-   */
+  /** Takes tokens, going into debt if necessary. */
   void take(long increments, long nowNanos) {
     advance(nowNanos);
     tokens = Math.max(tokens - increments, -MAX_DEBT_SECONDS * limit);

@@ -20,9 +20,9 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplitTest;
-import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
@@ -224,7 +224,7 @@ class SourcePositionsTest {
       NamespaceSplit split =
           new NamespaceSplit(name, target.table, (range, piece) -> pieces.get(range).add(piece));
       for (int part = 0; part < ranges.size(); part++) {
-        SnapshotCut cut = ranges.get(part).cutNamespace(uid, 4096);
+        CapturedSnapshot cut = ranges.get(part).captureNamespace(uid, 4096);
         if (cut != null) {
           split.begin(part, ranges.size());
           cut.write().forEach(split::add);

@@ -12,9 +12,7 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 
-/**
- * Runs the contract against the in-memory fake, and tests its fault injection.
- */
+/** Runs the contract against the in-memory fake, and tests its fault injection. */
 final class InMemoryJournalsTest extends RangeJournalsContractTest {
 
   private final InMemoryJournals journals = new InMemoryJournals(store);

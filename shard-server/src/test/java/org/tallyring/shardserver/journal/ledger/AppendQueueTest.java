@@ -19,18 +19,14 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 
-/**
- * Tests ordering across segments with manually acknowledged ledgers.
- */
+/** Tests ordering across segments with manually acknowledged ledgers. */
 final class AppendQueueTest {
 
   private static final Quorum QUORUM = new Quorum(2, 2, 2);
 
   private record Sent(ByteBuf entry, CompletableFuture<Long> answer) {}
 
-  /**
-   * A ledger that stores and acknowledges appends only when {@link #answer} is called.
-   */
+  /** A ledger that stores and acknowledges appends only when {@link #answer} is called. */
   private static final class Ledger {
 
     private final Queue<Sent> unanswered = new ArrayDeque<>();
@@ -85,9 +81,7 @@ final class AppendQueueTest {
     return entry;
   }
 
-  /**
-   * Detects leaked and double-released buffers.
-   */
+  /** Detects leaked and double-released buffers. */
   @AfterEach
   void everyEntryWasReleasedOnce() {
     assertThat(entries).extracting(ByteBuf::refCnt).containsOnly(0);
@@ -146,9 +140,7 @@ final class AppendQueueTest {
     assertThat(queue.state()).isEqualTo(JournalState.LOST);
   }
 
-  /**
-   * Operators see this message, so it must not suggest that acknowledged data is lost.
-   */
+  /** Operators see this message, so it must not suggest that acknowledged data is lost. */
   @Test
   void errorMessageDoesNotSuggestDataLoss() {
     CompletableFuture<Position> one = queue.append(entry());

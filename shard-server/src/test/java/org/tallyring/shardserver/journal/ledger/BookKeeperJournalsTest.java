@@ -45,9 +45,7 @@ import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
-/**
- * Runs the contract and BookKeeper-specific tests against real bookies.
- */
+/** Runs the contract and BookKeeper-specific tests against real bookies. */
 final class BookKeeperJournalsTest extends RangeJournalsContractTest {
 
   @TempDir static Path directory;
@@ -278,9 +276,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     assertThat(replay.state).isEqualTo(entries);
   }
 
-  /**
-   * A misleading update response must not delete a ledger that the record references.
-   */
+  /** A misleading update response must not delete a ledger that the record references. */
   @Test
   void handOffSurvivesAnAmbiguousClaim() {
     for (InjectedFault how : InjectedFault.values()) {

@@ -20,9 +20,7 @@ import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
-/**
- * Stops and restarts bookies under a writer that keeps retrying.
- */
+/** Stops and restarts bookies under a writer that keeps retrying. */
 final class BookieLossTest {
 
   @TempDir Path directory;
@@ -52,9 +50,7 @@ final class BookieLossTest {
       return replay.state;
     }
 
-    /**
-     * The replay of the next open resolves entries that are in doubt.
-     */
+    /** The replay of the next open resolves entries that are in doubt. */
     void append(String entry) {
       while (true) {
         try {

@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the limiter with manually completed tasks.
- */
+/** Tests the limiter with manually completed tasks. */
 final class ConcurrencyLimiterTest {
 
   private final ConcurrencyLimiter turns = new ConcurrencyLimiter(2);

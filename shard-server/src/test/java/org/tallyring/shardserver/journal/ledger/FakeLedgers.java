@@ -19,9 +19,7 @@ import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.impl.LedgerEntriesImpl;
 import org.apache.bookkeeper.client.impl.LedgerEntryImpl;
 
-/**
- * Closed in-memory ledgers whose opens and reads can fail with BookKeeper error codes.
- */
+/** Closed in-memory ledgers whose opens and reads can fail with BookKeeper error codes. */
 final class FakeLedgers {
 
   final Map<Long, Integer> readFailures = new HashMap<>();

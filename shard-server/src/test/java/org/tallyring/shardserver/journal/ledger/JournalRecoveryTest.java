@@ -23,9 +23,7 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.ledger.JournalRecovery.Recovered;
 
-/**
- * Tests recovery with ledgers that cannot be opened or read.
- */
+/** Tests recovery with ledgers that cannot be opened or read. */
 final class JournalRecoveryTest {
 
   private static final long FIRST_SEGMENT = 10;

@@ -39,7 +39,7 @@ final class QuorumTest {
   void targetReplicaCountDependsOnRegisteredBookies() {
     for (int bookies = 1; bookies < 8; bookies++) {
       assertThat(Quorum.writable(bookies, bookies, true).orElseThrow().copies())
-          .isEqualTo(Quorum.wantedCopies(bookies));
+          .isEqualTo(Quorum.targetReplicas(bookies));
     }
   }
 }

@@ -11,9 +11,7 @@ import org.apache.bookkeeper.client.api.WriteHandle;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.SharedEntry;
 
-/**
- * Tests a shared ledger with manually controlled acknowledgements.
- */
+/** Tests a shared ledger with manually controlled acknowledgements. */
 final class SharedLedgerTest {
 
   private final List<CompletableFuture<Long>> unanswered = new ArrayList<>();

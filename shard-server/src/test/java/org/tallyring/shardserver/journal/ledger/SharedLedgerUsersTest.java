@@ -28,9 +28,7 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
-/**
- * Tests the lifecycle of a shared ledger and its users, with fake bookies.
- */
+/** Tests the lifecycle of a shared ledger and its users, with fake bookies. */
 final class SharedLedgerUsersTest {
 
   private static final long LEDGER = 7;
@@ -55,17 +53,13 @@ final class SharedLedgerUsersTest {
     ledgers.allow(true);
   }
 
-  /**
-   * A writer that never appends, and so needs no queue.
-   */
+  /** A writer that never appends, and so needs no queue. */
   @SuppressWarnings("NullAway")
   private static SmallEntryWriter journal(int rangeId) {
     return new SmallEntryWriter(rangeId, null, null, null, 1 << 20, InstantSource.system());
   }
 
-  /**
-   * Fakes any BookKeeper operation; only deletions matter here.
-   */
+  /** Fakes any BookKeeper operation; only deletions matter here. */
   private <T> T fake(Class<T> type) {
     Versioned<Set<BookieId>> bookies =
         new Versioned<>(Set.of(BookieId.parse("bookie")), new LongVersion(1));
@@ -139,9 +133,7 @@ final class SharedLedgerUsersTest {
     assertThat(ledgers.isRetired(ledger)).isTrue();
   }
 
-  /**
-   * When bookies fail, a journal can be lost while it removes the ledger from its record.
-   */
+  /** When bookies fail, a journal can be lost while it removes the ledger from its record. */
   @Test
   void staysForTheNextOwnerOfALostJournalAlthoughAnotherLeavesItTwice() {
     SharedLedger ledger = used();
@@ -171,9 +163,7 @@ final class SharedLedgerUsersTest {
     assertThat(second).as("by which its range hears of the loss").isCompletedExceptionally();
   }
 
-  /**
-   * The stall check covers a journal until it has ended.
-   */
+  /** The stall check covers a journal until it has ended. */
   @Test
   void lostJournalEndsOnlyWhenAllAppendsComplete() {
     BookKeeperJournal journal = sharingJournal();
@@ -192,9 +182,7 @@ final class SharedLedgerUsersTest {
     assertThat(ended).containsExactly(journal);
   }
 
-  /**
-   * This journal never rolls or snapshots, so it omits those dependencies.
-   */
+  /** This journal never rolls or snapshots, so it omits those dependencies. */
   @SuppressWarnings("NullAway")
   private BookKeeperJournal sharingJournal() {
     OwnedRecord record = OwnedRecord.claim(new InMemoryRangeStore(), 0, "shard").join();

@@ -35,9 +35,7 @@ import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
-/**
- * Tests takeovers of ranges that share a ledger.
- */
+/** Tests takeovers of ranges that share a ledger. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SharedLedgersTest {
 
@@ -47,9 +45,7 @@ final class SharedLedgersTest {
   private final ExecutorService executor = Executors.newSingleThreadExecutor();
   private LocalBookies cluster;
 
-  /**
-   * All tests share two processes, because startup and shutdown take longer than a test.
-   */
+  /** All tests share two processes, because startup and shutdown take longer than a test. */
   private BookKeeperJournals owner;
 
   private BookKeeperJournals heir;
@@ -249,9 +245,7 @@ final class SharedLedgersTest {
     assertThat(replay.state).isEqualTo(entries);
   }
 
-  /**
-   * No mix of sizes, rolls, takeovers and closes loses an acknowledged entry.
-   */
+  /** No mix of sizes, rolls, takeovers and closes loses an acknowledged entry. */
   @Test
   void acknowledgedEntriesSurviveAnyMixOfOperations() {
     long seed = System.nanoTime();

@@ -10,9 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.SharedEntry;
 
-/**
- * Tests finding the entries that a segment lacks, by their assigned positions.
- */
+/** Tests finding the entries that a segment lacks, by their assigned positions. */
 final class SharedTailTest {
 
   private static SharedEntry entry(long segment, long entry, int part, String content) {

@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.journal.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.journal.record.JournalLayout.KEEP_NOTHING;
+import static org.tallyring.shardserver.journal.record.JournalLayout.NO_RETENTION;
 
 import java.util.List;
 import java.util.Set;
@@ -52,7 +52,7 @@ final class JournalLayoutTest {
   @Test
   void theFirstSnapshotDropsNothing() {
     RangeRecord range =
-        JournalLayout.withSnapshot(segments(1, 10, 11, 12), snapshot(20, 3, 5), KEEP_NOTHING);
+        JournalLayout.withSnapshot(segments(1, 10, 11, 12), snapshot(20, 3, 5), NO_RETENTION);
 
     assertThat(ledgersOf(range)).containsExactly(10L, 11L, 12L);
     assertThat(range.getGarbageLedgerIdsList()).isEmpty();
@@ -61,15 +61,15 @@ final class JournalLayoutTest {
   @Test
   void snapshotDropsSegmentsBeforeThePreviousSnapshot() {
     RangeRecord first =
-        JournalLayout.withSnapshot(segments(1, 10, 11, 12), snapshot(20, 3, 5), KEEP_NOTHING);
-    RangeRecord second = JournalLayout.withSnapshot(first, snapshot(21, 3, 9), KEEP_NOTHING);
-    RangeRecord third = JournalLayout.withSnapshot(second, snapshot(22, 3, 11), KEEP_NOTHING);
+        JournalLayout.withSnapshot(segments(1, 10, 11, 12), snapshot(20, 3, 5), NO_RETENTION);
+    RangeRecord second = JournalLayout.withSnapshot(first, snapshot(21, 3, 9), NO_RETENTION);
+    RangeRecord third = JournalLayout.withSnapshot(second, snapshot(22, 3, 11), NO_RETENTION);
 
     assertThat(ledgersOf(second)).containsExactly(12L);
     assertThat(second.getGarbageLedgerIdsList()).containsExactly(10L, 11L);
     assertThat(second.getPreviousSnapshot().getLedgerId()).isEqualTo(20);
     assertThat(third.getGarbageLedgerIdsList()).containsExactly(10L, 11L, 20L);
-    assertThat(JournalLayout.withSnapshot(third, snapshot(22, 3, 11), KEEP_NOTHING))
+    assertThat(JournalLayout.withSnapshot(third, snapshot(22, 3, 11), NO_RETENTION))
         .isEqualTo(third);
   }
 
@@ -85,7 +85,7 @@ final class JournalLayoutTest {
   void retainsRecentSegmentsAndAllLaterOnes() {
     RangeRecord first =
         JournalLayout.withSnapshot(
-            begunAt(100, 200, 300, 250, 400), snapshot(20, 5, 5), KEEP_NOTHING);
+            begunAt(100, 200, 300, 250, 400), snapshot(20, 5, 5), NO_RETENTION);
 
     assertThat(ledgersOf(JournalLayout.withSnapshot(first, snapshot(21, 5, 9), 199)))
         .containsExactly(10L, 11L, 12L, 13L, 14L);
@@ -161,7 +161,7 @@ final class JournalLayoutTest {
     RangeRecord retained = JournalLayout.withSnapshot(first, snapshot(21, 3, 9), 0);
 
     assertThat(JournalLayout.withoutExpiredSegments(retained, 199)).isEqualTo(retained);
-    assertThat(JournalLayout.withoutExpiredSegments(retained, KEEP_NOTHING).getSegmentsList())
+    assertThat(JournalLayout.withoutExpiredSegments(retained, NO_RETENTION).getSegmentsList())
         .isEqualTo(retained.getSegmentsList().subList(1, 3));
   }
 }

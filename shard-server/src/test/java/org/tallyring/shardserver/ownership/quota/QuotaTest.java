@@ -13,9 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.v1.NamespaceLimits;
 
-/**
- * Tests shards that enforce a shared limit.
- */
+/** Tests shards that enforce a shared limit. */
 final class QuotaTest {
 
   private static final long SECOND = 1_000_000_000L;

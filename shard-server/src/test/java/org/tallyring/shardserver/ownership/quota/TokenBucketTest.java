@@ -68,9 +68,7 @@ final class TokenBucketTest {
     }
   }
 
-  /**
-   * 100 callers that honor their retry delays are rarely rejected again.
-   */
+  /** 100 callers that honor their retry delays are rarely rejected again. */
   @Test
   void staggersRetryDelays() {
     TokenBucket bucket = new TokenBucket(1_000, 0);

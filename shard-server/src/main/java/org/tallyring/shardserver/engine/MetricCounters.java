@@ -9,7 +9,7 @@ package org.tallyring.shardserver.engine;
  * @param lateIncrements increments that arrived after their hour was final
  * @param beyondRetention increments that were too old for at least one bucket
  */
-public record MetricTally(
+public record MetricCounters(
     long namespaceUid,
     String namespace,
     String metric,

@@ -7,4 +7,4 @@ import org.tallyring.shardserver.engine.state.MetricStats;
  *
  * @param strategy the name of the metric's current strategy
  */
-public record MetricAccount(String namespace, String metric, String strategy, MetricStats stats) {}
+public record MetricSummary(String namespace, String metric, String strategy, MetricStats stats) {}

@@ -9,14 +9,10 @@ import java.util.stream.Stream;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.topology.window.Resolved;
 
-/**
- * Records query latency by window state and outcome. Thread-safe.
- */
-public final class AnswerMetrics {
+/** Records query latency by window state and outcome. Thread-safe. */
+public final class QueryMetrics {
 
-  /**
-   * Upper bounds of the histogram buckets.
-   */
+  /** Upper bounds of the histogram buckets. */
   private static final Duration[] LATENCY_BUCKETS =
       Stream.of(1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000)
           .map(Duration::ofMillis)
@@ -24,7 +20,7 @@ public final class AnswerMetrics {
 
   private final MeterRegistry registry;
 
-  public AnswerMetrics(MeterRegistry registry) {
+  public QueryMetrics(MeterRegistry registry) {
     this.registry = registry;
   }
 
@@ -32,9 +28,7 @@ public final class AnswerMetrics {
     return new Sample(Timer.start(registry));
   }
 
-  /**
-   * Times one query in progress.
-   */
+  /** Times one query in progress. */
   final class Sample {
 
     private final Timer.Sample started;

@@ -5,10 +5,8 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 import org.tallyring.client.loop.EventLoop;
 
-/**
- * An event loop whose clock the test advances manually. Runs tasks on the caller's thread.
- */
-public final class HandTurnedLoop implements EventLoop {
+/** An event loop whose clock the test advances manually. Runs tasks on the caller's thread. */
+public final class ManualEventLoop implements EventLoop {
 
   private record Timer(long dueNanos, long order, Runnable task) {}
 
@@ -17,9 +15,7 @@ public final class HandTurnedLoop implements EventLoop {
   private long nowNanos;
   private long order;
 
-  /**
-   * Advances the clock and runs the tasks that become due.
-   */
+  /** Advances the clock and runs the tasks that become due. */
   public void turn(Duration time) {
     long until = nowNanos + time.toNanos();
     for (Timer next = timers.peek();

@@ -9,7 +9,7 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
  * A range's state, frozen at one journal position but not yet serialized. Capturing it takes little
  * of the writer's time. {@link #write} can then run on another thread while the range continues.
  */
-public final class SnapshotCut {
+public final class CapturedSnapshot {
 
   /** The contents of a snapshot, in order. */
   static final class Parts {
@@ -30,7 +30,7 @@ public final class SnapshotCut {
   private final Parts parts;
   private final int maxChunkBytes;
 
-  SnapshotCut(Parts parts, int maxChunkBytes) {
+  CapturedSnapshot(Parts parts, int maxChunkBytes) {
     this.parts = parts;
     this.maxChunkBytes = maxChunkBytes;
   }
