@@ -273,7 +273,7 @@ final class JournalRecovery {
               } else {
                 log.warn(
                     "Range {}: the snapshot in ledger {} is temporarily"
-                        + " unreadable and is retained; falling back to {}",
+                        + " unreadable and is retained; falling back to {}: {}",
                     rangeId,
                     candidate.getLedgerId(),
                     fallback,
