@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.result;
+package org.tallyring.aggregator.answer;
 
 import io.grpc.Status;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.tallyring.aggregator.result.QueryWatches;
+import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.proto.v1.QueryResponse;
 
 /**

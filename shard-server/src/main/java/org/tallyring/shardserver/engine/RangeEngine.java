@@ -425,7 +425,7 @@ public final class RangeEngine {
    *
    * @param maxChunkBytes as for {@link #cut(int)}
    */
-  public @Nullable CapturedSnapshot captureNamespace(long namespaceUid, int maxChunkBytes) {
+  public @Nullable CapturedSnapshot cutNamespace(long namespaceUid, int maxChunkBytes) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
     return namespace == null ? null : SnapshotWriter.cut(namespace, maxChunkBytes);
   }

@@ -132,8 +132,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   }
 
   @Override
-  public void captureNamespace(
-      CutNamespaceRequest request, StreamObserver<CutNamespaceResponse> call) {
+  public void cutNamespace(CutNamespaceRequest request, StreamObserver<CutNamespaceResponse> call) {
     Calls.answer(call, snapshots.cut(request));
   }
 

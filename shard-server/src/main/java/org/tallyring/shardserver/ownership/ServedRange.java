@@ -97,7 +97,7 @@ final class ServedRange {
 
   /** Captures a namespace, to be serialized on another thread. */
   NamespaceCut cut(long namespaceUid, int maxChunkBytes) {
-    CapturedSnapshot cut = engine.captureNamespace(namespaceUid, maxChunkBytes);
+    CapturedSnapshot cut = engine.cutNamespace(namespaceUid, maxChunkBytes);
     return new NamespaceCut(
         applied,
         journal.epoch(),

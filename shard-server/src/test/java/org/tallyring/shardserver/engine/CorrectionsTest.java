@@ -312,7 +312,7 @@ class CorrectionsTest {
     NamespaceSplit split =
         new NamespaceSplit(Rows.NAMESPACE, new RangeTable(1), (range, piece) -> pieces.add(piece));
     split.begin(0, 1);
-    Objects.requireNonNull(source.engine.captureNamespace(UID, 4096)).write(split::add);
+    Objects.requireNonNull(source.engine.cutNamespace(UID, 4096)).write(split::add);
     RangeEngine target = new RangeEngine(0);
     JournalEntry defined = Rows.defined(definition().setKeyTtlMillis(2 * DAY));
     for (int i = 0; i < pieces.size(); i++) {

@@ -445,7 +445,7 @@ class HistoryTest {
       source.flush();
       counted.addAll(rows);
       split.begin(part, 3);
-      Objects.requireNonNull(source.engine.captureNamespace(UID, 4096)).write(split::add);
+      Objects.requireNonNull(source.engine.cutNamespace(UID, 4096)).write(split::add);
     }
 
     FlushingEngine target = new FlushingEngine(4);

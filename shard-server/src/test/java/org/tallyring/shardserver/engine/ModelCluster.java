@@ -102,7 +102,7 @@ final class ModelCluster {
                     range, HistoryTest.restored(defined, ++sequences[range], piece), nowMillis));
     for (int range = 0; range < ranges(); range++) {
       split.begin(range, ranges());
-      Objects.requireNonNull(owner(range).engine.captureNamespace(Batches.UID, CHUNK_BYTES))
+      Objects.requireNonNull(owner(range).engine.cutNamespace(Batches.UID, CHUNK_BYTES))
           .write(split::add);
     }
     for (int range = 0; range < ranges; range++) {

@@ -68,8 +68,7 @@ public final class SnapshotCreation {
                     .setSnapshotName(claimed.getName())
                     .setSnapshotId(claimed.getId())
                     .build();
-            parts.add(
-                owners.callWithoutDeadline(range, stub -> stub.captureNamespace(cut)).getPart());
+            parts.add(owners.callWithoutDeadline(range, stub -> stub.cutNamespace(cut)).getPart());
             progress.accept(progress(parts.size()).build());
           });
       // A range that has dropped the namespace meanwhile returns an empty part.

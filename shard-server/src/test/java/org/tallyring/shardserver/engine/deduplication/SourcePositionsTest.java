@@ -224,7 +224,7 @@ class SourcePositionsTest {
       NamespaceSplit split =
           new NamespaceSplit(name, target.table, (range, piece) -> pieces.get(range).add(piece));
       for (int part = 0; part < ranges.size(); part++) {
-        CapturedSnapshot cut = ranges.get(part).captureNamespace(uid, 4096);
+        CapturedSnapshot cut = ranges.get(part).cutNamespace(uid, 4096);
         if (cut != null) {
           split.begin(part, ranges.size());
           cut.write().forEach(split::add);

@@ -139,7 +139,7 @@ public class NamespaceSplitTest {
     NamespaceSplit split =
         new NamespaceSplit(name, target.table, (range, piece) -> pieces.get(range).add(piece));
     for (int part = 0; part < source.engines.size(); part++) {
-      CapturedSnapshot cut = requireNonNull(source.engines.get(part).captureNamespace(UID, 4096));
+      CapturedSnapshot cut = requireNonNull(source.engines.get(part).cutNamespace(UID, 4096));
       split.begin(part, source.engines.size());
       cut.write().forEach(split::add);
     }
@@ -416,7 +416,7 @@ public class NamespaceSplitTest {
     Ranges source = new Ranges(1, "shop");
     fill(source, new Random(4));
     List<SnapshotPiece> pieces = new ArrayList<>();
-    requireNonNull(source.engines.get(0).captureNamespace(UID, 1 << 20))
+    requireNonNull(source.engines.get(0).cutNamespace(UID, 1 << 20))
         .write()
         .forEach(chunk -> SnapshotPieces.read(chunk, pieces::add));
     pieces.removeIf(SnapshotPiece::hasKeys);
