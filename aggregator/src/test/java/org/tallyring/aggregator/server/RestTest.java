@@ -317,6 +317,7 @@ final class RestTest {
 
   @Test
   void recordsASingleEventOrAnArray() throws Exception {
+    int before = running.shards.recorded().size();
     HttpResponse<String> one =
         running.post(
             "/v1/namespaces/default/events",
@@ -335,13 +336,13 @@ final class RestTest {
             "00000000-0000-0001-0000-000000000003");
     assertThat(many.body()).isEqualTo("{\"applied\":2,\"duplicate\":0}");
 
-    RecordRequest first = running.shards.recorded().get(0);
+    RecordRequest first = running.shards.recorded().get(before);
     assertThat(first.getIncrements(0).getKey().toStringUtf8()).isEqualTo("é");
     assertThat(first.getIncrements(0).getDelta()).isEqualTo(-2);
     assertThat(first.getIncrements(0).getEventTimeMillis()).isEqualTo(1_341_385_200_500L);
     assertThat(first.getRequestId().toByteArray())
         .containsExactly(0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2);
-    RecordRequest second = running.shards.recorded().get(1);
+    RecordRequest second = running.shards.recorded().get(before + 1);
     assertThat(second.getIncrements(0).hasDelta()).isFalse();
     assertThat(second.getIncrements(0).getEventTimeMillis()).isEqualTo(1_341_385_200_000L);
     assertThat(second.getIncrements(1).hasEventTimeMillis()).isFalse();
