@@ -59,6 +59,9 @@ final class CorrectionsIT {
                 .build()) {
       Tally tally = cluster.tally();
       Path events = generate();
+      // A TTL that is set later would count the keys as active today.
+      client.namespaces().create("shop", List.of("other"));
+      client.namespaces().update(NamespaceUpdate.of("shop").keyTtl(Duration.ofDays(30)));
       assertThat(replay(tally, events)).isEqualTo(new ReplayTotals(EVENTS, 0, 0));
       assertThat(
               output(
@@ -84,8 +87,8 @@ final class CorrectionsIT {
       cluster.process().kill9();
       cluster.restart();
       interrupted.join();
-      // A TTL starts when it is set, so the watermark must advance in every range. The steps are
-      // shorter than the TTL; otherwise a range's first lamp would expire the others.
+      // Idle keys expire when the watermark of their range advances. The steps are shorter than the
+      // TTL; otherwise a range's first lamp would expire the others.
       for (int day : List.of(18, 22, 26)) {
         for (int i = 0; i < 100; i++) {
           client.record(
