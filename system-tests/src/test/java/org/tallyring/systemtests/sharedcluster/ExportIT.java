@@ -50,7 +50,7 @@ import org.tallyring.systemtests.process.TallyProcess;
  */
 final class ExportIT {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String NAMESPACE = "export";
   private static final long HOUR = 3_600;
   private static final int HOURS = 60;
