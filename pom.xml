@@ -6,7 +6,7 @@
 
   <groupId>org.tallyring</groupId>
   <artifactId>tallyring-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
 
   <name>Tallyring</name>
@@ -14,22 +14,23 @@
 
   <modules>
     <module>proto</module>
-    <module>topology</module>
-    <module>access</module>
+    <module>proto/topology</module>
+    <module>proto/access</module>
     <module>query</module>
+    <module>shard-server/engine</module>
     <module>shard-server</module>
     <module>aggregator</module>
     <module>client</module>
-    <module>standalone</module>
+    <module>deploy/standalone</module>
     <module>integrations/bom</module>
     <module>integrations/client-shaded</module>
     <module>integrations/spring-boot-starter</module>
     <module>integrations/testing</module>
-    <module>console</module>
+    <module>cli/console</module>
     <module>connectors/files</module>
     <module>connectors/kafka</module>
     <module>connectors/export</module>
-    <module>load</module>
+    <module>cli/load</module>
     <module>cli</module>
     <module>deploy/archive</module>
     <module>deploy/images</module>
@@ -280,6 +281,11 @@
       <dependency>
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-query</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-engine</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -7,13 +7,13 @@
   <parent>
     <groupId>org.tallyring</groupId>
     <artifactId>tallyring-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
     <relativePath>../pom.xml</relativePath>
   </parent>
 
   <artifactId>tallyring-shard-server</artifactId>
   <name>Tallyring: shard server</name>
-  <description>The server that owns ranges: engine, journal, coordination, ownership, controller, gRPC.</description>
+  <description>The server that owns ranges: admission, journal, coordination, ownership, controller, gRPC.</description>
 
   <dependencies>
     <dependency>
@@ -33,8 +33,8 @@
       <artifactId>tallyring-query</artifactId>
     </dependency>
     <dependency>
-      <groupId>me.lemire.integercompression</groupId>
-      <artifactId>JavaFastPFOR</artifactId>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>com.github.ben-manes.caffeine</groupId>
@@ -67,10 +67,6 @@
     <dependency>
       <groupId>org.apache.bookkeeper</groupId>
       <artifactId>bookkeeper-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.datasketches</groupId>
-      <artifactId>datasketches-java</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -153,6 +149,25 @@
 
   <build>
     <plugins>
+      <plugin>
+        <!-- Fixtures are test code that other modules compile too. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>add-test-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>src/fixtures/java</source>
+                <source>engine/src/fixtures/java</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>org.tallyring</groupId>
     <artifactId>tallyring-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -30,7 +30,7 @@
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-standalone</artifactId>
       <scope>provided</scope>
-      <!-- The cluster rests on memory. -->
+      <!-- The cluster runs in memory. -->
       <exclusions>
         <exclusion>
           <groupId>org.apache.bookkeeper</groupId>
@@ -85,6 +85,34 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The in-memory journal and coordination, which the shard server tests against the contracts of the real ones. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>add-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>../../shard-server/src/fixtures/java</source>
+                <source>../../shard-server/engine/src/fixtures/java</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <excludes>
+            <exclude>org/tallyring/shardserver/engine/**</exclude>
+          </excludes>
+        </configuration>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
       </plugin>
@@ -124,6 +152,7 @@
           <excludes>
             <!-- They are in that jar. -->
             <exclude>org/tallyring/test/cluster/**</exclude>
+            <exclude>org/tallyring/shardserver/**</exclude>
           </excludes>
         </configuration>
       </plugin>

@@ -19,6 +19,7 @@
       <outputDirectory>/</outputDirectory>
       <includes>
         <include>org/tallyring/test/cluster/*.class</include>
+        <include>org/tallyring/shardserver/**/*.class</include>
       </includes>
     </fileSet>
     <fileSet>

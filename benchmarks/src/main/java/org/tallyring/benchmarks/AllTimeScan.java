@@ -23,6 +23,6 @@ final class AllTimeScan {
         .setPeriod(
             Period.newBuilder().addAdded(Intervals.toProto(Interval.window(WindowLevel.ALL, 0))));
     Scan scan = new Scan(plan.build(), Calendar.UTC);
-    return new RangeScan(scan, engine.scans().freeze(1, scan), () -> {});
+    return new RangeScan(scan, engine.reads().scans().freeze(1, scan), () -> {});
   }
 }

@@ -116,7 +116,7 @@ public class EngineApplyBenchmark {
   @OperationsPerInvocation(ROWS)
   public long apply() {
     engine.apply(nextEntry());
-    return engine.increments();
+    return engine.stats().increments();
   }
 
   /** Applies one batch and publishes. */
@@ -124,7 +124,7 @@ public class EngineApplyBenchmark {
   @OperationsPerInvocation(ROWS)
   public PublishedRankings applyAndPublish() {
     engine.apply(nextEntry());
-    return engine.publish(NOW, K);
+    return engine.reads().publish(NOW, K);
   }
 
   /** Validates one batch. */

@@ -76,19 +76,19 @@ public class EngineSpanBenchmark {
   /** The top 1,000 keys. */
   @Benchmark
   public Ranking ranking() {
-    return engine.ranking(1, "clicks", SPAN, 1_000);
+    return engine.reads().ranking(1, "clicks", SPAN, 1_000);
   }
 
   /** The count of one key. */
   @Benchmark
   public long count() {
-    return engine.count(1, "clicks", SPAN, key);
+    return engine.reads().count(1, "clicks", SPAN, key);
   }
 
   /** The 1,440 counts of one key. */
   @Benchmark
   public long[] series() {
-    return engine.series(1, "clicks", SPAN, key);
+    return engine.reads().series(1, "clicks", SPAN, key);
   }
 
   private JournalEntry entry(Random random, long timeMillis) {

@@ -90,7 +90,7 @@ public class EventIdBenchmark {
   @OperationsPerInvocation(ROWS)
   public long withoutIds() {
     engine.apply(entry(plain));
-    return engine.increments();
+    return engine.stats().increments();
   }
 
   /** Applies a batch whose ids are all new. */
@@ -98,7 +98,7 @@ public class EventIdBenchmark {
   @OperationsPerInvocation(ROWS)
   public long newIds() {
     engine.apply(entryWithNewIds());
-    return engine.increments();
+    return engine.stats().increments();
   }
 
   /** Applies a batch whose ids are all duplicates. */
@@ -106,7 +106,7 @@ public class EventIdBenchmark {
   @OperationsPerInvocation(ROWS)
   public long repeatedIds() {
     engine.apply(duplicates);
-    return engine.increments();
+    return engine.stats().increments();
   }
 
   /** Checks for event id conflicts, as admission does, with no batch in flight. */
@@ -117,7 +117,7 @@ public class EventIdBenchmark {
     AcceptedBatch accepted = duplicates.getBatches().getBatches(0);
     columns.read(accepted.getBatch());
     for (IdentifiedRow row : IdentifiedRow.of(columns)) {
-      conflicts += engine.contradicts(1, row, accepted.getAcceptedAtMillis(), null) ? 1 : 0;
+      conflicts += engine.dryRun().conflicts(1, row, accepted.getAcceptedAtMillis(), null) ? 1 : 0;
     }
     return conflicts;
   }

@@ -99,7 +99,7 @@ public class LabelBenchmark {
         "labelled "
             + labelled
             + ": "
-            + engine.size().bytes()
+            + engine.stats().size().bytes()
             + " bytes in memory, "
             + entries.get(0).getSerializedSize()
             + " bytes a batch");
@@ -112,7 +112,7 @@ public class LabelBenchmark {
   public long apply() {
     next = next + 1 == BATCHES ? 0 : next + 1;
     engine.apply(entries.get(next));
-    return engine.increments();
+    return engine.stats().increments();
   }
 
   /** Adds up the counts of all keys by country. */

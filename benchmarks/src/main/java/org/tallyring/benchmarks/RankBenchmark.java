@@ -123,7 +123,7 @@ public class RankBenchmark {
     next = next + 1 == probeKeys.length ? 0 : next + 1;
     return KeyRow.newBuilder()
         .setKey(ByteString.copyFrom(probeKeys[next]))
-        .setValue(engine.count(1, "clicks", ALL, probeKeys[next]))
+        .setValue(engine.reads().count(1, "clicks", ALL, probeKeys[next]))
         .build();
   }
 

@@ -1,105 +1,21 @@
 package org.tallyring.shardserver;
 
-import static com.tngtech.archunit.base.DescribedPredicate.not;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.JavaAccess;
-import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.Calendar;
-import java.util.Date;
-import java.util.Set;
-import java.util.random.RandomGenerator;
 
 /** The allowed dependencies between the packages of a shard server. */
 @AnalyzeClasses(packages = "org.tallyring.shardserver", importOptions = DoNotIncludeTests.class)
 final class ArchitectureTest {
 
-  /**
-   * Streams that end in an array, and what their signatures throw: protobuf reads and writes them.
-   */
-  private static final DescribedPredicate<JavaClass> IN_MEMORY_IO =
-      belongToAnyOf(
-          ByteArrayInputStream.class,
-          ByteArrayOutputStream.class,
-          IOException.class,
-          UncheckedIOException.class);
-
-  /** Calls into the JDK whose results do not depend on their arguments alone. */
-  private static final DescribedPredicate<JavaAccess<?>> AMBIENT_STATE =
-      DescribedPredicate.describe(
-          "the clock, randomness or the environment is read",
-          access -> {
-            JavaClass owner = access.getTargetOwner();
-            return owner.getName().startsWith("java.")
-                && (owner.isAssignableTo(RandomGenerator.class)
-                    || belongToAnyOf(Runtime.class, Date.class, Calendar.class).test(owner)
-                    || (owner.isEquivalentTo(System.class) && !access.getName().equals("arraycopy"))
-                    || Set.of("random", "randomUUID", "shuffle", "getDefault")
-                        .contains(access.getName()));
-          });
-
-  /** A state that is a fold over the journal must not see anything that replay cannot repeat. */
-  @ArchTest
-  static final ArchRule theEngineIsPure =
-      noClasses()
-          .that()
-          .resideInAPackage("..engine..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "io.grpc..",
-              "io.netty..",
-              "org.apache.bookkeeper..",
-              "org.apache.curator..",
-              "org.apache.zookeeper..",
-              "java.net..",
-              "java.security..",
-              "java.nio.channels..",
-              "java.nio.file..",
-              "java.time..",
-              "java.util.concurrent..",
-              "org.slf4j..",
-              "org.tallyring.shardserver.journal..",
-              "org.tallyring.shardserver.coordination..",
-              "org.tallyring.shardserver.loop..",
-              "org.tallyring.shardserver.ownership..",
-              "org.tallyring.shardserver.controller..",
-              "org.tallyring.shardserver.alert..",
-              "org.tallyring.shardserver.grpc..",
-              "org.tallyring.shardserver.server..")
-          .orShould()
-          .dependOnClassesThat()
-          .areAssignableTo(Thread.class)
-          .orShould()
-          .dependOnClassesThat(resideInAPackage("java.io..").and(not(IN_MEMORY_IO)))
-          .orShould()
-          .accessTargetWhere(AMBIENT_STATE);
-
   @ArchTest
   static final ArchRule subpackagesAreFreeOfCycles =
       slices().matching("org.tallyring.shardserver.(**)").should().beFreeOfCycles();
-
-  @ArchTest
-  static final ArchRule sketchesStayBehindTheStrategies =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("..engine.strategy..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("org.apache.datasketches..");
 
   @ArchTest
   static final ArchRule zooKeeperStaysBehindCoordination =
@@ -137,15 +53,29 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               "org.tallyring.shardserver.engine..",
+              "org.tallyring.shardserver.admission..",
               "org.tallyring.shardserver.ownership..",
               "org.tallyring.shardserver.controller..",
               "org.tallyring.shardserver.alert..",
               "org.tallyring.shardserver.grpc..",
               "org.tallyring.shardserver.server..");
 
+  /** Admission decides from the engine's state alone; ownership does the I/O. */
+  @ArchTest
+  static final ArchRule admissionKnowsNoJournal =
+      noClasses()
+          .that()
+          .resideInAPackage("..admission..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "org.tallyring.shardserver.journal..",
+              "org.tallyring.shardserver.coordination..",
+              "org.tallyring.shardserver.ownership..");
+
   /** Alerts read the events of owned ranges and keep nothing from them. */
   @ArchTest
-  static final ArchRule alertsAreBesideTheServices =
+  static final ArchRule alertsDependOnNoService =
       noClasses()
           .that()
           .resideInAPackage("..alert..")

@@ -140,7 +140,7 @@ public final class CutHarness implements Callable<Integer> {
     ExecutorService background = Executors.newSingleThreadExecutor();
     for (int i = 0; i < CUTS; i++) {
       long started = threads.getCurrentThreadCpuTime();
-      CapturedSnapshot cut = engine.cut(CHUNK_BYTES);
+      CapturedSnapshot cut = engine.snapshots().capture(CHUNK_BYTES);
       cuts.recordValue(threads.getCurrentThreadCpuTime() - started);
       long writeStarted = System.nanoTime();
       Future<Long> finished =
@@ -149,7 +149,7 @@ public final class CutHarness implements Callable<Integer> {
         apply(batch(zipf), applies);
       }
       started = threads.getCurrentThreadCpuTime();
-      engine.accounts();
+      engine.stats().summaries();
       accounts.recordValue(threads.getCurrentThreadCpuTime() - started);
       bytes = finished.get();
       writtenMillis = (System.nanoTime() - writeStarted) / 1_000_000;
@@ -168,8 +168,8 @@ public final class CutHarness implements Callable<Integer> {
 
   /** Keeps class loading out of the measurement. */
   private void warmUp() {
-    engine.cut(CHUNK_BYTES).write();
-    engine.accounts();
+    engine.snapshots().capture(CHUNK_BYTES).write();
+    engine.stats().summaries();
     fills.reset();
   }
 

@@ -37,13 +37,13 @@ final class TallyringContender implements Contender {
 
   @Override
   public long rank(long timeMillis) {
-    List<PublishedRanking> rankings = engine.publish(timeMillis, K).rankings();
+    List<PublishedRanking> rankings = engine.reads().publish(timeMillis, K).rankings();
     return rankings.get(rankings.size() - 1).ranking().count(0);
   }
 
   @Override
   public Runnable snapshot() {
-    CapturedSnapshot cut = engine.cut(CHUNK_BYTES);
+    CapturedSnapshot cut = engine.snapshots().capture(CHUNK_BYTES);
     return cut::write;
   }
 }

@@ -108,7 +108,7 @@ final class MetricStatsReader {
         GetMetricStatsResponse.newBuilder().setRangesIncluded(1);
     for (MetricDefinition metric : namespace.getMetricsList()) {
       org.tallyring.shardserver.engine.state.MetricStats stats =
-          engine.stats(namespace.getUid(), metric.getName());
+          engine.stats().metric(namespace.getUid(), metric.getName());
       response.addMetrics(
           MetricStats.newBuilder()
               .setMetric(metric)

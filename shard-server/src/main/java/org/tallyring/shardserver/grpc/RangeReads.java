@@ -64,15 +64,17 @@ final class RangeReads {
                     .read(
                         engine -> {
                           long uid = namespace.getUid();
-                          Interval kept = Selections.kept(period, engine.kept(uid, metric, period));
+                          Interval kept =
+                              Selections.kept(period, engine.reads().kept(uid, metric, period));
                           QuerySeriesResponse.Builder series =
                               QuerySeriesResponse.newBuilder()
                                   .setServed(true)
                                   .setStartMillis(kept.startMillis())
-                                  .setRevision(engine.revision(uid, metric, kept));
+                                  .setRevision(engine.reads().revision(uid, metric, kept));
                           QualityMessages.write(
-                              engine.quality(uid, metric, kept), series::setQuality);
-                          for (long count : engine.series(uid, metric, kept, key.toByteArray())) {
+                              engine.reads().quality(uid, metric, kept), series::setQuality);
+                          for (long count :
+                              engine.reads().series(uid, metric, kept, key.toByteArray())) {
                             series.addCounts(count);
                           }
                           return series.build();
@@ -102,7 +104,8 @@ final class RangeReads {
                       owned.read(
                           engine -> {
                             QueryCountsResponse.Builder part = QueryCountsResponse.newBuilder();
-                            KeptBuckets kept = engine.kept(namespace.getUid(), metric, interval);
+                            KeptBuckets kept =
+                                engine.reads().kept(namespace.getUid(), metric, interval);
                             if (!kept.keeps(interval)) {
                               return part.addAllNotKept(Intervals.toProto(rangeId, kept)).build();
                             }
@@ -111,19 +114,22 @@ final class RangeReads {
                                   KeyCount.newBuilder()
                                       .setKey(key)
                                       .setCount(
-                                          engine.count(
-                                              namespace.getUid(),
-                                              metric,
-                                              interval,
-                                              key.toByteArray())));
+                                          engine
+                                              .reads()
+                                              .count(
+                                                  namespace.getUid(),
+                                                  metric,
+                                                  interval,
+                                                  key.toByteArray())));
                             }
                             long uid = namespace.getUid();
                             RangeRevision.Builder revision =
                                 RangeRevision.newBuilder()
                                     .setRangeId(rangeId)
-                                    .setRevision(engine.revision(uid, metric, interval));
+                                    .setRevision(engine.reads().revision(uid, metric, interval));
                             QualityMessages.write(
-                                engine.quality(uid, metric, interval), revision::setQuality);
+                                engine.reads().quality(uid, metric, interval),
+                                revision::setQuality);
                             return part.addRanges(revision).build();
                           })));
         });

@@ -129,7 +129,7 @@ final class SourcePositionsReader {
       RangeEngine engine, NamespaceDefinition namespace, String source) {
     return GetSourcePositionsResponse.newBuilder()
         .setRangesIncluded(1)
-        .addAllPositions(engine.sourcePositions(namespace.getUid(), source))
+        .addAllPositions(engine.reads().sourcePositions(namespace.getUid(), source))
         .build();
   }
 

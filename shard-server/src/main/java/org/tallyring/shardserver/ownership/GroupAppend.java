@@ -52,8 +52,8 @@ final class GroupAppend {
   private final Executor loop;
   private final ShardMeters meters;
   private final BiConsumer<Position, JournalEntry> onApplied;
-  private final Consumer<List<PendingWrite>> answering;
-  private final Runnable onQuiet;
+  private final Consumer<List<PendingWrite>> acknowledge;
+  private final Runnable onIdle;
   private final Consumer<Throwable> onLost;
 
   private final PendingQueue queue;
@@ -64,9 +64,9 @@ final class GroupAppend {
    * Creates an idle pipeline.
    *
    * @param onApplied called after the engine has applied an entry
-   * @param answering acknowledges a fully applied group; its batches, if any, are those that the
+   * @param acknowledge acknowledges a fully applied group; its batches, if any, are those that the
    *     engine applied last
-   * @param onQuiet called when nothing is queued or in flight any more
+   * @param onIdle called when nothing is queued or in flight any more
    * @param onLost receives the terminal failure; pending writes remain for {@link #abandon}
    */
   GroupAppend(
@@ -75,27 +75,27 @@ final class GroupAppend {
       Executor loop,
       ShardMeters meters,
       BiConsumer<Position, JournalEntry> onApplied,
-      Consumer<List<PendingWrite>> answering,
-      Runnable onQuiet,
+      Consumer<List<PendingWrite>> acknowledge,
+      Runnable onIdle,
       Consumer<Throwable> onLost) {
     this.engine = engine;
     this.journal = journal;
     this.loop = loop;
     this.meters = meters;
     this.onApplied = onApplied;
-    this.answering = answering;
-    this.onQuiet = onQuiet;
+    this.acknowledge = acknowledge;
+    this.onIdle = onIdle;
     this.onLost = onLost;
     this.queue = new PendingQueue(journal.maxEntryBytes());
   }
 
   /** Whether nothing is queued or in flight. */
-  boolean isQuiet() {
+  boolean isIdle() {
     return queue.isEmpty() && inFlight.isEmpty();
   }
 
   /** Whether the range is lost. */
-  boolean isOver() {
+  boolean isLost() {
     return failed;
   }
 
@@ -116,7 +116,7 @@ final class GroupAppend {
         append(new Appended(withFormat(entry), group));
       } else if (inFlight.isEmpty()) {
         // Only duplicates of applied batches: nothing to append.
-        answering.accept(group);
+        acknowledge.accept(group);
       } else {
         // Only duplicates of applied or in-flight batches: acknowledge them after those.
         inFlight.getLast().group.addAll(group);
@@ -177,11 +177,11 @@ final class GroupAppend {
               "entry at " + position + " not applied: " + error.getMessage(), error));
       return;
     }
-    answering.accept(inFlight.remove().group);
+    acknowledge.accept(inFlight.remove().group);
     flush();
     // Check after the flush, so that queued duplicates do not delay the waiters.
-    if (isQuiet()) {
-      onQuiet.run();
+    if (isIdle()) {
+      onIdle.run();
     }
   }
 

@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.topology.window.Elapsed;
 
 /**

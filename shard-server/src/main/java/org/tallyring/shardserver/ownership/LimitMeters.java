@@ -19,7 +19,7 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.quota.Quotas;
 
 /**
  * Exports namespace limits, their usage on this shard, and the rejections that they cause.

@@ -9,7 +9,7 @@ import org.tallyring.shardserver.journal.Position;
  *
  * @param upTo the last entry included
  * @param epoch the owner's epoch
- * @param revision the revision of the effective definition, or {@code RangeEngine.UNDEFINED} if the
+ * @param revision the revision of the effective definition, or {@code EngineReads.UNDEFINED} if the
  *     range never counted the namespace
  * @param keys distinct keys
  * @param state null if the range has no data of the namespace

@@ -16,6 +16,9 @@ import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeStatus;
+import org.tallyring.shardserver.admission.BatchResponses;
+import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
@@ -23,10 +26,10 @@ import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
-import org.tallyring.shardserver.ownership.memory.InFlightBudget;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
-import org.tallyring.shardserver.ownership.quota.Quota;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.memory.InFlightBudget;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.quota.Quota;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -132,8 +135,8 @@ public final class OwnedRange implements EventSource {
    */
   public void submit(Submission submission) {
     if (!memory.takesIncrements()) {
-      meters.counting(submission).answer(BatchResponses.outOfMemory());
-      withIntake(RangeIntake::letTimePass);
+      meters.counting(submission).respond(BatchResponses.outOfMemory());
+      withIntake(RangeIntake::advanceTime);
       return;
     }
     int bytes = submission.bytes();
@@ -141,18 +144,18 @@ public final class OwnedRange implements EventSource {
     Quota quota = quotas.of(namespace);
     long namespaceBytes = quota.takeBytes(namespace.getLimits(), bytes);
     if (namespaceBytes == 0) {
-      meters.counting(submission).answer(BatchResponses.tooManyBytes(namespace));
+      meters.counting(submission).respond(BatchResponses.tooManyBytes(namespace));
       return;
     }
     if (!budget.tryTake(bytes, namespaceBytes)) {
       quota.giveBackBytes(bytes);
-      meters.counting(submission).answer(BatchResponses.overloaded());
+      meters.counting(submission).respond(BatchResponses.overloaded());
       return;
     }
     Submission counted =
         meters
             .counting(submission)
-            .beforeAnswer(
+            .beforeResponse(
                 () -> {
                   budget.giveBack(bytes);
                   quota.giveBackBytes(bytes);
@@ -161,9 +164,9 @@ public final class OwnedRange implements EventSource {
         () -> {
           ServedRange open = term.serving();
           if (open == null) {
-            counted.answer(BatchResponses.recovering(rangeId));
+            counted.respond(BatchResponses.recovering(rangeId));
           } else if (term.holdsWritesBack(open)) {
-            counted.answer(BatchResponses.flushing(rangeId));
+            counted.respond(BatchResponses.flushing(rangeId));
           } else {
             open.intake().submit(counted);
           }
@@ -253,11 +256,11 @@ public final class OwnedRange implements EventSource {
   public CompletableFuture<@Nullable NamespaceCut> cut(
       NamespaceDefinition namespace, int maxChunkBytes) {
     long uid = namespace.getUid();
-    return readServed(engine -> engine.definitionRevision(uid))
+    return readServed(engine -> engine.reads().definitionRevision(uid))
         .thenCompose(
             revision ->
                 revision == null
-                        || revision == RangeEngine.UNDEFINED
+                        || revision == EngineReads.UNDEFINED
                         || revision >= namespace.getRevision()
                     ? CompletableFuture.completedFuture(revision)
                     : append(
@@ -265,7 +268,7 @@ public final class OwnedRange implements EventSource {
                             .setNamespaceDefined(
                                 NamespaceDefined.newBuilder().setDefinition(namespace))
                             .build(),
-                        engine -> engine.definitionRevision(uid)))
+                        engine -> engine.reads().definitionRevision(uid)))
         .thenCompose(revision -> queryServed(open -> open.cut(uid, maxChunkBytes)));
   }
 
@@ -290,7 +293,7 @@ public final class OwnedRange implements EventSource {
   public CompletableFuture<@Nullable EventPage> events(EventQuery query) {
     return readServed(
         engine -> {
-          EventPage page = engine.events(query);
+          EventPage page = engine.reads().events(query);
           meters.handedOver(page);
           return page;
         });
@@ -324,7 +327,7 @@ public final class OwnedRange implements EventSource {
 
   /** The namespaces that the range holds, uid and name; null when it does not serve. */
   CompletableFuture<@Nullable Map<Long, String>> namespaces() {
-    return readServed(RangeEngine::namespaces);
+    return readServed(engine -> engine.reads().namespaces());
   }
 
   /**

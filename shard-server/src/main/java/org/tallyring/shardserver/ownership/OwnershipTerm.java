@@ -18,9 +18,9 @@ import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
-import org.tallyring.shardserver.ownership.memory.StateReservation;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Elapsed;
 
@@ -258,7 +258,9 @@ final class OwnershipTerm {
                 handedOff.ifPresent(
                     left ->
                         left.requireFound(
-                            rangeId, opened.journal().epoch(), opened.engine().increments()));
+                            rangeId,
+                            opened.journal().epoch(),
+                            opened.engine().stats().increments()));
               } catch (IllegalStateException mismatch) {
                 log.error("{}", mismatch.getMessage());
                 closeJournal(opened.journal());
@@ -313,7 +315,8 @@ final class OwnershipTerm {
     state = state.to(RangeState.SERVING);
     notifier.tell();
     eventListeners.attend(engine);
-    log.debug("range {}: serving at epoch {}, {} keys", rangeId, journal.epoch(), engine.keys());
+    log.debug(
+        "range {}: serving at epoch {}, {} keys", rangeId, journal.epoch(), engine.stats().keys());
   }
 
   private void applied(Position position, JournalEntry entry) {
@@ -325,7 +328,7 @@ final class OwnershipTerm {
     } else {
       reservation.applied(engine, clock.millis());
     }
-    eventListeners.wake(engine.eventCount());
+    eventListeners.wake(engine.reads().eventCount());
     notifier.tell();
     snapshots.applied(open, entry);
   }
@@ -397,7 +400,7 @@ final class OwnershipTerm {
                       ? Optional.of(
                           new HandOffResult(
                               open.journal().epoch(),
-                              open.engine().increments(),
+                              open.engine().stats().increments(),
                               Math.max(0, clock.millis() - stoppedAtMillis)))
                       : Optional.empty());
             },

@@ -43,14 +43,14 @@ final class PendingQueue {
     while (!queue.isEmpty()) {
       PendingWrite next = queue.element();
       boolean fits = group.isEmpty() || groupBytes + next.bytes() <= entryBytes;
-      if (!fits || (next.control() != null && !group.isEmpty())) {
+      if (!fits || (next instanceof PendingWrite.Control && !group.isEmpty())) {
         break;
       }
       queue.remove();
       group.add(next);
       groupBytes += next.bytes();
       bytes -= next.bytes();
-      if (next.control() != null) {
+      if (next instanceof PendingWrite.Control) {
         break;
       }
     }
@@ -59,14 +59,13 @@ final class PendingQueue {
 
   /** Builds a group's entry; null if the group has only duplicates. */
   static @Nullable JournalEntry entryOf(List<PendingWrite> group) {
-    JournalEntry control = group.get(0).control();
-    if (control != null) {
-      return control;
+    if (group.get(0) instanceof PendingWrite.Control control) {
+      return control.entry();
     }
     AcceptedBatches.Builder batches = AcceptedBatches.newBuilder();
     for (PendingWrite pending : group) {
-      if (pending.batch() != null) {
-        batches.addBatches(pending.batch());
+      if (pending instanceof PendingWrite.Batch batch) {
+        batches.addBatches(batch.admitted().accepted());
       }
     }
     return batches.getBatchesCount() == 0

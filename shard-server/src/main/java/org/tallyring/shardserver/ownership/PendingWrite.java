@@ -1,29 +1,38 @@
 package org.tallyring.shardserver.ownership;
 
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.admission.Verdict;
 
 /** A queued write: a batch, a duplicate that waits for its original, or a control entry. */
-record PendingWrite(
-    @Nullable Submission submission,
-    @Nullable AcceptedBatch batch,
-    @Nullable JournalEntry control,
-    @Nullable CompletableFuture<Void> applied,
-    int bytes,
-    long absoluteSum) {
+sealed interface PendingWrite {
 
-  static PendingWrite repeat(Submission submission) {
-    return new PendingWrite(submission, null, null, null, 0, 0);
+  /** The size that the write adds to a journal entry, at most. */
+  int bytes();
+
+  record Batch(Verdict.Admit admitted) implements PendingWrite {
+
+    /** Bytes reserved for a batch's framing in an entry. */
+    static final int ENVELOPE_BYTES = 256;
+
+    @Override
+    public int bytes() {
+      return admitted.accepted().getBatch().size() + ENVELOPE_BYTES;
+    }
   }
 
-  static PendingWrite control(JournalEntry entry) {
-    return control(entry, null);
+  record Duplicate(Submission submission) implements PendingWrite {
+    @Override
+    public int bytes() {
+      return 0;
+    }
   }
 
-  /** A control entry with a future that completes when it is applied. */
-  static PendingWrite control(JournalEntry entry, @Nullable CompletableFuture<Void> applied) {
-    return new PendingWrite(null, null, entry, applied, entry.getSerializedSize(), 0);
+  record Control(JournalEntry entry, CompletableFuture<Void> applied) implements PendingWrite {
+    @Override
+    public int bytes() {
+      return entry.getSerializedSize();
+    }
   }
 }

@@ -39,13 +39,13 @@ final class RangeAccounts {
   RangeAccounts(RangeEngine engine, ShardMeters meters) {
     this.engine = engine;
     this.meters = meters;
-    engine.tallies().forEach(tally -> last.put(Counted.of(tally), tally));
+    engine.stats().counters().forEach(tally -> last.put(Counted.of(tally), tally));
   }
 
   /** Adds the growth since the last call to the counters. */
   void raiseCounters() {
     Map<Counted, MetricCounters> next = new HashMap<>();
-    for (MetricCounters tally : engine.tallies()) {
+    for (MetricCounters tally : engine.stats().counters()) {
       meters.metrics().grew(last.get(Counted.of(tally)), tally);
       next.put(Counted.of(tally), tally);
     }
@@ -55,6 +55,7 @@ final class RangeAccounts {
   /** Updates the counters and measures the range. Slow, see {@link RangeEngine#accounts}. */
   Balance balance() {
     raiseCounters();
-    return new Balance(engine.accounts(), engine.keys(), engine.history().eventIdDiskBytes());
+    return new Balance(
+        engine.stats().summaries(), engine.stats().keys(), engine.history().eventIdDiskBytes());
   }
 }

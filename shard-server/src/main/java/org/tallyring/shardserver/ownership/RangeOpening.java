@@ -15,7 +15,7 @@ import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
-import org.tallyring.shardserver.ownership.memory.StateReservation;
+import org.tallyring.shardserver.memory.StateReservation;
 
 /**
  * Opens a range's journal and rebuilds its engine off the loop, which keeps serving other ranges.

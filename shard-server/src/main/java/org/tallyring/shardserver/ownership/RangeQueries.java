@@ -61,7 +61,7 @@ final class RangeQueries {
    * counts; later ones read a few thousand.
    */
   static void prepare(RangeEngine engine, InstantSource clock) {
-    engine.publish(clock.millis(), PUBLISHED_K);
+    engine.reads().publish(clock.millis(), PUBLISHED_K);
   }
 
   /** The epoch of the term that built this state. */
@@ -85,7 +85,8 @@ final class RangeQueries {
       return known;
     }
     latestFloors = floors;
-    PublishedRankings fresh = engine.publish(now, PUBLISHED_K, floors, publishedBytes).asOf(now);
+    PublishedRankings fresh =
+        engine.reads().publish(now, PUBLISHED_K, floors, publishedBytes).asOf(now);
     latest = fresh;
     return fresh;
   }

@@ -166,7 +166,7 @@ final class RangeReplay {
     int room = RangeVerification.MAX_LISTED_MISMATCHES - mismatches.size();
     StateDifferences differences;
     try {
-      differences = engine.differencesOf(chunks, cut.maxChunkBytes(), room);
+      differences = engine.snapshots().differencesOf(chunks, cut.maxChunkBytes(), room);
     } catch (IllegalArgumentException e) {
       throw unreadable(at, e);
     }

@@ -30,7 +30,7 @@ final class ServedRange {
     this.intake = intake;
     this.clock = clock;
     this.accounts = new RangeAccounts(engine, meters);
-    this.usage = new RangeUsage(engine.increments(), clock.millis());
+    this.usage = new RangeUsage(engine.stats().increments(), clock.millis());
   }
 
   RangeEngine engine() {
@@ -62,7 +62,7 @@ final class ServedRange {
   /** Updates the counters and measures the range. */
   RangeAccounts.Balance balance() {
     RangeAccounts.Balance balance = accounts.balance();
-    usage.measure(engine.increments(), balance.metrics(), clock.millis());
+    usage.measure(engine.stats().increments(), balance.metrics(), clock.millis());
     return balance;
   }
 
@@ -72,14 +72,14 @@ final class ServedRange {
     RangeStatus.Builder status =
         RangeStatus.newBuilder()
             .setEpoch(journal.epoch())
-            .setKeys(engine.keys())
-            .setIncrements(engine.increments())
-            .setLateIncrements(engine.lateIncrements())
-            .setBeyondRetention(engine.beyondRetention())
+            .setKeys(engine.stats().keys())
+            .setIncrements(engine.stats().increments())
+            .setLateIncrements(engine.stats().lateIncrements())
+            .setBeyondRetention(engine.stats().beyondRetention())
             .setJournalBytes(journal.bytesSinceSnapshot())
             .setCopies(health.copies())
             .setDegraded(health.state() == JournalHealth.State.DEGRADED);
-    usage.writeTo(engine.increments(), clock.millis(), status);
+    usage.writeTo(engine.stats().increments(), clock.millis(), status);
     return status;
   }
 
@@ -89,7 +89,7 @@ final class ServedRange {
     return new RangeCut(
         journal.epoch(),
         applied,
-        engine.keys(),
+        engine.stats().keys(),
         maxChunkBytes,
         engine.history().view(maxChunkBytes).cut(),
         engine.history().files());
@@ -97,12 +97,12 @@ final class ServedRange {
 
   /** Captures a namespace, to be serialized on another thread. */
   NamespaceCut cut(long namespaceUid, int maxChunkBytes) {
-    CapturedSnapshot cut = engine.cutNamespace(namespaceUid, maxChunkBytes);
+    CapturedSnapshot cut = engine.snapshots().captureNamespace(namespaceUid, maxChunkBytes);
     return new NamespaceCut(
         applied,
         journal.epoch(),
-        engine.definitionRevision(namespaceUid),
-        engine.keys(namespaceUid),
+        engine.reads().definitionRevision(namespaceUid),
+        engine.stats().keys(namespaceUid),
         cut);
   }
 }

@@ -22,9 +22,9 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.journal.RangeJournals;
-import org.tallyring.shardserver.ownership.memory.InFlightBudget;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.memory.InFlightBudget;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /**

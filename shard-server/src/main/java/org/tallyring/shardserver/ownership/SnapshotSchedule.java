@@ -15,7 +15,7 @@ import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotFootprint;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.topology.window.Elapsed;
 
 /**
@@ -263,7 +263,7 @@ final class SnapshotSchedule {
               SnapshotFootprint footprint =
                   new SnapshotFootprint(
                       checkpoint.files(),
-                      range.engine().size().bytes(),
+                      range.engine().stats().size().bytes(),
                       erasurePending || incomplete);
               return throttle
                   .store(chunks, all -> range.journal().snapshot(position, all, footprint))

@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateMemory;
 
 /**
  * Lets a shard's ranges serialize snapshots one at a time, with a pause after each. Thread-safe.

@@ -25,7 +25,7 @@ import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateMemory;
 
 /**
  * Serves {@code GET /metrics} in the Prometheus text format, and three probes that return 200 or

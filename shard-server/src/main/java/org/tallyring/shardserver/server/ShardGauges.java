@@ -8,7 +8,7 @@ import io.micrometer.core.instrument.TimeGauge;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateMemory;
 
 /** Registers the shard-level metrics. Ranges register their own. */
 final class ShardGauges {

@@ -17,7 +17,6 @@ import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 import org.tallyring.shardserver.controller.ManualTime;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
-import org.tallyring.shardserver.engine.Crossings;
 
 /**
  * Checks that a webhook receives every threshold crossing, across owner changes and failed

@@ -44,7 +44,7 @@ import org.tallyring.shardserver.grpc.event.ResumeToken;
 import org.tallyring.shardserver.grpc.namespace.MapStore;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.quota.Quotas;
 
 /** Tests a watch that merges the events of two shards with one range each. */
 final class EventWatchTest {

@@ -45,7 +45,7 @@ final class RepairHistoryTest {
     cluster.journals.allowFormat(StorageFormat.V3);
     record("order-1");
     await().until(() -> cluster.coordination.ranges().read(RANGE).join().value().hasSnapshot());
-    file = cluster.journals.history().files().iterator().next();
+    file = cluster.journals.historyFiles().files().iterator().next();
   }
 
   private RecordResponse record(String eventId) {
@@ -82,7 +82,7 @@ final class RepairHistoryTest {
 
   @Test
   void damageIsReportedUntilItIsDiscardedInFormat4() {
-    cluster.journals.history().damage(file);
+    cluster.journals.historyFiles().damage(file);
     DamagedHistory ids =
         DamagedHistory.newBuilder()
             .setFile(file)
@@ -106,7 +106,7 @@ final class RepairHistoryTest {
     // A duplicate adds nothing to the head, so it stays in the journal after the last snapshot.
     record("order-1");
     cluster.abandon(RANGE);
-    cluster.journals.history().damage(file);
+    cluster.journals.historyFiles().damage(file);
     cluster.reassign(RANGE, SECOND);
 
     assertThat(repair()).extracting(DamagedHistory::getFile).containsExactly(file);

@@ -39,7 +39,7 @@ import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.shardserver.controller.Rebalancer.Rebalancing;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
-import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.PeerHandOffs;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -82,7 +82,7 @@ final class ShardCluster {
       NamespaceDefinition.newBuilder()
           .setName("default")
           .setUid(1)
-          .setRevision(RangeEngine.UNDEFINED)
+          .setRevision(EngineReads.UNDEFINED)
           .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
           .build();
 

@@ -40,11 +40,13 @@ final class ClockStepTest {
     return harness.ask(
         owner,
         engine ->
-            engine.count(
-                RangeHarness.UID,
-                "clicks",
-                Interval.window(WindowLevel.HOUR, RangeHarness.NOON + hour * HOUR),
-                "x".getBytes(StandardCharsets.UTF_8)));
+            engine
+                .reads()
+                .count(
+                    RangeHarness.UID,
+                    "clicks",
+                    Interval.window(WindowLevel.HOUR, RangeHarness.NOON + hour * HOUR),
+                    "x".getBytes(StandardCharsets.UTF_8)));
   }
 
   @Test

@@ -190,19 +190,19 @@ final class ErasureScheduleTest {
     harness.settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 16);
     range = harness.open();
     write("lamp");
-    Set<Long> files = harness.journals.history().files();
+    Set<Long> files = harness.journals.historyFiles().files();
     assertThat(files).as("of minutes and of hours").hasSize(2);
 
-    harness.journals.history().setUnavailable(unreadableAtFirst);
+    harness.journals.historyFiles().setUnavailable(unreadableAtFirst);
     delete(KEY);
     pass(ERASURE);
     if (unreadableAtFirst) {
       assertThat(stored()).doesNotContain(KEY);
-      harness.journals.history().setUnavailable(false);
+      harness.journals.historyFiles().setUnavailable(false);
       pass(ERASURE);
     }
 
-    assertThat(harness.journals.history().files()).doesNotContainAnyElementsOf(files);
+    assertThat(harness.journals.historyFiles().files()).doesNotContainAnyElementsOf(files);
   }
 
   @Test

@@ -24,11 +24,12 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
+import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -132,7 +133,7 @@ class EventIdIntakeTest {
   }
 
   private long count(String key) {
-    return engine.count(7, "clicks", ALL, key.getBytes(StandardCharsets.UTF_8));
+    return engine.reads().count(7, "clicks", ALL, key.getBytes(StandardCharsets.UTF_8));
   }
 
   private static void assertConflict(CompletableFuture<RecordStreamResponse> answer, int... rows) {
@@ -228,7 +229,8 @@ class EventIdIntakeTest {
     assertApplied(repeats, 0, 1);
     assertConflict(submit(2, row("a", 8, "y")), 0);
     assertThat(count("a")).isEqualTo(12);
-    assertThat(replayed().snapshot(1 << 20)).containsExactlyElementsOf(engine.snapshot(1 << 20));
+    assertThat(replayed().snapshots().write(1 << 20))
+        .containsExactlyElementsOf(engine.snapshots().write(1 << 20));
   }
 
   @Test
@@ -255,7 +257,8 @@ class EventIdIntakeTest {
     CompletableFuture<RecordStreamResponse> fresh = submit(1, row("a", 6, "x"));
     acknowledge();
     assertApplied(fresh);
-    assertThat(replayed().snapshot(1 << 20)).containsExactlyElementsOf(engine.snapshot(1 << 20));
+    assertThat(replayed().snapshots().write(1 << 20))
+        .containsExactlyElementsOf(engine.snapshots().write(1 << 20));
   }
 
   @Test

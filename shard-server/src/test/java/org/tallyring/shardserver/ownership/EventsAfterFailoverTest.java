@@ -25,14 +25,15 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.ownership.memory.InFlightBudget;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.memory.InFlightBudget;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /** Tests a watcher that resumes on the next owner after the previous one is fenced. */

@@ -17,9 +17,9 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.counts.StateSize;
-import org.tallyring.shardserver.ownership.memory.HeapMonitor;
-import org.tallyring.shardserver.ownership.memory.InFlightBudget;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.memory.HeapMonitor;
+import org.tallyring.shardserver.memory.InFlightBudget;
+import org.tallyring.shardserver.memory.StateMemory;
 
 /** Tests admission when there is no memory for new keys, or the heap is exhausted. */
 final class FullMemoryTest {
@@ -129,7 +129,7 @@ final class FullMemoryTest {
     assertThat(harness.ask(range, this::remembersEventIds)).isFalse();
     assertThat(harness.takeAnswers()).containsExactly("1:APPLIED", "2:OVERLOADED", "2:OVERLOADED");
     assertThat(harness.count(range, "known")).isEqualTo(1);
-    assertThat(harness.<Long>ask(range, engine -> engine.watermarkMillis(RangeHarness.UID)))
+    assertThat(harness.<Long>ask(range, engine -> engine.reads().watermarkMillis(RangeHarness.UID)))
         .as("the newest event")
         .isLessThan(harness.now - Duration.ofDays(1).toMillis());
   }
@@ -146,7 +146,7 @@ final class FullMemoryTest {
             JournalEntry.newBuilder()
                 .setNamespaceRestored(NamespaceRestored.newBuilder().setNamespaceUid(9))
                 .build(),
-            RangeEngine::keys);
+            engine -> engine.stats().keys());
     assertThat(restored)
         .isCompletedExceptionally()
         .failsWithin(Duration.ZERO)

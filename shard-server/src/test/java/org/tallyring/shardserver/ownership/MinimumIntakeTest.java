@@ -19,11 +19,12 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.SourcePart;
+import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -233,7 +234,7 @@ class MinimumIntakeTest {
   }
 
   private long stock() {
-    return engine.count(7, "stock", Interval.window(WindowLevel.ALL, 0), new byte[] {'a'});
+    return engine.reads().count(7, "stock", Interval.window(WindowLevel.ALL, 0), new byte[] {'a'});
   }
 
   private void submit(RecordBatch.Builder rows) {

@@ -174,7 +174,7 @@ final class OwnedRangeTest {
     record(range, 1, "a");
     assertThat(harness.store.record(RANGE).hasSnapshot()).isFalse();
 
-    harness.snapshotThrottle.write(() -> new RangeEngine(RANGE).cut(1 << 20));
+    harness.snapshotThrottle.write(() -> new RangeEngine(RANGE).snapshots().capture(1 << 20));
     record(range, 2, "a");
     assertThat(snapshot().getEntry()).isEqualTo(2);
   }
@@ -277,7 +277,8 @@ final class OwnedRangeTest {
     }
     for (int session = 1; session <= 3; session++) {
       int id = session;
-      Long last = harness.ask(range, engine -> engine.lastSequence(RangeHarness.session(id)));
+      Long last =
+          harness.ask(range, engine -> engine.dryRun().lastSequence(RangeHarness.session(id)));
       assertThat(last).as("seed %d", seed).isEqualTo(sequences[session]);
     }
   }

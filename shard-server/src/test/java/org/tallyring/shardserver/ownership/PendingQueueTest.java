@@ -2,17 +2,29 @@ package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.admission.Verdict;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 
 class PendingQueueTest {
 
   private static final int KIB = 1 << 10;
+  private static final Submission SUBMISSION =
+      new Submission(
+          ByteString.EMPTY,
+          ReceivedBatch.of(RecordBatch.getDefaultInstance()),
+          RangeHarness.NAMESPACE,
+          response -> {});
 
   private final PendingQueue queue = new PendingQueue(1 << 20);
 
@@ -42,22 +54,22 @@ class PendingQueueTest {
 
   @Test
   void aControlEntryIsAppendedAloneAndInOrder() {
-    PendingWrite control = control();
+    PendingWrite.Control control = control();
     add(batch(1, KIB), control, batch(2, KIB), batch(3, KIB));
 
     assertThat(queue.nextGroup()).hasSize(1).doesNotContain(control);
     List<PendingWrite> alone = queue.nextGroup();
     assertThat(alone).containsExactly(control);
-    assertThat(PendingQueue.entryOf(alone)).isSameAs(control.control());
+    assertThat(PendingQueue.entryOf(alone)).isSameAs(control.entry());
     assertThat(queue.nextGroup()).hasSize(2);
   }
 
   @Test
   void isWorthAppendingOnlyWhile16KiBAreQueued() {
-    add(batch(1, 16 * KIB - 1));
+    add(batch(1, 15 * KIB));
     assertThat(queue.isWorthwhile()).isFalse();
 
-    add(batch(2, 1));
+    add(batch(2, KIB));
     assertThat(queue.isWorthwhile()).isTrue();
 
     queue.nextGroup();
@@ -67,8 +79,7 @@ class PendingQueueTest {
 
   @Test
   void duplicatesNeedNoEntry() {
-    assertThat(PendingQueue.entryOf(List.of(new PendingWrite(null, null, null, null, 0, 0))))
-        .isNull();
+    assertThat(PendingQueue.entryOf(List.of(new PendingWrite.Duplicate(SUBMISSION)))).isNull();
   }
 
   private void add(PendingWrite... all) {
@@ -77,7 +88,7 @@ class PendingQueueTest {
     }
   }
 
-  /** The batches of each entry, by what tells them apart here. */
+  /** The batches of each entry, by their namespace uids. */
   private List<List<Long>> groups() {
     List<List<Long>> groups = new ArrayList<>();
     while (!queue.isEmpty()) {
@@ -91,14 +102,17 @@ class PendingQueueTest {
   }
 
   private static PendingWrite batch(long number, int bytes) {
-    return new PendingWrite(
-        null, AcceptedBatch.newBuilder().setNamespaceUid(number).build(), null, null, bytes, 0);
+    ByteString rows = ByteString.copyFrom(new byte[bytes - PendingWrite.Batch.ENVELOPE_BYTES]);
+    AcceptedBatch accepted =
+        AcceptedBatch.newBuilder().setNamespaceUid(number).setBatch(rows).build();
+    return new PendingWrite.Batch(new Verdict.Admit(SUBMISSION, accepted, () -> {}));
   }
 
-  private static PendingWrite control() {
-    return PendingWrite.control(
+  private static PendingWrite.Control control() {
+    return new PendingWrite.Control(
         JournalEntry.newBuilder()
             .setNamespaceDeleted(NamespaceDeleted.newBuilder().setNamespaceUid(9))
-            .build());
+            .build(),
+        new CompletableFuture<>());
   }
 }

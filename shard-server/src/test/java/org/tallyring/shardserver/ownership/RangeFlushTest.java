@@ -13,10 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.history.InMemoryHistory;
 import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -28,7 +29,7 @@ final class RangeFlushTest {
   private static final Interval FIRST_HOUR = Interval.window(WindowLevel.HOUR, RangeHarness.NOON);
 
   private final RangeHarness harness = new RangeHarness();
-  private final InMemoryHistory files = harness.journals.history();
+  private final InMemoryHistory files = harness.journals.historyFiles();
 
   RangeFlushTest() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 16);
@@ -123,7 +124,8 @@ final class RangeFlushTest {
 
   private @Nullable Long countOfFirstHour(OwnedRange range) {
     byte[] key = "lamp".getBytes(StandardCharsets.UTF_8);
-    return harness.ask(range, engine -> engine.count(RangeHarness.UID, "clicks", FIRST_HOUR, key));
+    return harness.ask(
+        range, engine -> engine.reads().count(RangeHarness.UID, "clicks", FIRST_HOUR, key));
   }
 
   @Test
@@ -178,7 +180,7 @@ final class RangeFlushTest {
     CompletableFuture<@Nullable Long> staged =
         range.append(
             JournalEntry.newBuilder().setNamespaceRestored(piece).build(),
-            engine -> engine.restoredUpTo(99));
+            engine -> engine.reads().restoredUpTo(99));
     harness.settle();
     return staged;
   }
@@ -212,7 +214,8 @@ final class RangeFlushTest {
     assertThat(send(range, event(2))).containsExactly("0:OVERLOADED");
 
     var unused =
-        harness.snapshotThrottle.write(() -> new RangeEngine(RangeHarness.RANGE).cut(1 << 20));
+        harness.snapshotThrottle.write(
+            () -> new RangeEngine(RangeHarness.RANGE).snapshots().capture(1 << 20));
     assertThat(harness.snapshotThrottle.take()).as("a range that came later").isFalse();
     harness.settle();
 
@@ -230,7 +233,8 @@ final class RangeFlushTest {
     OwnedRange next = harness.open();
 
     var unused =
-        harness.snapshotThrottle.write(() -> new RangeEngine(RangeHarness.RANGE).cut(1 << 20));
+        harness.snapshotThrottle.write(
+            () -> new RangeEngine(RangeHarness.RANGE).snapshots().capture(1 << 20));
     harness.settle();
 
     sendEvents(next, 2, 4);

@@ -17,13 +17,15 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
+import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.ownership.memory.InFlightBudget;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.memory.InFlightBudget;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -45,7 +47,7 @@ final class RangeHarness {
       NamespaceDefinition.newBuilder()
           .setName("shop")
           .setUid(UID)
-          .setRevision(RangeEngine.UNDEFINED)
+          .setRevision(EngineReads.UNDEFINED)
           .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
           .build();
 
@@ -159,11 +161,13 @@ final class RangeHarness {
   }
 
   static long count(RangeEngine engine, String key) {
-    return engine.count(
-        UID,
-        "clicks",
-        Interval.window(WindowLevel.ALL, 0),
-        ByteString.copyFromUtf8(key).toByteArray());
+    return engine
+        .reads()
+        .count(
+            UID,
+            "clicks",
+            Interval.window(WindowLevel.ALL, 0),
+            ByteString.copyFromUtf8(key).toByteArray());
   }
 
   static ByteString session(int number) {

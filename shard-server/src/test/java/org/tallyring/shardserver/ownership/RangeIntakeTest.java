@@ -17,8 +17,9 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.ownership.memory.InFlightBudget;
+import org.tallyring.shardserver.memory.InFlightBudget;
 
 /** Tests the write path of a range step by step. */
 final class RangeIntakeTest {

@@ -16,11 +16,13 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
+import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.ownership.memory.StateMemory;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /** Tests how definitions are journaled. */
@@ -94,7 +96,7 @@ class RedefinitionTest {
     assertThat(written())
         .containsExactly(
             "revision 1", "1 batches", "1 batches", "revision 3", "1 batches", "1 batches");
-    assertThat(engine.definitionRevision(UID)).isEqualTo(3);
+    assertThat(engine.reads().definitionRevision(UID)).isEqualTo(3);
     assertThat(outcomes).hasSize(4).containsOnly(Outcome.OUTCOME_APPLIED);
   }
 
@@ -122,7 +124,7 @@ class RedefinitionTest {
     intake.redefineNamespaces(List.of(definition(2)));
 
     assertThat(written()).containsExactly("revision 1", "1 batches", "revision 2");
-    assertThat(engine.definitionRevision(UID)).isEqualTo(2);
+    assertThat(engine.reads().definitionRevision(UID)).isEqualTo(2);
   }
 
   @Test
@@ -132,7 +134,7 @@ class RedefinitionTest {
     intake.redefineNamespaces(List.of(definition(1)));
 
     assertThat(journal.entries).hasSize(3);
-    assertThat(engine.definitionRevision(UID)).isEqualTo(RangeEngine.UNDEFINED);
+    assertThat(engine.reads().definitionRevision(UID)).isEqualTo(EngineReads.UNDEFINED);
   }
 
   @Test

@@ -26,7 +26,7 @@ final class SnapshotThrottleTest {
   }
 
   private static CapturedSnapshot cut() {
-    return new RangeEngine(0).cut(1 << 20);
+    return new RangeEngine(0).snapshots().capture(1 << 20);
   }
 
   private void writeFor(long millis) {

@@ -48,7 +48,7 @@ public final class RangeCorrections {
         JournalEntry.newBuilder().setKeysDeleted(keys).setStorageFormat(StorageFormat.V3).build();
     CompletableFuture<@Nullable KeyMatches> result =
         request.getKeys().getDryRun()
-            ? range.read(engine -> engine.matches(keys))
+            ? range.read(engine -> engine.reads().matches(keys))
             : range.append(entry, RangeEngine::lastDeleted);
     return result.thenApply(
         matches -> {
@@ -74,7 +74,7 @@ public final class RangeCorrections {
             .setStorageFormat(StorageFormat.V3)
             .build();
     Function<RangeEngine, List<CountedRows>> positions =
-        engine -> engine.countedRows(request.getReset());
+        engine -> engine.reads().countedRows(request.getReset());
     CompletableFuture<@Nullable List<CountedRows>> result =
         request.getDryRun() ? range.read(positions) : range.append(entry, positions);
     return result.thenApply(

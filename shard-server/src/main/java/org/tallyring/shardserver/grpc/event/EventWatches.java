@@ -16,8 +16,8 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.ownership.quota.Quota;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.quota.Quota;
+import org.tallyring.shardserver.quota.Quotas;
 
 /** Tracks the cluster-wide watches that this shard serves. Thread-safe. */
 public final class EventWatches {

@@ -47,7 +47,8 @@ public final class NamespaceUsageReader {
     List<CompletableFuture<long @Nullable []>> reads = new ArrayList<>();
     for (OwnedRange range : ranges.all()) {
       reads.add(
-          range.read(engine -> uids.stream().mapToLong(uid -> engine.keys((long) uid)).toArray()));
+          range.read(
+              engine -> uids.stream().mapToLong(uid -> engine.stats().keys((long) uid)).toArray()));
     }
     return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
         .thenApply(

@@ -14,7 +14,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
-import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.quota.Quotas;
 
 /**
  * Polls the other shards once a second for the usage of namespaces that have limits, so that the

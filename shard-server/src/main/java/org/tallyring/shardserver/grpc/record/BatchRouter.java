@@ -10,14 +10,14 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.admission.BatchResponses;
+import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
-import org.tallyring.shardserver.ownership.BatchResponses;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.shardserver.ownership.Submission;
 
 /**
  * Routes a batch to its range's owner: this shard, a neighbour (another shard in the same process)

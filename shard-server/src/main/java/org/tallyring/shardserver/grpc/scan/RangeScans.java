@@ -212,7 +212,7 @@ public final class RangeScans implements AutoCloseable {
     /** Null if the range is not served here. */
     private CompletableFuture<@Nullable ScanResponse> evaluate(OwnedRange range, int attempt) {
       return range
-          .read(engine -> freeze(range, engine.scans()))
+          .read(engine -> freeze(range, engine.reads().scans()))
           .<@Nullable ScanResponse>thenApplyAsync(work -> work == null ? null : work.get(), pool)
           .exceptionallyCompose(
               thrown -> {

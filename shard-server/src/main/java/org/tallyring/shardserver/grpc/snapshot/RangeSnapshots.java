@@ -146,7 +146,7 @@ public final class RangeSnapshots {
     return owned(rangeId)
         .append(
             JournalEntry.newBuilder().setNamespaceRestored(request.getPiece()).build(),
-            engine -> engine.restoredUpTo(uid))
+            engine -> engine.reads().restoredUpTo(uid))
         .thenApply(
             restoredUpTo -> {
               if (restoredUpTo == null) {

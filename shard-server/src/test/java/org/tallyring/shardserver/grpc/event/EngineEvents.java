@@ -81,7 +81,7 @@ public final class EngineEvents implements EventSource {
   @Override
   public synchronized CompletableFuture<@Nullable EventPage> events(EventQuery query) {
     reads++;
-    return CompletableFuture.completedFuture(serving ? engine.events(query) : null);
+    return CompletableFuture.completedFuture(serving ? engine.reads().events(query) : null);
   }
 
   @Override

@@ -1,0 +1,221 @@
+package org.tallyring.shardserver.engine;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.KeysDeleted;
+import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.v1.CountedRows;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SourcePosition;
+import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.counts.CountSum;
+import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
+import org.tallyring.shardserver.engine.deduplication.SourcePositions;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
+import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.engine.query.RankingPublisher;
+import org.tallyring.shardserver.engine.query.ScanReads;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.KeySelection;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * Queries of a range's applied state. Confined to the range's writer, which passes the immutable
+ * results of {@link #publish} and {@link #scans} to other threads.
+ */
+public final class EngineReads {
+
+  /** The {@link #definitionRevision} of a namespace without a definition. */
+  public static final long UNDEFINED = NamespaceCounts.UNDEFINED;
+
+  private final EngineState state;
+  private final RankingPublisher publisher = new RankingPublisher();
+
+  /** Scratch space for summing buckets; all zeros between queries. */
+  private final CountSum sum = new CountSum();
+
+  EngineReads(EngineState state) {
+    this.state = state;
+  }
+
+  /** The keys that an entry would delete now. */
+  public KeyMatches matches(KeysDeleted entry) {
+    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    return namespace == null
+        ? KeyMatches.NONE
+        : KeyMatches.of(namespace, KeySelection.of(namespace, entry));
+  }
+
+  /** Returns the rows that each metric has counted from the source part in the entry. */
+  public List<CountedRows> countedRows(SourceReset entry) {
+    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    return namespace == null
+        ? List.of()
+        : namespace
+            .countedRows(new SourcePositions.Part(entry.getSource(), entry.getPart()))
+            .stream()
+            .map(rows -> rows.setRangeId(state.rangeId).build())
+            .toList();
+  }
+
+  /**
+   * The sequence of the last applied piece of a restore in progress; 0 if there is none, or if a
+   * piece failed. The namespace is not served until its definition is applied.
+   */
+  public long restoredUpTo(long namespaceUid) {
+    return state.restores.lastSequence(namespaceUid);
+  }
+
+  /** The newest definitions of all namespaces that have one. */
+  public List<NamespaceDefinition> definitions() {
+    return state.namespaces.values().stream()
+        .filter(namespace -> namespace.definitionRevision() != UNDEFINED)
+        .map(NamespaceCounts::definition)
+        .toList();
+  }
+
+  /**
+   * For each part of a source, the position up to which all keys of this range have been counted.
+   */
+  public List<SourcePosition> sourcePositions(long namespaceUid, String source) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return namespace == null
+        ? List.of()
+        : namespace.sourcePositions(source).stream()
+            .map(position -> position.setRangeId(state.rangeId).build())
+            .toList();
+  }
+
+  /**
+   * The count of a key in an interval, or 0 if there is none.
+   *
+   * @param interval must be retained (see {@link #kept}), or counts are missing. The same holds for
+   *     the other interval queries
+   */
+  public long count(long namespaceUid, String metric, Interval interval, byte[] key) {
+    MetricCounts counts = state.metric(namespaceUid, metric);
+    return counts == null ? 0 : counts.count(interval, key);
+  }
+
+  /** The count of a key in each bucket of an interval, oldest first. */
+  public long[] series(long namespaceUid, String metric, Interval interval, byte[] key) {
+    MetricCounts counts = state.metric(namespaceUid, metric);
+    return counts == null ? new long[interval.size()] : counts.series(interval, key);
+  }
+
+  /** How many batches corrected the buckets of an interval after they were final. */
+  public long revision(long namespaceUid, String metric, Interval interval) {
+    MetricCounts counts = state.metric(namespaceUid, metric);
+    return counts == null ? 0 : counts.revision(interval);
+  }
+
+  /** The top {@code k} keys of an interval. */
+  public Ranking ranking(long namespaceUid, String metric, Interval interval, int k) {
+    MetricCounts counts = state.metric(namespaceUid, metric);
+    return counts == null ? Ranking.EMPTY : counts.ranking(interval, k, sum);
+  }
+
+  /**
+   * The retention cutoff of a level in a namespace. Buckets from this time on are complete. It
+   * never decreases.
+   *
+   * @return {@link Long#MIN_VALUE} if no bucket has expired
+   */
+  public long keptFrom(long namespaceUid, WindowLevel level) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return namespace == null ? RetentionCutoffs.NONE : namespace.edges().of(level);
+  }
+
+  /**
+   * Returns the times from which a metric's counts are complete, at the interval's resolution and
+   * at coarser ones. A sliding window retains nothing before its horizon. Base-resolution buckets
+   * can be assembled from the metric's shorter buckets. If they cannot, only increments after a
+   * swap to that resolution are available.
+   */
+  public KeptBuckets kept(long namespaceUid, String metric, Interval interval) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return namespace == null ? KeptBuckets.EVERYTHING : namespace.kept(metric, interval);
+  }
+
+  /** The accuracy of an interval's counts. */
+  public CountQuality quality(long namespaceUid, String metric, Interval interval) {
+    MetricCounts counts = state.metric(namespaceUid, metric);
+    return counts == null ? CountQuality.EXACT : counts.quality(interval);
+  }
+
+  /** The names of the namespaces that have state in this range, by uid. */
+  public Map<Long, String> namespaces() {
+    Map<Long, String> names = new HashMap<>();
+    state.namespaces.values().forEach(each -> names.put(each.uid(), each.name()));
+    return names;
+  }
+
+  /** The newest definition of a namespace in the journal, or null. */
+  public @Nullable NamespaceDefinition definition(long namespaceUid) {
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    return namespace == null || namespace.definitionRevision() == UNDEFINED
+        ? null
+        : namespace.definition();
+  }
+
+  /**
+   * The revision of the newest journaled definition of a namespace, or {@link #UNDEFINED}. A
+   * definition takes effect exactly at its journal position.
+   */
+  public long definitionRevision(long namespaceUid) {
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    return namespace == null ? UNDEFINED : namespace.definitionRevision();
+  }
+
+  public ScanReads scans() {
+    return new ScanReads(state);
+  }
+
+  /** The highest event time seen in a namespace, or {@link Long#MIN_VALUE} if there is none. */
+  public long watermarkMillis(long namespaceUid) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return namespace == null ? Long.MIN_VALUE : namespace.watermarkMillis();
+  }
+
+  /**
+   * Returns the top-k rankings of all metrics for the open windows: those that contain {@code
+   * nowMillis}, and all time. Scans only windows that changed since the last call.
+   *
+   * @return the same instance as the last call if nothing changed
+   */
+  public PublishedRankings publish(long nowMillis, int k) {
+    return publish(nowMillis, k, RankingFloors.NO_FLOORS);
+  }
+
+  /** Like {@link #publish(long, int)}, but may omit keys whose counts are below the floors. */
+  public PublishedRankings publish(long nowMillis, int k, RankingFloors floors) {
+    return publish(nowMillis, k, floors, Long.MAX_VALUE);
+  }
+
+  /**
+   * Like {@link #publish(long, int, RankingFloors)}, but truncates rankings to fit {@code
+   * maxBytes}. The floors of the rankings reflect the truncation.
+   */
+  public PublishedRankings publish(long nowMillis, int k, RankingFloors floors, long maxBytes) {
+    return publisher.publish(state.namespaces.values(), nowMillis, k, floors, maxBytes);
+  }
+
+  /** Returns the events that a subscriber has not seen yet. */
+  public EventPage events(EventQuery query) {
+    return EventScales.add(state.events.read(query), state.namespaces.values());
+  }
+
+  /** Increases with every event, including sampled hits. */
+  public long eventCount() {
+    return state.events.lastNumber() + state.events.hits().taken();
+  }
+}

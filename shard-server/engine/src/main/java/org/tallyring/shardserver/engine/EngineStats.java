@@ -1,0 +1,137 @@
+package org.tallyring.shardserver.engine;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.LabelledCounts;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.state.MetricStats;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.NamespaceRestores;
+
+/** The sizes and lifetime counters of a range's applied state. Confined to the range's writer. */
+public final class EngineStats {
+
+  private final EngineState state;
+
+  EngineStats(EngineState state) {
+    this.state = state;
+  }
+
+  /** The number of distinct keys in a namespace. */
+  public long keys(long namespaceUid) {
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    return namespace == null ? 0 : namespace.keys().keyCount();
+  }
+
+  /** The statistics of a metric. Slow: visits every bucket. */
+  public MetricStats metric(long namespaceUid, String metric) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    MetricCounts counts = namespace == null ? null : namespace.metric(metric);
+    return namespace == null || counts == null
+        ? new MetricStats(0, 0, 0, 0, 0, 0)
+        : metric(namespace, counts);
+  }
+
+  private static MetricStats metric(NamespaceCounts namespace, MetricCounts metric) {
+    LabelledCounts labelled = namespace.labelled(metric.name());
+    return labelled == null
+        ? metric.stats()
+        : metric.stats().plusBytes(labelled.size().bytes(), labelled.counts().diskBytes());
+  }
+
+  /** The statistics of every metric counted in this range. Slow, like {@link #metric}. */
+  public List<MetricSummary> summaries() {
+    List<MetricSummary> summaries = new ArrayList<>();
+    for (NamespaceCounts namespace : state.namespaces.values()) {
+      for (MetricCounts metric : namespace.metrics()) {
+        summaries.add(
+            new MetricSummary(
+                namespace.name(),
+                metric.name(),
+                metric.strategy().name(),
+                metric(namespace, metric)));
+      }
+    }
+    return summaries;
+  }
+
+  /** The lifetime counters of every metric counted in this range. */
+  public List<MetricCounters> counters() {
+    List<MetricCounters> counters = new ArrayList<>();
+    for (NamespaceCounts namespace : state.namespaces.values()) {
+      for (MetricCounts metric : namespace.metrics()) {
+        counters.add(
+            new MetricCounters(
+                namespace.uid(),
+                namespace.name(),
+                metric.name(),
+                metric.hits(),
+                metric.prunedEver(),
+                metric.lateIncrements(),
+                metric.beyondRetention()));
+      }
+    }
+    return counters;
+  }
+
+  /** How many increments of a metric arrived after their hour was final. */
+  public long lateIncrements(long namespaceUid, String metric) {
+    MetricCounts counts = state.metric(namespaceUid, metric);
+    return counts == null ? 0 : counts.lateIncrements();
+  }
+
+  /** How many increments of a metric were too old for at least one bucket. */
+  public long beyondRetention(long namespaceUid, String metric) {
+    MetricCounts counts = state.metric(namespaceUid, metric);
+    return counts == null ? 0 : counts.beyondRetention();
+  }
+
+  /** How many increments of all current metrics arrived after their hour was final. */
+  public long lateIncrements() {
+    return sumOverMetrics(MetricCounts::lateIncrements);
+  }
+
+  /** How many increments of all current metrics were too old for at least one bucket. */
+  public long beyondRetention() {
+    return sumOverMetrics(MetricCounts::beyondRetention);
+  }
+
+  private long sumOverMetrics(ToLongFunction<MetricCounts> counter) {
+    return state.namespaces.values().stream()
+        .flatMap(namespace -> namespace.metrics().stream())
+        .mapToLong(counter)
+        .sum();
+  }
+
+  /**
+   * Estimates the memory used by the state. Visits every page of every bucket, which takes 0.1 ms
+   * for 20 MB.
+   */
+  public StateSize size() {
+    StateSize size = new StateSize(state.sessions.bytes() + state.rejections.bytes(), 0);
+    for (NamespaceCounts namespace : state.namespaces.values()) {
+      size = size.plus(namespace.size());
+    }
+    for (NamespaceRestores.Restore restore : state.restores.all()) {
+      size = size.plus(restore.counts().size());
+    }
+    return size;
+  }
+
+  /** The number of distinct keys, summed over all namespaces. */
+  public long keys() {
+    long keys = 0;
+    for (NamespaceCounts namespace : state.namespaces.values()) {
+      keys += namespace.keys().keyCount();
+    }
+    return keys;
+  }
+
+  /** How many increments were ever applied. */
+  public long increments() {
+    return state.increments;
+  }
+}

@@ -1,0 +1,351 @@
+package org.tallyring.shardserver.engine;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.KeysDeleted;
+import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.batch.AbsoluteSum;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
+import org.tallyring.shardserver.engine.deduplication.SourcePositions;
+import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.engine.snapshot.NamespaceMerge;
+import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HistoryDiscards;
+import org.tallyring.shardserver.engine.state.KeyRemoval;
+import org.tallyring.shardserver.engine.state.KeySelection;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.NamespaceRestores;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
+
+/**
+ * The state machine of one range: a deterministic fold over its journal. Not thread-safe: the
+ * range's single writer also serves {@link #reads}.
+ *
+ * <p>{@link #apply} depends only on the entries, including the definitions in them, and never on a
+ * clock or randomness. Recovery, hand-off and restore are therefore all replays. Two engines that
+ * applied the same entries, with or without snapshots in between, return the same results and write
+ * the same snapshot.
+ *
+ * <p>Apply does not validate. Journaled batches have passed admission, and may have been
+ * acknowledged, so rejecting them would lose data. Only an entry that a correct owner cannot write
+ * fails, with {@link IllegalStateException}. The engine must not be used afterwards.
+ */
+public final class RangeEngine {
+
+  private static final int[] NO_ROWS = {};
+
+  private final EngineState state;
+  private final EngineHistory history;
+  private final EngineReads reads;
+  private final EngineStats stats;
+  private final EngineSnapshots snapshots;
+  private final DryRun dryRun;
+  private final KeyRemoval removal;
+
+  private final BatchColumns columns = new BatchColumns();
+  private final RowBlock rows = new RowBlock();
+
+  private final BitSet duplicates = new BitSet();
+  private final List<int[]> duplicateRows = new ArrayList<>();
+  private KeyMatches lastDeleted = KeyMatches.NONE;
+
+  /**
+   * Numbers the batches applied by this process. Used only to distinguish one batch from the next.
+   */
+  private long batches;
+
+  /** No window becomes final before this journal time. Recomputed after a restore. */
+  private long nextSealMillis = Long.MIN_VALUE;
+
+  public RangeEngine(int rangeId, HistoryFiles files) {
+    this(new EngineState(rangeId, files));
+  }
+
+  /** Creates an empty engine that is never flushed. */
+  public RangeEngine(int rangeId) {
+    this(rangeId, HistoryFiles.NONE);
+  }
+
+  private RangeEngine(EngineState state) {
+    this.state = state;
+    this.history = new EngineHistory(state);
+    this.reads = new EngineReads(state);
+    this.stats = new EngineStats(state);
+    this.snapshots = new EngineSnapshots(state);
+    this.dryRun = new DryRun(state);
+    this.removal = new KeyRemoval(state, () -> ++batches);
+    state.events.journalTime(state.journalTimeMillis);
+  }
+
+  /**
+   * Restores an engine from a snapshot.
+   *
+   * @param chunks the result of {@link EngineSnapshots#write}
+   * @throws IllegalArgumentException if the chunks are malformed, or belong to another range or
+   *     layout
+   */
+  public static RangeEngine restore(int rangeId, List<byte[]> chunks, HistoryFiles files) {
+    return new RangeEngine(SnapshotReader.read(rangeId, chunks, files));
+  }
+
+  /** Restores an engine from a snapshot that references no history files. */
+  public static RangeEngine restore(int rangeId, List<byte[]> chunks) {
+    return restore(rangeId, chunks, HistoryFiles.NONE);
+  }
+
+  public EngineHistory history() {
+    return history;
+  }
+
+  public EngineReads reads() {
+    return reads;
+  }
+
+  public EngineStats stats() {
+    return stats;
+  }
+
+  public EngineSnapshots snapshots() {
+    return snapshots;
+  }
+
+  public DryRun dryRun() {
+    return dryRun;
+  }
+
+  /**
+   * Applies one journal entry. Headers change nothing.
+   *
+   * @throws IllegalStateException if the entry skips a producer session's sequence, has an unknown
+   *     type, or is malformed
+   */
+  public void apply(JournalEntry entry) {
+    duplicateRows.clear();
+    history.useFormat(entry.getStorageFormat());
+    if (entry.getAcceptedAtMillis() != 0 && state.history.isAtLeast(StorageFormat.V4)) {
+      advanceTime(entry.getAcceptedAtMillis());
+    }
+    switch (entry.getContentCase()) {
+      case HEADER -> {}
+      case BATCHES -> entry.getBatches().getBatchesList().forEach(this::apply);
+      case NAMESPACE_DELETED -> {
+        long uid = entry.getNamespaceDeleted().getNamespaceUid();
+        state.restores.drop(uid);
+        NamespaceCounts deleted = state.namespaces.remove(uid);
+        state.deletedNamespaceUids.add(uid);
+        if (deleted != null && state.history.isAtLeast(StorageFormat.V4)) {
+          eraseEvents(deleted.name());
+        }
+      }
+      case NAMESPACE_DEFINED -> define(entry.getNamespaceDefined().getDefinition());
+      case NAMESPACE_RESTORED -> {
+        if (!state.namespaces.containsKey(entry.getNamespaceRestored().getNamespaceUid())) {
+          long added =
+              state.restores.apply(
+                  entry.getNamespaceRestored(),
+                  state.history,
+                  (namespace, pieces) ->
+                      NamespaceMerge.merge(namespace, pieces, state.ttlStartMillis()));
+          state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
+        }
+      }
+      case KEYS_DELETED -> delete(entry.getKeysDeleted());
+      case SOURCE_RESET -> reset(entry.getSourceReset());
+      case BATCH_REJECTED ->
+          state.rejections.add(
+              entry.getBatchRejected().toBuilder()
+                  .setRejectedAtMillis(state.journalTimeMillis)
+                  .build());
+      case HISTORY_DISCARDED ->
+          HistoryDiscards.apply(state, entry.getHistoryDiscarded(), ++batches);
+      case CONTENT_NOT_SET ->
+          throw new IllegalStateException("the journal has an entry of an unknown type");
+    }
+  }
+
+  /** Events name their namespace, so those of a successor with the same name must stay. */
+  private void eraseEvents(String namespace) {
+    if (state.namespaces.values().stream().noneMatch(other -> other.name().equals(namespace))) {
+      state.events.removeThresholdEvents(namespace, key -> true);
+    }
+  }
+
+  private void define(NamespaceDefinition definition) {
+    long uid = definition.getUid();
+    if (!state.deletedNamespaceUids.contains(uid)) {
+      activateNamespace(state.restores.finish(definition), definition);
+      NamespaceCounts namespace =
+          state.namespaces.computeIfAbsent(
+              uid, absent -> new NamespaceCounts(absent, definition.getName(), state.history));
+      int expiryDay = KeyRemoval.expiryDay(namespace);
+      if (namespace.define(definition, state.ttlStartMillis(), state.events)) {
+        state.events.metricsUpdated(namespace.name(), definition.getRevision());
+        removal.expire(namespace, expiryDay);
+        nextSealMillis = Long.MIN_VALUE;
+      }
+    }
+  }
+
+  private void advanceTime(long acceptedAtMillis) {
+    state.journalTimeMillis = Math.max(state.journalTimeMillis, acceptedAtMillis);
+    state.events.journalTime(state.journalTimeMillis);
+    state.rejections.expire(state.journalTimeMillis);
+    logSealed();
+  }
+
+  private void delete(KeysDeleted entry) {
+    advanceTime(entry.getAcceptedAtMillis());
+    lastDeleted = KeyMatches.NONE;
+    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    if (namespace != null) {
+      KeySelection keys = KeySelection.of(namespace, entry);
+      lastDeleted = KeyMatches.of(namespace, keys);
+      removal.delete(namespace, keys);
+    }
+  }
+
+  /** The keys that the last {@link KeysDeleted} entry removed. */
+  public KeyMatches lastDeleted() {
+    return lastDeleted;
+  }
+
+  /** Increases whenever keys are deleted or expire. */
+  public long deletions() {
+    return removal.deletions();
+  }
+
+  private void reset(SourceReset entry) {
+    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    if (namespace != null) {
+      namespace.sources().resetUndone(new SourcePositions.Part(entry.getSource(), entry.getPart()));
+    }
+  }
+
+  /**
+   * Activates a restored namespace and drops the one that it replaces, at a single journal
+   * position.
+   */
+  private void activateNamespace(
+      NamespaceRestores.@Nullable Restore restored, NamespaceDefinition definition) {
+    if (restored != null) {
+      NamespaceCounts counts = restored.counts();
+      state.namespaces.put(counts.uid(), counts);
+      state.events.snapshotRestored(counts.name(), restored.snapshot(), counts.keys().size());
+    }
+    long replaced = definition.getReplacesUid();
+    if (replaced != 0) {
+      state.namespaces.remove(replaced);
+      state.deletedNamespaceUids.add(replaced);
+    }
+  }
+
+  private void apply(AcceptedBatch accepted) {
+    EventIdLookup lookup = history.takeLookup(accepted);
+    read(accepted);
+    state.journalTimeMillis = Math.max(state.journalTimeMillis, accepted.getAcceptedAtMillis());
+    state.events.journalTime(state.journalTimeMillis);
+    state.sessions.sweep(state.journalTimeMillis);
+    state.rejections.expire(state.journalTimeMillis);
+    if (!accepted.getSessionId().isEmpty()) {
+      state.sessions.advance(
+          accepted.getSessionId(),
+          columns.sequence(),
+          state.journalTimeMillis,
+          RequestIdentity.of(accepted.getNamespaceUid(), columns.requestFingerprint()));
+    }
+    long uid = accepted.getNamespaceUid();
+    if (state.deletedNamespaceUids.contains(uid)) {
+      duplicateRows.add(NO_ROWS);
+      return;
+    }
+    NamespaceCounts namespace =
+        state.namespaces.computeIfAbsent(
+            uid,
+            absent -> {
+              nextSealMillis = Long.MIN_VALUE;
+              return new NamespaceCounts(absent, columns.namespace(), state.history);
+            });
+    logSealed();
+    batches++;
+    duplicates.clear();
+    int expiryDay = KeyRemoval.expiryDay(namespace);
+    long added =
+        namespace.add(
+            accepted,
+            columns,
+            batches,
+            state.increments,
+            state.journalTimeMillis,
+            rows,
+            duplicates,
+            state.events,
+            lookup);
+    duplicateRows.add(duplicates.isEmpty() ? NO_ROWS : duplicates.stream().toArray());
+    state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
+    state
+        .events
+        .hits()
+        .sample(accepted, columns, state.increments + 1, state.journalTimeMillis, duplicates);
+    // A duplicate row has an event id or a source position, so it is exactly one increment.
+    state.increments += columns.increments() - duplicates.cardinality();
+    removal.expire(namespace, expiryDay);
+  }
+
+  private void read(AcceptedBatch accepted) {
+    try {
+      columns.read(accepted.getBatch());
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new IllegalStateException("the journal holds a batch that cannot be read", malformed);
+    }
+  }
+
+  /**
+   * Returns the rows skipped as duplicates by event id or source position, in ascending order.
+   *
+   * @param batch the index of a batch in the last applied entry
+   */
+  public int[] duplicateRows(int batch) {
+    return duplicateRows.get(batch).clone();
+  }
+
+  /** Logs an event for each window that became final, in all namespaces. */
+  private void logSealed() {
+    if (state.journalTimeMillis >= nextSealMillis) {
+      nextSealMillis = Long.MAX_VALUE;
+      for (NamespaceCounts namespace : state.namespaces.values()) {
+        nextSealMillis =
+            Math.min(nextSealMillis, namespace.logSealed(state.journalTimeMillis, state.events));
+      }
+    }
+  }
+
+  /** Sets the fraction of increments that are sampled as hit events. Initially 0. */
+  public void sampleHits(double rate) {
+    state.events.hits().rate(rate);
+  }
+
+  /**
+   * Returns an entry that expires event ids while no increments are accepted, or null if there are
+   * no event ids. Freeing all expired ids may take several entries.
+   */
+  public @Nullable JournalEntry clockEntry(long nowMillis) {
+    return ClockEntries.entry(
+        state.namespaces.values(), Math.max(nowMillis, state.journalTimeMillis));
+  }
+
+  /** The newest acceptance time in the journal, in epoch milliseconds. */
+  public long journalTimeMillis() {
+    return state.journalTimeMillis;
+  }
+}

@@ -1,0 +1,142 @@
+package org.tallyring.shardserver.engine.dryrun;
+
+import com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SourcePart;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.batch.IdentifiedRow;
+import org.tallyring.shardserver.engine.batch.PositionColumn;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
+import org.tallyring.shardserver.engine.deduplication.SourcePositions;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+
+/**
+ * Predicts the effect of a batch on the applied state, and changes nothing. The caller accounts for
+ * batches in flight. Confined to the range's writer.
+ */
+public final class DryRun {
+
+  private final EngineState state;
+
+  public DryRun(EngineState state) {
+    this.state = state;
+  }
+
+  /**
+   * Whether the row's event id is known with a different payload at {@code acceptedAtMillis}.
+   * Covers only the applied state; the caller must check batches in flight.
+   */
+  public boolean conflicts(
+      long namespaceUid, IdentifiedRow row, long acceptedAtMillis, @Nullable EventIdLookup lookup) {
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    return namespace != null
+        && namespace.verdict(
+                row.key().toByteArray(), row.id(), row.payload(), acceptedAtMillis, lookup)
+            == EventIdTable.Verdict.CONTRADICTION;
+  }
+
+  /**
+   * Checks a batch's source parts against this state. Returns a violation if the namespace would
+   * exceed its limit of parts, which never expire, or if the producer read its positions before the
+   * namespace was replaced by a restore. Otherwise returns null.
+   */
+  public @Nullable BatchViolation sourcesViolation(long namespaceUid, BatchColumns columns) {
+    for (SourcePart part : columns.sourceParts()) {
+      if (part.getNamespaceUid() != 0 && part.getNamespaceUid() != namespaceUid) {
+        return BatchViolation.of(
+            ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
+            "source_parts",
+            "source_parts: the namespace was replaced after these"
+                + " positions were read. Read the source again from its start;"
+                + " records that are already counted are deduplicated");
+      }
+    }
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    SourcePositions known = namespace == null ? new SourcePositions() : namespace.sources();
+    int parts = PositionColumn.isIn(columns) ? known.sizeWith(PositionColumn.parts(columns)) : 0;
+    return parts <= SourcePositions.MAX_PARTS
+        ? null
+        : BatchViolation.of(
+            ErrorReason.ERROR_REASON_BAD_SIZE,
+            "source_parts",
+            "source_parts: "
+                + parts
+                + " in the namespace (expected: at most "
+                + SourcePositions.MAX_PARTS
+                + ")");
+  }
+
+  /**
+   * The last sequence applied in a producer session, or -1 if the session is unknown or expired.
+   */
+  public long lastSequence(ByteString sessionId) {
+    return state.sessions.lastSequence(sessionId);
+  }
+
+  /** The encoded response of a batch whose rejection is final; null for any other batch. */
+  public @Nullable ByteString finalRejection(ByteString sessionId, long sequence) {
+    return state.rejections.response(sessionId, sequence);
+  }
+
+  /**
+   * The request that a session id stands for; null for an unknown session or a producer session.
+   */
+  public @Nullable RequestIdentity request(ByteString sessionId) {
+    return state.sessions.request(sessionId);
+  }
+
+  /**
+   * A constant-time, conservative check for 64-bit overflow. If it returns true, {@link
+   * #overflowingRows} gives the exact result.
+   *
+   * @param absoluteSumPending the sum of the absolute values of all deltas that are not applied yet
+   */
+  public boolean couldOverflow(long absoluteSumPending) {
+    return absoluteSumPending < 0 || absoluteSumPending > Long.MAX_VALUE - state.absoluteSum;
+  }
+
+  /**
+   * Returns the rows, in ascending order, that would overflow a count in a retained bucket if the
+   * other rows were applied in order. Slow. Exact only for the applied state, so no other batch may
+   * be in flight.
+   */
+  public int[] overflowingRows(AcceptedBatch batch, BatchColumns columns) {
+    return new OverflowSimulation(state, columns).overflowingRows(batch);
+  }
+
+  /** Simulates a batch against the minimums of its metrics; null if they have none. */
+  public @Nullable MinimumSimulation minimums(NamespaceDefinition namespace, BatchColumns columns) {
+    return MinimumSimulation.of(state, namespace, columns);
+  }
+
+  /**
+   * Returns the rows of a batch that would add a key, in ascending order.
+   *
+   * @param namespace the definition under which the batch will be applied
+   */
+  public int[] rowsOfNewKeys(NamespaceDefinition namespace, BatchColumns columns) {
+    return NewKeys.rows(
+        state.namespaces.get(namespace.getUid()),
+        namespace,
+        columns,
+        false,
+        state.history.isEnabled());
+  }
+
+  /** Like {@link #rowsOfNewKeys}, but also returns the rows that would add a label set. */
+  public int[] rowsOfNewCounters(NamespaceDefinition namespace, BatchColumns columns) {
+    return NewKeys.rows(
+        state.namespaces.get(namespace.getUid()),
+        namespace,
+        columns,
+        true,
+        state.history.isEnabled());
+  }
+}

@@ -1,0 +1,165 @@
+package org.tallyring.shardserver.engine.dryrun;
+
+import com.google.protobuf.ByteString;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.EventIdColumn;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
+import org.tallyring.shardserver.engine.deduplication.EventId;
+import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.LabelledCounts;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.topology.window.BucketWidth;
+import org.tallyring.topology.window.WindowKey;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * Finds the rows that would overflow a 64-bit count, by applying a batch to copies of the counts
+ * that it touches. It runs only once the absolute deltas of a range's lifetime add up to 2^63, so
+ * it may be slow. It must be exact, or one producer's huge delta would block all other producers.
+ */
+final class OverflowSimulation {
+
+  /** Identifies the count of a key, or of a key and label set. */
+  private record Cell(WindowKey window, ByteString key, boolean byLabels) {}
+
+  private record Event(ByteString key, EventId id) {}
+
+  private final EngineState state;
+  private final BatchColumns columns;
+  private final Map<Cell, Long> simulated = new HashMap<>();
+  private final Set<Event> counted = new HashSet<>();
+
+  OverflowSimulation(EngineState state, BatchColumns columns) {
+    this.state = state;
+    this.columns = columns;
+  }
+
+  /** Returns the rows to reject, in ascending order. Rejected rows do not affect later rows. */
+  int[] overflowingRows(AcceptedBatch accepted) {
+    if (state.deletedNamespaceUids.contains(accepted.getNamespaceUid())) {
+      return new int[0];
+    }
+    IntStream.Builder rejected = IntStream.builder();
+    EventIdColumn ids = EventIdColumn.isIn(columns) ? new EventIdColumn(columns) : null;
+    for (int row = 0; row < columns.rows(); row++) {
+      ByteString key = columns.key(row);
+      EventId id = ids == null ? null : ids.next();
+      if (ids != null && id != null) {
+        addIfNewAndFits(accepted, row, key, id, ids.payload(), rejected);
+      } else if (!addIfFits(accepted, row, key)) {
+        rejected.add(row);
+      }
+    }
+    return rejected.build().toArray();
+  }
+
+  /** A duplicate event id adds nothing, so its row cannot overflow. */
+  private void addIfNewAndFits(
+      AcceptedBatch accepted,
+      int row,
+      ByteString key,
+      EventId id,
+      long payload,
+      IntStream.Builder rejected) {
+    Event event = new Event(key, id);
+    NamespaceCounts namespace = state.namespaces.get(accepted.getNamespaceUid());
+    boolean duplicate =
+        counted.contains(event)
+            || (namespace != null
+                && namespace.verdict(
+                        key.toByteArray(), id, payload, accepted.getAcceptedAtMillis(), null)
+                    == EventIdTable.Verdict.REPEAT);
+    if (duplicate) {
+      return;
+    }
+    if (addIfFits(accepted, row, key)) {
+      counted.add(event);
+    } else {
+      rejected.add(row);
+    }
+  }
+
+  private boolean addIfFits(AcceptedBatch accepted, int row, ByteString key) {
+    String metric = columns.metric(columns.metricIndex(row));
+    long delta = columns.amount(row);
+    long timeMillis = columns.baseTimeMillis(accepted) + columns.timeOffsetMillis(row);
+    Map<Cell, Long> sums = new HashMap<>();
+    LabelledCounts labelled = labelled(accepted.getNamespaceUid(), metric);
+    ByteString set =
+        labelled == null
+            ? null
+            : ByteString.copyFrom(labelled.setOf(key.toByteArray(), columns, row));
+    BucketWidth width = width(accepted, metric);
+    for (WindowLevel level : WindowLevel.values()) {
+      long start = width.start(level, timeMillis);
+      if (start < retentionCutoff(accepted, metric, level)) {
+        continue;
+      }
+      WindowKey window = new WindowKey(accepted.getNamespaceUid(), metric, level, start);
+      // Other label sets can have negative counts, so one set's count can exceed the key's.
+      if (!fits(new Cell(window, key, false), delta, sums)
+          || (set != null && !fits(new Cell(window, set, true), delta, sums))) {
+        return false;
+      }
+    }
+    simulated.putAll(sums);
+    return true;
+  }
+
+  private boolean fits(Cell cell, long delta, Map<Cell, Long> sums) {
+    long count = simulated.computeIfAbsent(cell, this::count);
+    long sum = count + delta;
+    sums.put(cell, sum);
+    // The sum overflowed if its sign differs from that of both operands.
+    return ((count ^ sum) & (delta ^ sum)) >= 0;
+  }
+
+  private @Nullable LabelledCounts labelled(long namespaceUid, String metric) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return namespace == null ? null : namespace.labelled(metric);
+  }
+
+  private BucketWidth width(AcceptedBatch accepted, String metric) {
+    NamespaceCounts namespace = state.namespaces.get(accepted.getNamespaceUid());
+    return namespace == null ? BucketWidth.MINUTE : namespace.bucketWidth(metric);
+  }
+
+  /** The retention cutoff after this batch. No row is counted in an earlier bucket. */
+  private long retentionCutoff(AcceptedBatch accepted, String metric, WindowLevel level) {
+    NamespaceCounts namespace = state.namespaces.get(accepted.getNamespaceUid());
+    return namespace == null
+        ? RetentionCutoffs.NONE
+        : namespace.edgeAfter(columns.highestTimeMillis(accepted), metric, level);
+  }
+
+  private long count(Cell cell) {
+    WindowKey window = cell.window;
+    LabelledCounts labelled =
+        cell.byLabels ? labelled(window.namespaceUid(), window.metric()) : null;
+    MetricCounts metric =
+        labelled == null ? state.metric(window.namespaceUid(), window.metric()) : labelled.counts();
+    BucketCounts bucket =
+        metric == null ? null : metric.buckets().find(window.level(), window.startMillis());
+    if (bucket == null) {
+      return 0;
+    }
+    byte[] key = cell.key.toByteArray();
+    KeyTable keys = state.namespace(window.namespaceUid()).keys();
+    if (labelled != null) {
+      return labelled.count(bucket, keys, key);
+    }
+    int slot = keys.slotOf(key);
+    return slot == KeyTable.NO_SLOT ? 0 : bucket.get(slot);
+  }
+}

@@ -1,0 +1,482 @@
+package org.tallyring.shardserver.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.tallyring.shardserver.engine.Batches.UID;
+import static org.tallyring.shardserver.engine.ModelCounts.DAY;
+
+import com.google.common.collect.ImmutableList;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.v1.Distinct;
+import org.tallyring.proto.v1.FixedWindow;
+import org.tallyring.proto.v1.HeavyHitters;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.Morris;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SlidingWindow;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.engine.ModelCounts.Hit;
+import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.state.HistoryDiscards;
+import org.tallyring.shardserver.engine.state.StoredPart;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.topology.window.BucketWidth;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * Runs random sequences of all namespace operations on ranges that flush and crash, and compares
+ * counts, duplicates and expiries with {@link ModelCounts}. Add each new operation to {@link
+ * Run#operations}. The seed is fixed, and {@code -Djqwik.tries.default=1000} explores more runs.
+ */
+class AllOperationsModelTest {
+
+  private static final long MINUTE = 60_000;
+  private static final long HOUR = 60 * MINUTE;
+  private static final long LATENESS = 5 * MINUTE;
+
+  /** Time moves in minutes, so no retry falls into the 16 s by which an id may expire late. */
+  private static final long HORIZON = 3 * DAY + 30_000;
+
+  private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
+  private static final int KEYS = 14;
+  private static final int STEPS = 120;
+
+  /** The first two swap between all strategies. The others have, or will get, a label. */
+  private static final ImmutableList<String> METRICS = ImmutableList.of("a", "b", "sales", "users");
+
+  @Property(seed = "20261226")
+  void everyMixOfOperationsMatchesTheModel(@ForAll long seed) {
+    new Run(seed).run();
+  }
+
+  private static final class Run {
+    private final Random random;
+    private final ModelCounts model = new ModelCounts();
+    private final NamespaceDefinition.Builder definition =
+        NamespaceDefinition.newBuilder()
+            .setLatenessMillis(LATENESS)
+            .setEventIdHorizonMillis(HORIZON);
+
+    /** Events by id. Several keys share one, as the items of an order do. */
+    private final List<Hit> events = new ArrayList<>();
+
+    /** Imported files by part, and the parts that can be undone. */
+    private final Map<String, List<Hit>> files = new LinkedHashMap<>();
+
+    private final Set<String> undoable = new TreeSet<>();
+
+    /** Metrics whose counts may be estimates, because of Morris counters or a discard. */
+    private final Set<String> inexact = new HashSet<>();
+
+    private ModelCluster cluster;
+    private long now = Batches.NOON;
+    private long idsDiscardedBefore;
+
+    /** Whether keys may lack a tracked activity, which lets them outlive their TTL. */
+    private boolean hadHeavyHitters;
+
+    private final List<Runnable> operations =
+        List.of(
+            this::write,
+            this::write,
+            this::write,
+            this::write,
+            this::passTime,
+            this::passTime,
+            this::importFile,
+            this::undo,
+            this::deleteKeys,
+            this::swap,
+            this::changeTtl,
+            this::changeMetric,
+            this::flush,
+            this::discard,
+            this::restore);
+
+    Run(long seed) {
+      random = new Random(seed);
+      cluster = new ModelCluster(1 << random.nextInt(2), StorageFormat.LATEST, seed);
+      METRICS.forEach(name -> definition.addMetricsBuilder().setName(name));
+      metric("users").setDistinct(Distinct.getDefaultInstance()).addLabels("country");
+      definition
+          .addRulesBuilder()
+          .setName("busy")
+          .setMetric("sales")
+          .setSpanMillis(HOUR)
+          .setLimit(3);
+      definition
+          .addRulesBuilder()
+          .setName("daily")
+          .setMetric("sales")
+          .setWindow(Window.WINDOW_DAY)
+          .setLimit(4);
+    }
+
+    void run() {
+      define();
+      for (int step = 0; step < STEPS; step++) {
+        pick(operations).run();
+        cluster.owner(random.nextInt(cluster.ranges())).step();
+        check(key());
+      }
+      IntStream.range(0, KEYS).forEach(i -> check("k" + i));
+      cluster.assertOwnersEqualReplicas();
+    }
+
+    private <T> T pick(List<T> choices) {
+      return choices.get(random.nextInt(choices.size()));
+    }
+
+    private String key() {
+      return "k" + random.nextInt(KEYS);
+    }
+
+    private MetricDefinition.Builder metric(String name) {
+      return definition.getMetricsBuilder(METRICS.indexOf(name));
+    }
+
+    private void passTime() {
+      now += pick(List.of(MINUTE, 20 * MINUTE, 5 * HOUR, DAY, 4 * DAY));
+    }
+
+    private Hit draw(String metric, String id, long maxAge) {
+      String country = metric(metric).getLabelsCount() == 0 ? "" : pick(List.of("DE", "FR", ""));
+      return new Hit(
+          metric, key(), now - random.nextLong(maxAge), 1 + random.nextInt(3), country, id);
+    }
+
+    private void write() {
+      long maxAge = pick(List.of(1L, 30 * MINUTE, 2 * DAY, 12 * DAY));
+      List<Hit> hits = new ArrayList<>();
+      for (int i = random.nextInt(8); i >= 0; i--) {
+        events.add(draw(pick(METRICS), "order-" + events.size(), maxAge));
+        Hit event = pick(events.subList(Math.max(0, events.size() - 30), events.size()));
+        hits.add(event);
+        hits.add(
+            new Hit(event.metric, key(), event.timeMillis, event.delta, event.country, event.id));
+        hits.add(draw(pick(METRICS), "", maxAge));
+      }
+      send(hits, null, false, hit -> model.add(hit, now, HORIZON));
+    }
+
+    /** Imports a new file, or one that was counted, in which case every row is a duplicate. */
+    private void importFile() {
+      if (!files.isEmpty() && random.nextBoolean()) {
+        String part = pick(List.copyOf(files.keySet()));
+        send(rowsOf(part), part, false, hit -> false);
+        return;
+      }
+      String part = "file-" + now + "-" + random.nextInt();
+      String metric = pick(METRICS);
+      files.put(part, Stream.generate(() -> draw(metric, "", 5 * DAY)).limit(6).toList());
+      if (metric(metric).hasSlidingWindow()
+          || metric(metric).hasFixedWindow()
+          || metric.equals("sales")) {
+        undoable.add(part);
+      }
+      send(rowsOf(part), part, false, hit -> model.add(hit, now, HORIZON));
+    }
+
+    private List<Hit> rowsOf(String part) {
+      return Objects.requireNonNull(files.get(part));
+    }
+
+    private void undo() {
+      if (undoable.isEmpty()) {
+        return;
+      }
+      String part = pick(List.copyOf(undoable));
+      undoable.remove(part);
+      send(rowsOf(part), part, true, model.counted::remove);
+      files.remove(part);
+      cluster.applyEverywhere(
+          JournalEntry.newBuilder()
+              .setSourceReset(
+                  SourceReset.newBuilder().setNamespaceUid(UID).setSource("import").setPart(part))
+              .build(),
+          now);
+    }
+
+    /** Sends one batch to each range, and compares its duplicates with the model's. */
+    private void send(List<Hit> hits, @Nullable String part, boolean undo, Predicate<Hit> counts) {
+      for (int range = 0; range < cluster.ranges(); range++) {
+        Batches batch = Batches.batch().acceptedAt(now);
+        List<Integer> duplicates = new ArrayList<>();
+        Set<String> corrected = new HashSet<>();
+        int rows = 0;
+        for (int position = 0; position < hits.size(); position++) {
+          Hit hit = hits.get(position);
+          if (cluster.rangeOf(hit.key) != range) {
+            continue;
+          }
+          batch
+              .row(
+                  hit.metric,
+                  hit.key,
+                  "u" + hit.delta,
+                  undo ? -hit.delta : hit.delta,
+                  hit.timeMillis)
+              .eventId(hit.id)
+              .labels("country", hit.country);
+          if (part != null) {
+            batch.readFrom("import", part, position);
+          }
+          if (!counts.test(hit)) {
+            duplicates.add(rows);
+          } else if (hit.timeMillis + LATENESS + 15 * MINUTE < now && now - hit.timeMillis < HOUR) {
+            corrected.add(hit.metric);
+          }
+          rows++;
+        }
+        if (rows > 0) {
+          AcceptedBatch accepted =
+              Batches.changed(
+                  batch.accepted(),
+                  message ->
+                      message.getSourcePartsBuilderList().forEach(each -> each.setUndo(undo)));
+          record(range, accepted, duplicates, corrected);
+        }
+      }
+    }
+
+    private void record(
+        int range, AcceptedBatch batch, List<Integer> duplicates, Set<String> corrected) {
+      Map<String, Long> before = lateCorrections(range);
+      long expiryDay = expiryDay(range);
+      assertThat(cluster.record(range, batch)).as("duplicate rows").isEqualTo(duplicates);
+      Map<String, Long> after = lateCorrections(range);
+      for (String metric : corrected) {
+        if (metric(metric).hasSlidingWindow()) {
+          assertThat(after.getOrDefault(metric, 0L))
+              .as("corrections, which invalidate cached spans")
+              .isGreaterThan(before.getOrDefault(metric, 0L));
+        }
+      }
+      checkExpiry(range, expiryDay);
+    }
+
+    private Map<String, Long> lateCorrections(int range) {
+      return cluster.owner(range).engine.reads().publish(now, 3).lateCorrections().stream()
+          .collect(Collectors.toMap(late -> late.metric(), late -> late.batches()));
+    }
+
+    private long expiryDay(int range) {
+      long watermark = cluster.owner(range).engine.reads().watermarkMillis(UID);
+      return definition.hasKeyTtlMillis() && watermark > 0
+          ? (watermark - definition.getKeyTtlMillis()) / DAY
+          : 0;
+    }
+
+    /** An active key never expires, and an idle key expires when the expiry day advances. */
+    private void checkExpiry(int range, long dayBefore) {
+      long day = expiryDay(range);
+      for (Map.Entry<String, Long> active : new TreeMap<>(model.activeDays).entrySet()) {
+        String key = active.getKey();
+        if (cluster.rangeOf(key) != range) {
+          continue;
+        }
+        boolean idle = day > dayBefore && active.getValue() < day;
+        if (cluster.holds(key)) {
+          assertThat(idle && !hadHeavyHitters).as("%s outlives its TTL", key).isFalse();
+        } else {
+          assertThat(idle || !model.hasCounts(key))
+              .as("%s was idle before it expired", key)
+              .isTrue();
+          model.delete(key::equals);
+        }
+      }
+    }
+
+    private void define() {
+      define(() -> {});
+    }
+
+    private void define(Runnable change) {
+      long[] days = IntStream.range(0, cluster.ranges()).mapToLong(this::expiryDay).toArray();
+      change.run();
+      definition.setRevision(definition.getRevision() + 1);
+      cluster.applyEverywhere(Rows.defined(definition), now);
+      IntStream.range(0, cluster.ranges()).forEach(range -> checkExpiry(range, days[range]));
+    }
+
+    private void deleteKeys() {
+      String named = key();
+      boolean asPrefix = random.nextInt(3) == 0;
+      cluster.applyEverywhere(Rows.deleted(now, named, asPrefix), now);
+      model.delete(key -> asPrefix ? key.startsWith(named) : key.equals(named));
+    }
+
+    private void swap() {
+      MetricDefinition.Builder metric = metric(pick(METRICS.subList(0, 3)));
+      MetricDefinition before = metric.build();
+      switch (metric.getName().equals("sales") ? 0 : random.nextInt(7)) {
+        case 0, 1 ->
+            metric.setFixedWindow(
+                FixedWindow.newBuilder()
+                    .setBucketMillis(pick(List.of(10_000L, MINUTE, 15 * MINUTE))));
+        case 2 -> metric.setSlidingWindow(SlidingWindow.newBuilder().setHorizonMillis(HOUR));
+        case 3 -> metric.setMorris(Morris.getDefaultInstance());
+        case 4 -> metric.setDistinct(Distinct.getDefaultInstance());
+        default -> metric.setHeavyHitters(HeavyHitters.getDefaultInstance());
+      }
+      if (before.hasDistinct() != metric.hasDistinct()) {
+        model.clear(metric.getName());
+      }
+      if (metric.hasMorris()) {
+        inexact.add(metric.getName());
+      }
+      if (before.getStrategyCase() != metric.getStrategyCase()
+          && !metric.getName().equals("sales")) {
+        undoable.removeIf(part -> rowsOf(part).get(0).metric.equals(metric.getName()));
+      }
+      hadHeavyHitters |= metric.hasHeavyHitters();
+      define();
+    }
+
+    private void changeTtl() {
+      define(
+          () -> {
+            if (random.nextInt(4) == 0) {
+              definition.clearKeyTtlMillis();
+            } else {
+              if (!definition.hasKeyTtlMillis()) {
+                model.markAllActive(now);
+              }
+              definition.setKeyTtlMillis(pick(List.of(DAY, 3 * DAY, 20 * DAY)));
+            }
+          });
+    }
+
+    /** Adds a label, changes retention, or deletes a metric and creates it again. */
+    private void changeMetric() {
+      if (metric("sales").getLabelsCount() == 0) {
+        metric("sales").addLabels("country");
+      } else if (random.nextBoolean()) {
+        definition.getRetentionBuilder().setHourMillis(pick(List.of(2 * DAY, 40 * DAY)));
+      } else {
+        definition.putDeletedMetrics("b", definition.getDeletedMetricsOrDefault("b", 0) + 1);
+        model.clear("b");
+        files.values().removeIf(rows -> rows.get(0).metric.equals("b"));
+        undoable.retainAll(files.keySet());
+      }
+      define();
+    }
+
+    private void flush() {
+      cluster.owner(random.nextInt(cluster.ranges())).flush();
+    }
+
+    /** Damages a file, flushes around it, and discards its contents. */
+    private void discard() {
+      int range = random.nextInt(cluster.ranges());
+      FlushingEngine owner = cluster.owner(range);
+      if (random.nextInt(3) > 0 || owner.engine.history().files().isEmpty()) {
+        return;
+      }
+      long file = pick(List.copyOf(owner.engine.history().files()));
+      owner.files.damage(file);
+      owner.flush();
+      List<StoredPart> lost =
+          owner.engine.history().storedParts().stream()
+              .filter(part -> part.file() == file)
+              .toList();
+      cluster.apply(
+          range,
+          JournalEntry.newBuilder().setHistoryDiscarded(HistoryDiscards.entryFor(lost)).build(),
+          now);
+      assertThat(owner.engine.history().files()).doesNotContain(file);
+      owner.flush();
+      for (StoredPart part : lost) {
+        inexact.add(part.metric());
+        if (part.bucket() == null) {
+          model.forgetIds(key -> cluster.rangeOf(key) == range, part.acceptedBeforeMillis());
+          idsDiscardedBefore = Math.max(idsDiscardedBefore, part.acceptedBeforeMillis());
+        }
+      }
+      now += MINUTE;
+    }
+
+    private void restore() {
+      if (random.nextBoolean()) {
+        return;
+      }
+      cluster.assertOwnersEqualReplicas();
+      if (!definition.hasKeyTtlMillis() && random.nextBoolean()) {
+        definition.setKeyTtlMillis(DAY);
+        model.markAllActive(now);
+      }
+      cluster = cluster.restored(1 << random.nextInt(3), definition, now);
+      model.forgetIds(key -> true, idsDiscardedBefore);
+      undoable.clear();
+      if (random.nextBoolean()) {
+        changeTtl();
+      }
+    }
+
+    private void check(String key) {
+      RangeEngine engine = cluster.engineOf(key);
+      for (String metric : METRICS) {
+        for (Interval time :
+            List.of(
+                ALL,
+                span(WindowLevel.DAY, 14 * DAY),
+                span(WindowLevel.HOUR, 2 * DAY),
+                span(WindowLevel.HOUR, HOUR))) {
+          CountQuality quality = engine.reads().quality(UID, metric, time);
+          if (engine.reads().kept(UID, metric, time).keeps(time)
+              && (time.equals(ALL) || quality.sinceMillis() == CountQuality.NOTHING_MISSING)) {
+            check(engine, metric, key, time, quality);
+          }
+        }
+      }
+    }
+
+    private void check(
+        RangeEngine engine, String metric, String key, Interval time, CountQuality quality) {
+      boolean ofUsers = metric(metric).hasDistinct();
+      long expected = model.count(metric, ofUsers, key, time, hit -> true);
+      long count = engine.reads().count(UID, metric, time, Batches.bytes(key));
+      if (!inexact.contains(metric) || (quality.maxError() == 0 && quality.standardError() == 0)) {
+        assertThat(count).as("%s of %s in %s", metric, key, time).isEqualTo(expected);
+        if (metric(metric).getLabelsCount() > 0) {
+          assertThat(
+                  Scans.of(engine)
+                      .breakdown(UID, metric, time, "country", Map.of(), Batches.bytes(key))
+                      .counts()
+                      .getOrDefault("DE", 0L))
+              .as("%s of %s from DE in %s", metric, key, time)
+              .isEqualTo(model.count(metric, ofUsers, key, time, hit -> hit.country.equals("DE")));
+        }
+      } else if (quality.standardError() == 0) {
+        assertThat(Math.abs(count - expected)).isLessThanOrEqualTo(quality.maxError());
+      } else if (quality.maxError() == 0 && expected == 0) {
+        assertThat(count).as("the estimate for a key without increments").isZero();
+      }
+    }
+
+    private Interval span(WindowLevel level, long maxLength) {
+      long end = level.end(level.start(now - random.nextLong(maxLength / 4)));
+      return new Interval(
+          level, BucketWidth.MINUTE, level.start(end - 1 - random.nextLong(maxLength)), end);
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package org.tallyring.shardserver.admission;
+
+import java.time.InstantSource;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.NamespaceDefined;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.quota.Quotas;
+
+/**
+ * Runs the checks that a batch must pass before it is journaled. Applying a batch never fails, so
+ * every reason to reject one is listed here. Confined to the range's loop, and valid for one
+ * ownership term.
+ *
+ * <p>No rejection depends on a write that may still be lost. If the outcome of a check depends on
+ * the writes in flight, the batch waits for them, and then passes through all checks again.
+ */
+public final class Admission {
+
+  private final RangeEngine engine;
+  private final WritePipeline pipeline;
+  private final InstantSource clock;
+  private final PendingDefinitions definitions;
+  private final FinalRejections finalRejections;
+  private final SessionCheck sessions;
+  private final MinimumCheck minimums;
+  private final KeyLimitCheck keyLimit;
+  private final List<Check> checks;
+  private final BatchColumns columns = new BatchColumns();
+
+  public Admission(
+      RangeEngine engine,
+      WritePipeline pipeline,
+      BatchValidator validator,
+      InstantSource clock,
+      StateMemory memory,
+      Quotas quotas) {
+    this.engine = engine;
+    this.pipeline = pipeline;
+    this.clock = clock;
+    DryRun dryRun = engine.dryRun();
+    RateCheck rate = new RateCheck(quotas);
+    definitions = new PendingDefinitions(engine.reads());
+    finalRejections = new FinalRejections(dryRun, pipeline);
+    sessions = new SessionCheck(dryRun, rate, clock.millis());
+    minimums = new MinimumCheck(dryRun, pipeline);
+    keyLimit = new KeyLimitCheck(engine, quotas);
+    checks =
+        List.of(
+            // First, so that the retry of an admitted batch is never rejected.
+            sessions,
+            this::checkSize,
+            rate,
+            new RowCheck(validator, dryRun, pipeline),
+            new EventIdLookupCheck(engine.history()),
+            new MemoryCheck(dryRun, pipeline, memory),
+            // A definition can change counts, as a restore does, so it precedes the checks of
+            // counts.
+            this::journalDefinition,
+            minimums,
+            new OverflowCheck(dryRun, pipeline),
+            new EventIdCheck(dryRun),
+            // Last, because it takes keys from a quota that all ranges of the shard share.
+            keyLimit);
+  }
+
+  /**
+   * Checks a batch. It may queue control entries, which the caller must flush.
+   *
+   * @param lookup the finished lookup, after {@link Verdict.AwaitLookup}
+   */
+  public Verdict submit(Submission received, @Nullable EventIdLookup lookup) {
+    BatchViolation malformed =
+        BatchValidator.validateSession(received.sessionId(), received.batch().sequence());
+    if (malformed != null) {
+      received.respond(BatchResponses.invalid(malformed));
+      return new Verdict.Handled();
+    }
+    if (finalRejections.repeat(received)) {
+      return new Verdict.Handled();
+    }
+    Submission submission = sessions.scoped(finalRejections.watched(received));
+    Candidate batch =
+        new Candidate(
+            submission, definitions, clock.millis(), engine.journalTimeMillis(), lookup, columns);
+    for (int i = 0; i < checks.size(); i++) {
+      Verdict verdict = checks.get(i).check(batch);
+      if (verdict != null) {
+        checks.subList(0, i).forEach(passed -> passed.withdrawn(batch));
+        return verdict;
+      }
+    }
+    checks.forEach(check -> check.admitted(batch));
+    return new Verdict.Admit(
+        submission, batch.accepted(), () -> checks.forEach(check -> check.applied(batch)));
+  }
+
+  private @Nullable Verdict checkSize(Candidate batch) {
+    int bytes = batch.submission().bytes();
+    return bytes > pipeline.maxBatchBytes()
+        ? batch.respond(BatchResponses.tooLarge(bytes, pipeline.maxBatchBytes()))
+        : null;
+  }
+
+  /**
+   * Journals a definition before the first batch that uses it, so that a change takes effect at the
+   * same position for this owner and for every replay.
+   */
+  private @Nullable Verdict journalDefinition(Candidate batch) {
+    define(batch.namespace);
+    return null;
+  }
+
+  /** Journals a newer definition of a namespace, if the range holds that namespace. */
+  public void redefine(NamespaceDefinition namespace) {
+    if (definitions.concerns(namespace.getUid())) {
+      define(namespace);
+      keyLimit.reportKeys(namespace);
+    }
+  }
+
+  private void define(NamespaceDefinition namespace) {
+    if (definitions.isNewer(namespace)) {
+      var unused =
+          pipeline.enqueue(
+              JournalEntry.newBuilder()
+                  .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
+                  .build());
+    }
+  }
+
+  /** Must be called for every control entry, including those that admission queues. */
+  public void queued(JournalEntry control) {
+    if (control.hasNamespaceDefined()) {
+      definitions.queued(control.getNamespaceDefined().getDefinition());
+    }
+    minimums.controlQueued();
+  }
+
+  /** Must be called when nothing is queued or in flight any more. */
+  public void idle() {
+    checks.forEach(Check::idle);
+  }
+}

@@ -1,0 +1,72 @@
+package org.tallyring.shardserver.admission;
+
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+
+/** A batch on its way through the checks, and then in flight. */
+final class Candidate {
+
+  private final Submission submission;
+  private final AcceptedBatch accepted;
+
+  /** The definition that the batch is journaled under. */
+  final NamespaceDefinition namespace;
+
+  /** The definition under which the batch will be applied, which may be a newer one. */
+  final NamespaceDefinition inEffect;
+
+  /** The owner's clock. The acceptance time is later if the journal's time is. */
+  final long nowMillis;
+
+  /** The finished lookup of the batch's event ids; null before {@link Verdict.AwaitLookup}. */
+  final @Nullable EventIdLookup lookup;
+
+  /** The rows, once {@link RowCheck} has passed. The next candidate overwrites them. */
+  final BatchColumns columns;
+
+  Candidate(
+      Submission submission,
+      PendingDefinitions definitions,
+      long nowMillis,
+      long journalTimeMillis,
+      @Nullable EventIdLookup lookup,
+      BatchColumns columns) {
+    this.submission = submission;
+    this.namespace = definitions.present(submission.namespace());
+    this.inEffect = definitions.inEffect(namespace);
+    this.nowMillis = nowMillis;
+    this.lookup = lookup;
+    this.columns = columns;
+    this.accepted =
+        AcceptedBatch.newBuilder()
+            .setSessionId(submission.sessionId())
+            .setNamespaceUid(namespace.getUid())
+            .setAcceptedAtMillis(Math.max(nowMillis, journalTimeMillis))
+            .setBatch(submission.batch().bytes())
+            .build();
+  }
+
+  Submission submission() {
+    return submission;
+  }
+
+  /** The batch as it is journaled. */
+  AcceptedBatch accepted() {
+    return accepted;
+  }
+
+  /** Ends the admission with a response. */
+  Verdict respond(RecordStreamResponse.Builder response) {
+    submission.respond(response);
+    return new Verdict.Handled();
+  }
+
+  Verdict reject(BatchViolation violation) {
+    return respond(BatchResponses.invalid(violation));
+  }
+}

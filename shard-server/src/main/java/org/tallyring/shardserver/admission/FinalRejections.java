@@ -1,0 +1,133 @@
+package org.tallyring.shardserver.admission;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.internal.v1.BatchRejected;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.history.StorageFormat;
+
+/**
+ * Repeats the rejection of a retry for every other attempt of the same batch. Belongs to the
+ * range's loop.
+ *
+ * <p>A rejection of rows can depend on state that changes, such as stock or free memory. The
+ * producer reports those rows as failed and sends the others in a new session, so an attempt that a
+ * paused shard forwards later must not be admitted, by this owner or by a later one. The rejection
+ * is therefore journaled before it is sent. Before storage format 4, only this owner remembers it.
+ */
+final class FinalRejections {
+
+  private static final int MAX_UNJOURNALED_BYTES = 1 << 20;
+
+  private record Attempt(ByteString session, long sequence) {
+    Attempt(Submission submission) {
+      this(submission.sessionId(), submission.batch().sequence());
+    }
+  }
+
+  private final DryRun dryRun;
+  private final WritePipeline pipeline;
+
+  /** Rejections whose entries are in flight. Each completes with the response to send. */
+  private final Map<Attempt, CompletableFuture<RecordStreamResponse>> inFlight = new HashMap<>();
+
+  private final Cache<Attempt, RecordStreamResponse> unjournaled =
+      CacheBuilder.newBuilder()
+          .concurrencyLevel(1)
+          .maximumWeight(MAX_UNJOURNALED_BYTES)
+          .<Attempt, RecordStreamResponse>weigher(
+              (attempt, response) -> response.getSerializedSize())
+          .build();
+
+  FinalRejections(DryRun dryRun, WritePipeline pipeline) {
+    this.dryRun = dryRun;
+    this.pipeline = pipeline;
+  }
+
+  /**
+   * Rejects the batch if another attempt of it got a final rejection, and returns whether it did.
+   */
+  boolean repeat(Submission submission) {
+    Attempt attempt = new Attempt(submission);
+    CompletableFuture<RecordStreamResponse> pending = inFlight.get(attempt);
+    if (pending != null) {
+      var unused = pending.thenAccept(response -> submission.respond(response.toBuilder()));
+      return true;
+    }
+    ByteString stored = dryRun.finalRejection(attempt.session, attempt.sequence);
+    RecordStreamResponse response =
+        stored == null ? unjournaled.getIfPresent(attempt) : decode(stored);
+    if (response != null) {
+      submission.respond(response.toBuilder());
+    }
+    return response != null;
+  }
+
+  /** The same submission, whose rejection becomes final if the producer has requested that. */
+  Submission watched(Submission submission) {
+    if (!submission.batch().rejectionIsFinal() || submission.sessionId().isEmpty()) {
+      return submission;
+    }
+    return new Submission(
+        submission.sessionId(),
+        submission.batch(),
+        submission.namespace(),
+        response -> {
+          if (response.getInvalidRowsCount() > 0) {
+            reject(submission, response);
+          } else {
+            submission.reply().accept(response);
+          }
+        });
+  }
+
+  private void reject(Submission submission, RecordStreamResponse response) {
+    Attempt attempt = new Attempt(submission);
+    if (pipeline.format() < StorageFormat.V4) {
+      unjournaled.put(attempt, response);
+    } else if (!inFlight.containsKey(attempt)
+        && dryRun.finalRejection(attempt.session, attempt.sequence) == null) {
+      journal(attempt, response);
+    }
+    repeat(submission);
+  }
+
+  private void journal(Attempt attempt, RecordStreamResponse response) {
+    CompletableFuture<RecordStreamResponse> outcome = new CompletableFuture<>();
+    inFlight.put(attempt, outcome);
+    BatchRejected.Builder rejection =
+        BatchRejected.newBuilder()
+            // A view would retain the whole received message.
+            .setSessionId(ByteString.copyFrom(attempt.session.toByteArray()))
+            .setSequence(attempt.sequence)
+            .setResponse(response.toByteString());
+    var unused =
+        pipeline
+            .enqueue(JournalEntry.newBuilder().setBatchRejected(rejection).build())
+            .whenComplete(
+                (applied, failure) -> {
+                  inFlight.remove(attempt);
+                  outcome.complete(
+                      failure == null
+                          ? response
+                          : BatchResponses.inDoubt(
+                                  "ownership was lost before the rejection was durable")
+                              .build());
+                });
+  }
+
+  private static RecordStreamResponse decode(ByteString stored) {
+    try {
+      return RecordStreamResponse.parseFrom(stored);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the journal has a rejection that cannot be read", e);
+    }
+  }
+}

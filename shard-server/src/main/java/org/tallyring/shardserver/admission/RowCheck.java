@@ -1,0 +1,36 @@
+package org.tallyring.shardserver.admission;
+
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.batch.Format2Limits;
+import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.history.StorageFormat;
+
+/** Decodes a batch, and validates its rows and source parts. */
+final class RowCheck implements Check {
+
+  private final BatchValidator validator;
+  private final DryRun dryRun;
+  private final WritePipeline pipeline;
+
+  RowCheck(BatchValidator validator, DryRun dryRun, WritePipeline pipeline) {
+    this.validator = validator;
+    this.dryRun = dryRun;
+    this.pipeline = pipeline;
+  }
+
+  @Override
+  public @Nullable Verdict check(Candidate batch) {
+    BatchViolation violation =
+        validator.validate(
+            batch.accepted().getBatch(), batch.columns, batch.inEffect, batch.nowMillis);
+    if (violation == null) {
+      violation = dryRun.sourcesViolation(batch.namespace.getUid(), batch.columns);
+    }
+    if (violation == null && pipeline.format() < StorageFormat.V3) {
+      violation = Format2Limits.violation(batch.columns);
+    }
+    return violation == null ? null : batch.reject(violation);
+  }
+}

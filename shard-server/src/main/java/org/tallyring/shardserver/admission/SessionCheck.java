@@ -1,0 +1,130 @@
+package org.tallyring.shardserver.admission;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
+import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.topology.window.Elapsed;
+
+/**
+ * Deduplicates batches by producer session and sequence, or by request id. It compares a batch with
+ * the session's last <em>admitted</em> batch, which may still be in flight.
+ */
+final class SessionCheck implements Check {
+
+  /** Clients retry within a second, and alerts wait longer than a minute. */
+  private static final long AFTER_MOVE_MILLIS = 60_000;
+
+  private record Admitted(long sequence, @Nullable RequestIdentity request) {
+    static Admitted of(Submission submission) {
+      return new Admitted(submission.batch().sequence(), submission.request());
+    }
+  }
+
+  private final DryRun dryRun;
+  private final RateCheck rate;
+  private final long termStartMillis;
+  private final Map<ByteString, Admitted> inFlight = new HashMap<>();
+
+  SessionCheck(DryRun dryRun, RateCheck rate, long termStartMillis) {
+    this.dryRun = dryRun;
+    this.rate = rate;
+    this.termStartMillis = termStartMillis;
+  }
+
+  /**
+   * Scopes a request id to its namespace. The first namespace to use an id gets the id itself as
+   * its session, so a retry is recognized across an upgrade. Others get a session derived from it.
+   */
+  Submission scoped(Submission submission) {
+    if (submission.request() == null) {
+      return submission;
+    }
+    long namespaceUid = submission.namespace().getUid();
+    ByteString derived =
+        ByteString.copyFrom(
+            Hashing.murmur3_128()
+                .newHasher()
+                .putLong(namespaceUid)
+                .putBytes(submission.sessionId().toByteArray())
+                .hash()
+                .asBytes());
+    RequestIdentity first = request(submission.sessionId());
+    // The derived session can outlive the first one.
+    boolean taken =
+        (first != null && first.namespaceUid() != namespaceUid) || request(derived) != null;
+    return taken ? submission.inSession(derived) : submission;
+  }
+
+  @Override
+  public @Nullable Verdict check(Candidate batch) {
+    Submission submission = batch.submission();
+    if (conflicts(submission)) {
+      return batch.respond(BatchResponses.requestIdConflict());
+    }
+    ByteString session = submission.sessionId();
+    if (session.isEmpty()) {
+      return null;
+    }
+    long sequence = submission.batch().sequence();
+    long last = lastSequence(session);
+    if (sequence == last + 1 || (last == -1 && sequence == 1)) {
+      return null;
+    }
+    if (sequence > last) {
+      return rejectGap(batch, sequence, last);
+    }
+    return sequence <= dryRun.lastSequence(session)
+        ? batch.respond(BatchResponses.duplicate())
+        : new Verdict.AwaitOriginal();
+  }
+
+  private Verdict rejectGap(Candidate batch, long sequence, long last) {
+    // While the rate limit applies, the missing batch was most likely rejected by it.
+    Verdict rateLimited = rate.check(batch, 0);
+    if (rateLimited != null) {
+      return rateLimited;
+    }
+    // After a move, newer batches may overtake the retries of those that were in flight.
+    boolean afterMove = !Elapsed.atLeast(AFTER_MOVE_MILLIS, termStartMillis, batch.nowMillis);
+    return batch.respond(
+        last == -1
+            ? BatchResponses.sessionExpired(sequence, afterMove)
+            : BatchResponses.sequenceGap(sequence, last, afterMove));
+  }
+
+  /** Whether the request id of a batch was used for other increments. */
+  private boolean conflicts(Submission submission) {
+    RequestIdentity request = submission.request();
+    RequestIdentity known = request == null ? null : request(submission.sessionId());
+    return known != null && !known.equals(request);
+  }
+
+  private @Nullable RequestIdentity request(ByteString session) {
+    Admitted admitted = inFlight.get(session);
+    return admitted == null ? dryRun.request(session) : admitted.request;
+  }
+
+  /** The last sequence admitted in a session, or -1 if the session is unknown. */
+  private long lastSequence(ByteString session) {
+    Admitted admitted = inFlight.get(session);
+    return admitted == null ? dryRun.lastSequence(session) : admitted.sequence;
+  }
+
+  @Override
+  public void admitted(Candidate batch) {
+    Submission submission = batch.submission();
+    if (!submission.sessionId().isEmpty()) {
+      inFlight.put(submission.sessionId(), Admitted.of(submission));
+    }
+  }
+
+  @Override
+  public void applied(Candidate batch) {
+    Submission submission = batch.submission();
+    inFlight.remove(submission.sessionId(), Admitted.of(submission));
+  }
+}

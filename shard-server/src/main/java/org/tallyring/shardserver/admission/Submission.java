@@ -1,0 +1,65 @@
+package org.tallyring.shardserver.admission;
+
+import com.google.protobuf.ByteString;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
+
+/**
+ * A batch submitted to a range.
+ *
+ * @param sessionId the producer session; empty to disable deduplication
+ * @param batch as received
+ * @param namespace the definition of the batch's namespace
+ * @param reply receives the response once: on the range's loop, or immediately under backpressure
+ */
+public record Submission(
+    ByteString sessionId,
+    ReceivedBatch batch,
+    NamespaceDefinition namespace,
+    Consumer<RecordStreamResponse> reply) {
+
+  public int bytes() {
+    return batch.bytes().size();
+  }
+
+  /** The request that the batch is part of; null unless its session is a request id. */
+  @Nullable RequestIdentity request() {
+    return sessionId.isEmpty()
+        ? null
+        : RequestIdentity.of(namespace.getUid(), batch.requestFingerprint());
+  }
+
+  /** The same batch in another session. The response names the original session. */
+  Submission inSession(ByteString session) {
+    return new Submission(
+        session,
+        batch,
+        namespace,
+        response -> reply.accept(response.toBuilder().setSessionId(sessionId).build()));
+  }
+
+  /** The same submission, with a step that runs before the response is sent. */
+  public Submission beforeResponse(Runnable step) {
+    return new Submission(
+        sessionId,
+        batch,
+        namespace,
+        response -> {
+          step.run();
+          reply.accept(response);
+        });
+  }
+
+  public void respond(RecordStreamResponse.Builder response) {
+    reply.accept(
+        response
+            .setSessionId(sessionId)
+            .setRangeId(batch.rangeId())
+            .setSequence(batch.sequence())
+            .build());
+  }
+}

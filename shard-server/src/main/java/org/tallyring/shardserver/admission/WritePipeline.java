@@ -1,0 +1,23 @@
+package org.tallyring.shardserver.admission;
+
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.internal.v1.JournalEntry;
+
+/** The queue of a range's journal, as admission needs it. */
+public interface WritePipeline {
+
+  /** Whether nothing is queued or in flight. */
+  boolean isIdle();
+
+  /** The storage format in which an entry that is queued now will be applied. */
+  int format();
+
+  /** The size limit of a batch, in bytes. */
+  int maxBatchBytes();
+
+  /** Queues a control entry. Completes when it is applied, and fails if the range is lost. */
+  CompletableFuture<Void> enqueue(JournalEntry control);
+
+  /** Journals the current time, so that expiry frees memory although no batch is admitted. */
+  void advanceTime();
+}

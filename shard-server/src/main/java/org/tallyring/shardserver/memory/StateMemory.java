@@ -1,0 +1,316 @@
+package org.tallyring.shardserver.memory;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.engine.counts.StateSize;
+
+/**
+ * The heap budget for range state, shared by all shards of a process. Thread-safe.
+ *
+ * <p>Usage is computed from the states ({@link StateSize}), not from GC statistics, so that
+ * admission of keys does not depend on other activity. It includes headroom for the next minutes:
+ *
+ * <ul>
+ *   <li>a second copy of the largest state, for a range that is handed off or reopened while its
+ *       previous term is still read, and for its snapshot, which stays in memory until it is
+ *       stored;
+ *   <li>a second copy of the counts of the newest minute, hour, day and month, because existing
+ *       keys continue in the next ones.
+ * </ul>
+ *
+ * <p>At the limit, new keys are rejected. The remaining 25% of the heap is for the unbounded growth
+ * of existing keys (user sketches, hits, heads that await a flush), batches in flight, responses
+ * and the GC. {@link HeapMonitor} guards against its exhaustion. Batches in flight may use the
+ * budget that counts do not need yet.
+ */
+public final class StateMemory {
+
+  private static final Logger log = LoggerFactory.getLogger(StateMemory.class);
+
+  private static final long MEBIBYTE = 1L << 20;
+
+  /**
+   * The baseline of an empty standalone process, with ZooKeeper and a bookie: 30 MiB after a GC,
+   * plus their needs under load.
+   */
+  private static final long BASELINE_BYTES = 40 * MEBIBYTE;
+
+  /** Percent of the heap up to which new keys are accepted, and ranges are opened. */
+  private static final int NEW_KEYS_PERCENT = 75;
+
+  private static final int OPENING_PERCENT = 88;
+
+  /** Percent of the limit at which the warning starts, the warning ends, and rejections end. */
+  private static final int WARNING_PERCENT = 80;
+
+  private static final int WARNING_END_PERCENT = 75;
+  private static final int REJECTION_END_PERCENT = 97;
+
+  /**
+   * The heap divisor for published rankings. The default heap fits 1,000 keys of 100 bytes for each
+   * of 64 ranges and 4 windows.
+   */
+  private static final int PUBLISHED_DIVISOR = 32;
+
+  /** The heap divisor for snapshots that await storage. */
+  private static final int SNAPSHOTS_DIVISOR = 32;
+
+  /** The heap divisor for the heads of all ranges. */
+  private static final int HEADS_DIVISOR = 8;
+
+  /** A head is held twice while it is flushed, so no single one gets the whole share. */
+  private static final int MIN_HEADS = 4;
+
+  /** Published rankings are in memory twice: cached and incoming. */
+  private static final int PUBLISHED_COPIES = 2;
+
+  /**
+   * A batch in flight has three copies: the received message, the journal entry, and the bookie's
+   * in a standalone process.
+   */
+  private static final int IN_FLIGHT_COPIES = 3;
+
+  /** The heap divisor for the guaranteed budget of batches in flight. */
+  private static final int IN_FLIGHT_DIVISOR = 32;
+
+  /** Advice for error messages on how to free memory. */
+  public static final String REMEDY =
+      "Raise -Xmx, add shards, delete a namespace, or use the heavy_hitters strategy";
+
+  private static final StateMemory OF_PROCESS = new StateMemory(HeapMonitor.ofProcess());
+
+  /** A range that a shard is to serve. */
+  private record AssignedRange(String shardId, int rangeId) {}
+
+  private final HeapMonitor heap;
+  private final long limitBytes;
+  private final long openingBytes;
+
+  /** Bytes of unacknowledged batches. */
+  private final AtomicLong inFlight = new AtomicLong();
+
+  /** Bytes of snapshots that are serialized but not yet stored. */
+  private final AtomicLong snapshots = new AtomicLong();
+
+  /** By ownership term. */
+  private final Map<Object, StateSize> held = new HashMap<>();
+
+  /** The ranges that did not fit, and the bytes that each needs. */
+  private final Map<AssignedRange, Long> unopened = new HashMap<>();
+
+  private StateSize sum = StateSize.NONE;
+  private long largest;
+  private volatile long usedBytes;
+  private volatile boolean full;
+  private volatile boolean nearlyFull;
+
+  public StateMemory(HeapMonitor heap) {
+    this.heap = heap;
+    this.limitBytes = share(heap.bytes(), NEW_KEYS_PERCENT);
+    this.openingBytes = share(heap.bytes(), OPENING_PERCENT);
+  }
+
+  private static long share(long heapBytes, int percent) {
+    return Math.max(heapBytes / 10, heapBytes / 100 * percent - overhead(heapBytes));
+  }
+
+  /** The heap used by neither state nor work in progress. */
+  private static long overhead(long heapBytes) {
+    return BASELINE_BYTES + PUBLISHED_COPIES * heapBytes / PUBLISHED_DIVISOR;
+  }
+
+  /** The budget of this process. */
+  public static StateMemory ofProcess() {
+    return OF_PROCESS;
+  }
+
+  /** Whether there is memory for another serialized snapshot. */
+  public boolean takesSnapshots() {
+    return snapshots.get() < heap.bytes() / SNAPSHOTS_DIVISOR;
+  }
+
+  /** Adds to the bytes of snapshots that await storage; negative to release them. */
+  public void holdSnapshot(long bytes) {
+    snapshots.addAndGet(bytes);
+  }
+
+  /** Acquires memory for a batch; false if there is none. A lone batch always succeeds. */
+  boolean takeInFlight(int bytes) {
+    long before = inFlight.getAndAdd(bytes);
+    if (before > 0 && before + bytes > inFlightLimit()) {
+      inFlight.addAndGet(-bytes);
+      return false;
+    }
+    return true;
+  }
+
+  void giveBackInFlight(int bytes) {
+    inFlight.addAndGet(-bytes);
+  }
+
+  /** The current limit on bytes in flight. */
+  long inFlightLimit() {
+    return Math.max(heap.bytes() / IN_FLIGHT_DIVISOR, (limitBytes - usedBytes) / IN_FLIGHT_COPIES);
+  }
+
+  /**
+   * The limit on the published rankings of all ranges of a cluster. An aggregator, which shares a
+   * standalone process, holds each once, and a second time while it is in flight.
+   */
+  public long publishedBytes() {
+    return heap.bytes() / PUBLISHED_DIVISOR;
+  }
+
+  /** The size at which the head of each range that is held should be flushed. */
+  public synchronized long headBytes() {
+    return heap.bytes() / HEADS_DIVISOR / Math.max(MIN_HEADS, held.size());
+  }
+
+  /** The size of the states, including headroom. */
+  public long usedBytes() {
+    return usedBytes;
+  }
+
+  /** The usage at which new keys are rejected. */
+  public long limitBytes() {
+    return limitBytes;
+  }
+
+  public boolean takesNewKeys() {
+    return !full;
+  }
+
+  /** False while the heap is exhausted. */
+  public boolean takesIncrements() {
+    return !heap.isExhausted();
+  }
+
+  /** Records the current size of a term's state. */
+  public synchronized void hold(Object term, StateSize size) {
+    replace(held.put(term, size), size);
+  }
+
+  /** Releases a term's memory. */
+  public synchronized void letGo(Object term) {
+    StateSize before = held.remove(term);
+    if (before != null) {
+      replace(before, StateSize.NONE);
+    }
+  }
+
+  /**
+   * Reserves memory for a range that is about to be opened or followed.
+   *
+   * @param bytes the minimum needed
+   * @return false if there is not enough, which is logged once
+   */
+  synchronized boolean reserve(Object term, String shardId, int rangeId, long bytes) {
+    AssignedRange range = new AssignedRange(shardId, rangeId);
+    long needed = Math.max(bytes, unopened.getOrDefault(range, 0L));
+    if (sum.bytes() + needed <= openingBytes) {
+      unopened.remove(range);
+      hold(term, new StateSize(needed, 0));
+      return true;
+    }
+    if (unopened.put(range, needed) == null) {
+      log.error("Range {} cannot be opened by {}: {}", rangeId, shardId, shortageMessage());
+    }
+    return false;
+  }
+
+  /** Whether the states exceed the limit for opening ranges, so that a rebuild must abort. */
+  synchronized boolean isOver() {
+    return sum.bytes() > openingBytes;
+  }
+
+  /** Records that a rebuild did not fit. The next {@link #reserve} requests at least that size. */
+  synchronized void outgrown(String shardId, int rangeId, StateSize size) {
+    unopened.merge(new AssignedRange(shardId, rangeId), size.bytes(), Math::max);
+  }
+
+  /** Clears the failed reservation of a range that is no longer assigned to a shard. */
+  public synchronized void notWanted(String shardId, int rangeId) {
+    if (!unopened.isEmpty()) {
+      unopened.remove(new AssignedRange(shardId, rangeId));
+    }
+  }
+
+  /**
+   * A warning for operators about a current or imminent memory shortage; empty if there is none.
+   */
+  public synchronized Optional<String> warning() {
+    if (!unopened.isEmpty()) {
+      return Optional.of(unopened.size() + " ranges are closed: " + shortageMessage());
+    }
+    if (heap.isExhausted()) {
+      return Optional.of("increments are rejected until memory is free: " + fill());
+    }
+    if (full) {
+      return Optional.of("new keys are rejected: " + fill());
+    }
+    return nearlyFull ? Optional.of("new keys will soon be rejected: " + fill()) : Optional.empty();
+  }
+
+  private String shortageMessage() {
+    long needed = sum.bytes() + unopened.values().stream().mapToLong(Long::longValue).sum();
+    return ("the shard's ranges need about %d MiB, which does not fit in a"
+            + " heap of %d MiB. Use -Xmx%dm or more, or add shards")
+        .formatted(needed / MEBIBYTE, heap.bytes() / MEBIBYTE, heapFor(needed) / MEBIBYTE + 1);
+  }
+
+  /** The heap size whose limit equals the given state size. */
+  private static long heapFor(long stateBytes) {
+    double share = NEW_KEYS_PERCENT / 100.0 - (double) PUBLISHED_COPIES / PUBLISHED_DIVISOR;
+    return (long) ((stateBytes + BASELINE_BYTES) / share);
+  }
+
+  private void replace(@Nullable StateSize before, StateSize after) {
+    StateSize old = before == null ? StateSize.NONE : before;
+    sum =
+        new StateSize(
+            sum.bytes() - old.bytes() + after.bytes(),
+            sum.renewedBytes() - old.renewedBytes() + after.renewedBytes());
+    if (after.bytes() >= largest) {
+      largest = after.bytes();
+    } else if (old.bytes() == largest) {
+      largest = held.values().stream().mapToLong(StateSize::bytes).max().orElse(0);
+    }
+    usedBytes = sum.bytes() + sum.renewedBytes() + largest;
+    checkThresholds();
+  }
+
+  private void checkThresholds() {
+    long used = usedBytes;
+    if (!full && used >= limitBytes) {
+      full = true;
+      log.warn("New keys are rejected; existing keys are still counted: {}", fill());
+    } else if (full && used < limitBytes / 100 * REJECTION_END_PERCENT) {
+      full = false;
+      log.info("New keys are accepted again: {}", use());
+    }
+    if (!nearlyFull && used >= limitBytes / 100 * WARNING_PERCENT) {
+      nearlyFull = true;
+      if (!full) {
+        log.warn("New keys will soon be rejected: {}", fill());
+      }
+    } else if (nearlyFull && used < limitBytes / 100 * WARNING_END_PERCENT) {
+      nearlyFull = false;
+    }
+  }
+
+  /** Describes the usage and the remedy. */
+  public String fill() {
+    return use() + ". " + REMEDY;
+  }
+
+  /** Describes the usage. */
+  public String use() {
+    return "%d of %d MiB for counts are in use, in a heap of %d MiB"
+        .formatted(usedBytes / MEBIBYTE, limitBytes / MEBIBYTE, heap.bytes() / MEBIBYTE);
+  }
+}

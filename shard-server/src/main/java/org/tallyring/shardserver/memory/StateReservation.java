@@ -1,0 +1,85 @@
+package org.tallyring.shardserver.memory;
+
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.counts.StateSize;
+
+/**
+ * Reports the size of one term's state to the process's memory budget. Thread-safe.
+ *
+ * <p>Measuring takes time proportional to the state's pages. So it happens when the keys have grown
+ * by 1/32, and otherwise once a second while entries are applied.
+ */
+public final class StateReservation {
+
+  private static final long MEASURE_EVERY_MILLIS = 1_000;
+
+  /** Up to this many new keys do not trigger a measurement. */
+  private static final int FEW_KEYS = 1_024;
+
+  private final StateMemory memory;
+  private final String shardId;
+  private final int rangeId;
+  private long keys;
+  private long measuredAtMillis = Long.MIN_VALUE;
+  private boolean ended;
+
+  public StateReservation(StateMemory memory, String shardId, int rangeId) {
+    this.memory = memory;
+    this.shardId = shardId;
+    this.rangeId = rangeId;
+  }
+
+  /**
+   * Reserves memory in advance.
+   *
+   * @param bytes the minimum that the state needs
+   * @return false if there is not enough
+   */
+  public boolean reserve(long bytes) {
+    return memory.reserve(this, shardId, rangeId, bytes);
+  }
+
+  /** Measures after an applied entry, if that is due. */
+  public void applied(RangeEngine engine, long nowMillis) {
+    if (isDue(engine, nowMillis)) {
+      look(engine, nowMillis);
+    }
+  }
+
+  /**
+   * Measures after a replayed entry, if that is due.
+   *
+   * @throws IllegalStateException if the state no longer fits
+   */
+  public void replayed(RangeEngine engine, long nowMillis) {
+    if (isDue(engine, nowMillis)) {
+      look(engine, nowMillis);
+      if (memory.isOver()) {
+        StateSize size = engine.stats().size();
+        memory.outgrown(shardId, rangeId, size);
+        throw new IllegalStateException("range " + rangeId + ": its counts do not fit in the heap");
+      }
+    }
+  }
+
+  private boolean isDue(RangeEngine engine, long nowMillis) {
+    return engine.stats().keys() - keys > Math.max(FEW_KEYS, keys / 32)
+        || nowMillis - measuredAtMillis >= MEASURE_EVERY_MILLIS
+        || nowMillis < measuredAtMillis;
+  }
+
+  /** Measures the state now. */
+  public synchronized void look(RangeEngine engine, long nowMillis) {
+    keys = engine.stats().keys();
+    measuredAtMillis = nowMillis;
+    if (!ended) {
+      memory.hold(this, engine.stats().size());
+    }
+  }
+
+  /** Releases the reservation permanently. */
+  public synchronized void end() {
+    ended = true;
+    memory.letGo(this);
+  }
+}

@@ -1,5 +1,0 @@
-/** The heap budget of a process, and backpressure when it is exhausted. */
-@NullMarked
-package org.tallyring.shardserver.ownership.memory;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Rate, key and memory limits of namespaces, divided among the shards. */
-@NullMarked
-package org.tallyring.shardserver.ownership.quota;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,177 @@
+package org.tallyring.shardserver.quota;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.NamespaceUse;
+import org.tallyring.proto.v1.GetNamespaceUseResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.NamespaceLimits;
+
+/**
+ * Tracks one namespace's usage on this shard, and enforces the shard's share of its limits. Callers
+ * pass the limits from the current definition. Thread-safe.
+ *
+ * <p>Keys are spread over shards by hash, and hot keys skew the load. So a shard's share of the
+ * rate limit is proportional to its demand, which shards exchange once a second ({@link #hear}).
+ * For the other limits, a shard may use what the other shards leave.
+ */
+public final class Quota {
+
+  private final LongSupplier nanoTime;
+  private final RateMeter demand;
+
+  /** Key counts by range. */
+  private final Map<Object, Long> keys = new HashMap<>();
+
+  private @Nullable TokenBucket bucket;
+  private List<NamespaceUse> others = List.of();
+  private long watchers;
+  private long bytes;
+
+  Quota(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    this.demand = new RateMeter(nanoTime.getAsLong());
+  }
+
+  /**
+   * Records demand and checks the rate limit.
+   *
+   * @return the nanoseconds to wait; 0 if the increments may be admitted now
+   */
+  public synchronized long waitNanos(NamespaceLimits limits, long increments) {
+    long now = nanoTime.getAsLong();
+    demand.add(increments, now);
+    return limits.hasMaxRate() ? bucket(limits.getMaxRate(), now).waitNanos(increments, now) : 0;
+  }
+
+  /** Charges admitted increments to the rate limit. */
+  public synchronized void take(NamespaceLimits limits, long increments) {
+    if (limits.hasMaxRate()) {
+      long now = nanoTime.getAsLong();
+      bucket(limits.getMaxRate(), now).take(increments, now);
+    }
+  }
+
+  private TokenBucket bucket(long limit, long now) {
+    TokenBucket present = bucket;
+    if (present == null || present.limit() != limit) {
+      present = new TokenBucket(limit, now);
+      bucket = present;
+      share(present, now);
+    }
+    return present;
+  }
+
+  /** A debt counts as demand, because producers that wait for its repayment send nothing. */
+  private void share(TokenBucket of, long now) {
+    of.refill(
+        QuotaShares.of(
+            of.limit(),
+            demand.perSecond(now) + of.debt(now),
+            others.stream().mapToLong(use -> use.getRate() + use.getDebt()).toArray()),
+        now);
+  }
+
+  /**
+   * Reserves quota for all new keys of a range, or for none if it is insufficient.
+   *
+   * @param held the range's key count, including keys in flight
+   * @param newKeys the number of new keys
+   * @return the number of keys that fit
+   */
+  public synchronized long takeKeys(NamespaceLimits limits, Object range, long held, long newKeys) {
+    keys.put(range, held);
+    long room = Math.max(0, limits.getMaxKeys() - elsewhere(NamespaceUse::getKeys) - keysHere());
+    if (room >= newKeys) {
+      keys.put(range, held + newKeys);
+    }
+    return room;
+  }
+
+  /** Sets a range's key count. */
+  public synchronized void holdKeys(Object range, long held) {
+    keys.put(range, held);
+  }
+
+  /** Removes a range that has left this shard. */
+  synchronized void letGo(Object range) {
+    keys.remove(range);
+  }
+
+  /**
+   * Acquires bytes in flight for a batch. A lone batch always passes, and so does usage within an
+   * equal share per shard, because the other shards' reports are quickly stale.
+   *
+   * @return the bytes in flight including these; 0 if they are rejected
+   */
+  public synchronized long takeBytes(NamespaceLimits limits, int more) {
+    if (bytes > 0 && limits.hasMaxBytesInFlight()) {
+      long limit = limits.getMaxBytesInFlight();
+      long equalShare = limit / (others.size() + 1);
+      if (bytes + more > Math.max(equalShare, limit - elsewhere(NamespaceUse::getBytesInFlight))) {
+        return 0;
+      }
+    }
+    bytes += more;
+    return bytes;
+  }
+
+  public synchronized void giveBackBytes(int released) {
+    bytes -= released;
+  }
+
+  /** Admits a watcher; false if the limit is reached. */
+  public synchronized boolean takeWatcher(NamespaceLimits limits) {
+    if (limits.hasMaxWatchers()
+        && watchers + elsewhere(NamespaceUse::getWatchers) >= limits.getMaxWatchers()) {
+      return false;
+    }
+    watchers++;
+    return true;
+  }
+
+  public synchronized void giveBackWatcher() {
+    watchers--;
+  }
+
+  private long elsewhere(ToLongFunction<NamespaceUse> figure) {
+    return others.stream().mapToLong(figure).sum();
+  }
+
+  /** Updates the usage that the other shards last reported. */
+  public synchronized void hear(Collection<NamespaceUse> reported) {
+    others = List.copyOf(reported);
+    if (bucket != null) {
+      share(bucket, nanoTime.getAsLong());
+    }
+  }
+
+  /** The namespace's usage on this shard. */
+  public synchronized GetNamespaceUseResponse used(NamespaceDefinition namespace) {
+    return GetNamespaceUseResponse.newBuilder()
+        .setRate(demand.perSecond(nanoTime.getAsLong()))
+        .setKeys(keysHere())
+        .setMetrics(namespace.getMetricsCount())
+        .setWatchers(watchers)
+        .setBytesInFlight(bytes)
+        .build();
+  }
+
+  private long keysHere() {
+    return keys.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** The usage to report to other shards, without the keys. */
+  public synchronized NamespaceUse.Builder use() {
+    return NamespaceUse.newBuilder()
+        .setDebt(bucket == null ? 0 : bucket.debt(nanoTime.getAsLong()))
+        .setRate(demand.perSecond(nanoTime.getAsLong()))
+        .setWatchers(watchers)
+        .setBytesInFlight(bytes);
+  }
+}

@@ -1,0 +1,43 @@
+package org.tallyring.shardserver.quota;
+
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.tallyring.proto.v1.NamespaceDefinition;
+
+/** The quota of each namespace on this shard. Thread-safe. */
+public final class Quotas {
+
+  private final LongSupplier nanoTime;
+  private final Map<Long, Quota> quotas = new ConcurrentHashMap<>();
+
+  public Quotas(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
+  public Quota of(NamespaceDefinition namespace) {
+    return of(namespace.getUid());
+  }
+
+  public Quota of(long namespaceUid) {
+    Quota known = quotas.get(namespaceUid);
+    return known == null
+        ? quotas.computeIfAbsent(namespaceUid, absent -> new Quota(nanoTime))
+        : known;
+  }
+
+  /** Removes a range that has left this shard from all quotas. */
+  public void letGo(Object range) {
+    quotas.values().forEach(quota -> quota.letGo(range));
+  }
+
+  /** Retains only the quotas of these namespaces. */
+  public void keep(Collection<NamespaceDefinition> namespaces) {
+    quotas
+        .keySet()
+        .retainAll(
+            namespaces.stream().map(NamespaceDefinition::getUid).collect(Collectors.toSet()));
+  }
+}

@@ -1,0 +1,93 @@
+package org.tallyring.shardserver.alert;
+
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.EventKind;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.engine.Batches;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.ownership.EventSource;
+
+/** An event source that emits threshold events on demand. */
+final class Crossings implements EventSource {
+
+  static final String NAMESPACE = Batches.NAMESPACE;
+  static final long UID = Batches.UID;
+
+  /** The default journal time of the events. */
+  static final Instant START = Instant.ofEpochMilli(Batches.NOON);
+
+  private final RangeEngine engine;
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private int keys;
+
+  Crossings(int rangeId) {
+    engine = new RangeEngine(rangeId);
+    engine.apply(
+        Batches.definition(
+            NamespaceDefinition.newBuilder()
+                .setName(NAMESPACE)
+                .setUid(UID)
+                .setRevision(1)
+                .addMetrics(MetricDefinition.newBuilder().setName(Batches.METRIC))
+                .addRules(
+                    ThresholdRule.newBuilder()
+                        .setName("seen")
+                        .setMetric(Batches.METRIC)
+                        .setWindow(Window.WINDOW_ALL)
+                        .setLimit(1))));
+  }
+
+  /** Makes {@code times} new keys cross the threshold. */
+  void cross(int times) {
+    cross(times, START.toEpochMilli());
+  }
+
+  /** Makes {@code times} new keys cross the threshold at a journal time. */
+  void cross(int times, long journalTimeMillis) {
+    for (int i = 0; i < times; i++) {
+      engine.apply(
+          Batches.batch()
+              .acceptedAt(journalTimeMillis)
+              .row(Batches.METRIC, "key-" + keys++, 1, journalTimeMillis)
+              .entry());
+      listeners.forEach(Runnable::run);
+    }
+  }
+
+  /** The webhook message ids of all crossings, in order. */
+  List<String> ids(String cluster) {
+    return engine
+        .reads()
+        .events(
+            new EventQuery(0, 0, "", EnumSet.of(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED), 0, 1_000))
+        .events()
+        .stream()
+        .map(event -> cluster + "-" + event.getRangeId() + "-" + event.getNumber())
+        .toList();
+  }
+
+  @Override
+  public CompletableFuture<@Nullable EventPage> events(EventQuery query) {
+    return CompletableFuture.completedFuture(engine.reads().events(query));
+  }
+
+  @Override
+  public void listen(Runnable listener, double hitRate) {
+    listeners.add(listener);
+  }
+
+  @Override
+  public void unlisten(Runnable listener) {
+    listeners.remove(listener);
+  }
+}

@@ -1,0 +1,26 @@
+package org.tallyring.shardserver.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** Garbage in the old generation is no reason to reject writes. */
+final class HeapMonitorTest {
+
+  private int requested;
+  private final HeapMonitor heap = new HeapMonitor(100, 150, () -> requested++, () -> 0);
+
+  @Test
+  void aYoungGcThatLeavesTheHeapFullOnlyRequestsAFullGc() {
+    heap.collectedPartly(99, 133);
+
+    assertThat(heap.isExhausted()).isFalse();
+    assertThat(requested).isOne();
+
+    heap.collected(99, 133);
+    assertThat(heap.isExhausted()).isTrue();
+
+    heap.collectedPartly(60, 60);
+    assertThat(heap.isExhausted()).isFalse();
+  }
+}
