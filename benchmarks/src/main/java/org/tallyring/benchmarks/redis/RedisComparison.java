@@ -20,6 +20,7 @@ import org.tallyring.load.LoadRun;
 import org.tallyring.load.Outcomes;
 import org.tallyring.load.ReadPlan;
 import org.tallyring.load.TallyringLoad;
+import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.StandaloneProcess;
 import org.tallyring.proto.credential.Credentials;
 import picocli.CommandLine;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Option;
     name = "compare",
     sortOptions = false,
     mixinStandardHelpOptions = true,
-    subcommands = NewKeys.class,
+    subcommands = {NewKeys.class, RestComparison.class},
     description = {
       "Sends the same increments to Tallyring and to Redis in turn, and prints both rates and their ratio.",
       "Each run has a new server with every key counted once."
@@ -177,6 +178,26 @@ public final class RedisComparison implements Callable<Integer> {
     return 0;
   }
 
+  StandaloneProcess.Settings cluster() {
+    return cluster(heap, ranges);
+  }
+
+  ZipfKeys keys() {
+    return new ZipfKeys(keys, skew);
+  }
+
+  int connections() {
+    return connections;
+  }
+
+  int warmUpSeconds() {
+    return warmUp;
+  }
+
+  int seconds() {
+    return seconds;
+  }
+
   /** The cluster to start. */
   StandaloneProcess.Settings cluster(String heap, int ranges) {
     return new StandaloneProcess.Settings(
@@ -193,7 +214,7 @@ public final class RedisComparison implements Callable<Integer> {
   }
 
   private LoadReport tallyring(Scenario scenario) throws IOException, InterruptedException {
-    try (StandaloneProcess cluster = StandaloneProcess.start(cluster(heap, ranges))) {
+    try (StandaloneProcess cluster = StandaloneProcess.start(cluster())) {
       Destination destination =
           new Destination(
               cluster.address(),
@@ -210,7 +231,7 @@ public final class RedisComparison implements Callable<Integer> {
     }
   }
 
-  private LoadReport redis(Scenario scenario) throws IOException, InterruptedException {
+  LoadReport redis(Scenario scenario) throws IOException, InterruptedException {
     Outcomes outcomes = new Outcomes();
     progress.phase("fill", Duration.ZERO);
     try (RedisServer server = redis(scenario.fsync(), keys);
