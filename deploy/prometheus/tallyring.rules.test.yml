@@ -166,6 +166,8 @@ tests:
     input_series:
       - series: 'tallyring_refused_increments_total{cluster="c",shard="shard-1",reason="BAD_KEY"}'
         values: '0+10x60'
+      - series: 'tallyring_refused_increments_total{cluster="c",shard="shard-1",reason="METRIC_NOT_FOUND"}'
+        values: '0+1x60'
     alert_rule_test:
       - eval_time: 10m
         alertname: TallyringProducerIsWrong
@@ -173,6 +175,10 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", reason: "BAD_KEY", severity: "warning"}
             exp_annotations:
               summary: "shard-1 rejects invalid increments: BAD_KEY."
+              runbook: docs/guides/runbooks.md#tallyringproduceriswrong
+          - exp_labels: {cluster: "c", shard: "shard-1", reason: "METRIC_NOT_FOUND", severity: "warning"}
+            exp_annotations:
+              summary: "shard-1 rejects invalid increments: METRIC_NOT_FOUND."
               runbook: docs/guides/runbooks.md#tallyringproduceriswrong
 
   - name: TallyringJournalIsSlow

@@ -2,6 +2,8 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
+import com.google.rpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
@@ -15,6 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +38,7 @@ import org.tallyring.topology.name.NameRules;
  * event_id?, labels?}} or an array of them. A single event may carry a {@code request_id}; an array
  * needs the header.
  *
- * <p>All events are validated before any is forwarded. Unknown fields are rejected.
+ * <p>Unknown fields are rejected.
  */
 final class EventsDocument {
 
@@ -64,20 +68,37 @@ final class EventsDocument {
           // Otherwise February 30 would be parsed as February 28.
           .withResolverStyle(ResolverStyle.STRICT);
 
+  private static final Increment MALFORMED = Increment.newBuilder().setDelta(0).build();
+
   private EventsDocument() {}
 
   /**
-   * Converts the events to a request.
+   * The increments of a body. A malformed event is replaced by an increment that no shard accepts,
+   * so that the shard still reports the other invalid ones.
+   *
+   * @param malformed the errors of those events, by position in the request
+   */
+  record Parsed(RecordRequest.Builder request, SortedMap<Integer, Status> malformed) {}
+
+  /**
+   * Converts the events to a request whose response reports each row.
    *
    * @param requestId the idempotency key from the header; null if absent
-   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT, naming the event and the field
+   * @throws StatusRuntimeException INVALID_ARGUMENT for an invalid namespace or request id
    */
-  static RecordRequest read(String namespace, @Nullable String requestId, EventsBody body) {
+  static Parsed read(String namespace, @Nullable String requestId, SentEvents sent) {
     RecordRequest.Builder request = emptyRequest(namespace);
+    SortedMap<Integer, Status> malformed = new TreeMap<>();
+    EventsBody body = sent.events();
     List<JsonNode> objects = body.objects();
     for (int i = 0; i < objects.size(); i++) {
-      String at = body.alone() ? "" : "[" + i + "]";
-      request.addIncrements(event(at, objects.get(i), body.alone()));
+      try {
+        String at = body.alone() ? "" : "[" + sent.indexes().get(i) + "]";
+        request.addIncrements(event(at, objects.get(i), body.alone()));
+      } catch (StatusRuntimeException invalid) {
+        malformed.put(i, Errors.toProto(invalid));
+        request.addIncrements(MALFORMED);
+      }
     }
     String id = requestId;
     JsonNode inDocument = body.alone() ? objects.get(0).get("request_id") : null;
@@ -96,11 +117,10 @@ final class EventsDocument {
     if (id != null) {
       request.setRequestId(uuid(id));
     }
-    return request.build();
+    return new Parsed(request, malformed);
   }
 
-  /** A request without increments, whose response reports each row. */
-  static RecordRequest.Builder emptyRequest(String namespace) {
+  private static RecordRequest.Builder emptyRequest(String namespace) {
     String violation = NameRules.violation("namespace", namespace);
     if (violation != null) {
       throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);

@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.primitives.Longs;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
@@ -12,7 +13,9 @@ import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Role;
@@ -23,11 +26,16 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.topology.name.NameRules;
 
 /** Records increments. */
 final class EventsResource {
+
+  private static final List<String> PARAMETERS =
+      Stream.concat(ForeignEvents.PARAMETERS.stream(), Stream.of("partial", "age_ms", "sequence"))
+          .toList();
 
   private final ShardCalls calls;
   private final Authenticator authenticator;
@@ -41,19 +49,20 @@ final class EventsResource {
 
   /**
    * Records one or more events, in the native or a third-party format. One invalid event fails the
-   * whole request, except in Segment's format. After any other failure, the response reports which
-   * events were counted.
+   * whole request, unless it is partial, as one in Segment's format is. After any other failure,
+   * the response reports which events were counted.
    */
   @Post("/v1/namespaces/{namespace}/events")
   public CompletableFuture<HttpResponse> record(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
       AggregatedHttpRequest body) {
-    Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);
+    Parameters fields = new Parameters(context, PARAMETERS);
     try {
       EventsBody events = EventsBody.of(body);
       return record(
           context,
+          fields,
           namespace,
           new ForeignEvents(fields).read(events),
           ForeignEvents.isSegment(events.objects().get(0)));
@@ -80,7 +89,8 @@ final class EventsResource {
       RestAuthorizer.setCaller(
           context, authenticator.identify(authorization(request, key), context.sslSession()));
       RestAuthorizer.require(context, Role.WRITE, key.namespace());
-      return record(context, key.namespace(), new ForeignEvents(fields).readSegment(body), true);
+      return record(
+          context, fields, key.namespace(), new ForeignEvents(fields).readSegment(body), true);
     } catch (StatusRuntimeException rejection) {
       return RecordedEvents.nothing(context, rejection);
     }
@@ -119,20 +129,41 @@ final class EventsResource {
   }
 
   private CompletableFuture<HttpResponse> record(
-      ServiceRequestContext context, String namespace, SentEvents sent, boolean segment) {
+      ServiceRequestContext context,
+      Parameters parameters,
+      String namespace,
+      SentEvents sent,
+      boolean segment) {
+    boolean partial = parameters.flag("partial");
     if (sent.indexes().isEmpty()) {
-      return RecordedEvents.of(context, RecordResponse.getDefaultInstance(), sent);
+      return RecordedEvents.of(context, RecordResponse.getDefaultInstance(), sent, partial);
     }
     String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
-    // A request id identifies a fixed set of increments, so invalid ones cannot be removed.
-    CompletableFuture<RecordResponse> recorded =
-        requestId == null && segment
-            ? SegmentBatch.record(namespace, sent, request -> send(context, request))
-                .thenApply(this::meterRejections)
-            : send(context, EventsDocument.read(namespace, requestId, sent.events()));
-    return recorded
-        .thenCompose(response -> RecordedEvents.of(context, response, sent))
+    // Segment's SDKs batch unrelated events, and drop all of them after a 4xx.
+    boolean fromSdk = segment && requestId == null && !partial;
+    EventsDocument.Parsed parsed = EventsDocument.read(namespace, requestId, sent);
+    RecordRequest request =
+        parsed
+            .request()
+            .setPartial(partial || fromSdk)
+            .setAgeMillis((int) number(parameters, "age_ms", Integer.MAX_VALUE))
+            .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
+            .build();
+    MalformedEvents malformed = new MalformedEvents(request, parsed.malformed());
+    return malformed
+        .send(() -> send(context, request))
+        .thenApply(response -> fromSdk ? forSdk(response) : response)
+        .thenCompose(response -> RecordedEvents.of(context, response, sent, partial))
         .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
+  }
+
+  private static long number(Parameters parameters, String name, long max) {
+    String text = parameters.text(name, "0");
+    Long number = Longs.tryParse(text);
+    if (number == null || number < 0 || number > max) {
+      throw Parameters.bad(name, text + " (expected: 0.." + max + ")");
+    }
+    return number;
   }
 
   private CompletableFuture<RecordResponse> send(
@@ -144,7 +175,10 @@ final class EventsResource {
         request.getRequestId().isEmpty() ? Repeat.UNSAFE : Repeat.SAFE);
   }
 
-  private RecordResponse meterRejections(RecordResponse response) {
+  /**
+   * Meters the rejections, which the SDKs do not report, and fails a request without a valid event.
+   */
+  private RecordResponse forSdk(RecordResponse response) {
     for (int row = 0; row < response.getOutcomesCount(); row++) {
       if (response.getOutcomes(row) == RowOutcome.ROW_OUTCOME_REJECTED) {
         Counter.builder("tallyring.segment.rejected.events")
@@ -155,6 +189,19 @@ final class EventsResource {
             .increment();
       }
     }
-    return response;
+    if (response.hasError()
+        || response.getRejected() == 0
+        || response.getRejected() < response.getOutcomesCount()) {
+      return response;
+    }
+    RowFailure first = response.getFailures(0);
+    return response.toBuilder()
+        .setError(
+            Errors.toProto(
+                Errors.of(
+                    Errors.codeOfRejection(first.getReason()),
+                    first.getReason(),
+                    first.getMessage())))
+        .build();
   }
 }

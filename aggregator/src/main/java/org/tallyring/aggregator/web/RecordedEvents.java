@@ -35,18 +35,22 @@ final class RecordedEvents {
 
   private RecordedEvents() {}
 
-  /** Converts a shard's response. */
+  /**
+   * Converts a shard's response.
+   *
+   * @param partial whether a success lists every event that this request did not apply
+   */
   static CompletableFuture<HttpResponse> of(
-      ServiceRequestContext context, RecordResponse result, SentEvents sent) {
+      ServiceRequestContext context, RecordResponse result, SentEvents sent, boolean partial) {
     if (!result.hasError()) {
       ObjectNode document = Json.object();
       putSuccessCounts(document, result.getApplied(), result.getDuplicate());
       if (sent.ignored() > 0) {
         document.put("ignored", sent.ignored());
       }
-      if (result.getRejected() > 0) {
+      if (partial || result.getRejected() > 0) {
         document.put("rejected", result.getRejected());
-        addRows(document.putArray("rows"), result, sent.indexes());
+        addRows(document.putArray("rows"), result, sent.indexes(), partial);
       }
       return CompletableFuture.completedFuture(Json.response(HttpStatus.OK, document));
     }
@@ -57,7 +61,7 @@ final class RecordedEvents {
           putSuccessCounts(document, result.getApplied(), result.getDuplicate());
           putFailureCounts(
               document, result.getRejected(), result.getLeftOut(), result.getInDoubt());
-          addRows(document.putArray("rows"), result, sent.indexes());
+          addRows(document.putArray("rows"), result, sent.indexes(), false);
         });
   }
 
@@ -123,7 +127,8 @@ final class RecordedEvents {
   }
 
   /** Lists the events that were not counted or are in doubt. Only the first ones have messages. */
-  private static void addRows(ArrayNode rows, RecordResponse result, List<Integer> indexes) {
+  private static void addRows(
+      ArrayNode rows, RecordResponse result, List<Integer> indexes, boolean withDuplicates) {
     Map<Integer, String> messages = new HashMap<>();
     for (RowFailure failure : result.getFailuresList()) {
       messages.put(failure.getRow(), failure.getMessage());
@@ -131,12 +136,15 @@ final class RecordedEvents {
     for (int row = 0; row < result.getOutcomesCount(); row++) {
       RowOutcome outcome = result.getOutcomes(row);
       if (outcome == RowOutcome.ROW_OUTCOME_APPLIED
-          || outcome == RowOutcome.ROW_OUTCOME_DUPLICATE) {
+          || (outcome == RowOutcome.ROW_OUTCOME_DUPLICATE && !withDuplicates)) {
         continue;
       }
       ObjectNode event = rows.addObject();
       event.put("index", indexes.get(row));
       event.put("outcome", name(outcome.name(), OUTCOME_PREFIX).toLowerCase(Locale.ROOT));
+      if (outcome == RowOutcome.ROW_OUTCOME_DUPLICATE) {
+        continue;
+      }
       ErrorReason reason =
           row < result.getReasonsCount()
               ? result.getReasons(row)
@@ -144,7 +152,10 @@ final class RecordedEvents {
       event.put("reason", name(reason.name(), REASON_PREFIX));
       String message = messages.get(row);
       if (message != null) {
-        event.put("message", message);
+        // The shard numbers only the events that it was sent.
+        event.put(
+            "message",
+            message.replace("increments[" + row + "]", "increments[" + indexes.get(row) + "]"));
       }
     }
   }

@@ -451,6 +451,10 @@ public final class FakeShards {
 
     @Override
     public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
+      if (request.getIncrementsList().stream().anyMatch(each -> each.getKey().isEmpty())) {
+        call.onError(Errors.invalid(ErrorReason.ERROR_REASON_BAD_KEY, "key", "key: empty"));
+        return;
+      }
       synchronized (FakeShards.this) {
         recorded.add(request);
       }

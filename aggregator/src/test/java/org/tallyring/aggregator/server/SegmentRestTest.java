@@ -3,11 +3,13 @@ package org.tallyring.aggregator.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.grpc.stub.StreamObserver;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -51,24 +53,34 @@ final class SegmentRestTest {
     call.onCompleted();
   }
 
-  /** Like a shard, rejects the invalid rows and then skips all others. */
+  /** Like a shard, rejects the invalid rows, and skips all others unless the request is partial. */
   private RecordResponse record(RecordRequest request) {
     List<ErrorReason> reasons = request.getIncrementsList().stream().map(this::violation).toList();
     long invalid =
         reasons.stream().filter(each -> each != ErrorReason.ERROR_REASON_UNSPECIFIED).count();
     RecordResponse.Builder response = RecordResponse.newBuilder().setRejected((int) invalid);
     for (int row = 0; row < reasons.size(); row++) {
-      if (invalid == 0) {
+      ErrorReason reason = reasons.get(row);
+      response.addReasons(reason);
+      if (reason != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+        response
+            .addOutcomes(RowOutcome.ROW_OUTCOME_REJECTED)
+            .addFailuresBuilder()
+            .setRow(row)
+            .setReason(reason)
+            .setMessage("invalid");
+      } else if (invalid == 0 || request.getPartial()) {
         counted.add(
             request.getNamespace() + " " + request.getIncrements(row).getKey().toStringUtf8());
-        response.addOutcomes(RowOutcome.ROW_OUTCOME_APPLIED);
-      } else if (reasons.get(row) == ErrorReason.ERROR_REASON_UNSPECIFIED) {
-        response.addOutcomes(RowOutcome.ROW_OUTCOME_LEFT_OUT).addReasons(reasons.get(row));
+        response.addOutcomes(RowOutcome.ROW_OUTCOME_APPLIED).setApplied(response.getApplied() + 1);
       } else {
-        response.addOutcomes(RowOutcome.ROW_OUTCOME_REJECTED).addReasons(reasons.get(row));
-        response.setError(
-            Errors.toProto(Errors.invalid(reasons.get(row), "increments", "invalid")));
+        response.addOutcomes(RowOutcome.ROW_OUTCOME_LEFT_OUT);
       }
+    }
+    if (invalid > 0 && !request.getPartial()) {
+      response.setError(
+          Errors.toProto(
+              Errors.invalid(response.getFailures(0).getReason(), "increments", "invalid")));
     }
     return response.build();
   }
@@ -142,6 +154,41 @@ final class SegmentRestTest {
             "tallyring_segment_rejected_events_total{reason=\"BAD_KEY\"} 2.0",
             "tallyring_segment_rejected_events_total{reason=\"METRIC_NOT_FOUND\"} 1.0",
             "tallyring_segment_rejected_events_total{reason=\"BAD_EVENT_TIME\"} 1.0");
+  }
+
+  @Test
+  void nativeEventsArePartialOnRequestAndOtherwiseAllInvalidOnesAreListed() throws Exception {
+    String events =
+        "[{'key':'','metric':'clicks'},{'key':'lamp','metric':'clicks'},{'key':'desk','metric':'typo'}]"
+            .replace('\'', '"');
+    String path = "/v1/namespaces/shop/events";
+
+    HttpResponse<String> whole =
+        secured.running.post(path, events, "authorization", "Bearer " + token);
+    assertThat(whole.statusCode()).isEqualTo(400);
+    assertThat(rows(whole))
+        .containsExactly("0 rejected BAD_KEY", "1 left_out BAD_KEY", "2 rejected METRIC_NOT_FOUND");
+    assertThat(counted).isEmpty();
+
+    HttpResponse<String> partial =
+        secured.running.post(path + "?partial=true", events, "authorization", "Bearer " + token);
+    assertThat(partial.statusCode()).isEqualTo(200);
+    assertThat(partial.body()).startsWith("{\"applied\":1,\"duplicate\":0,\"rejected\":2,");
+    assertThat(rows(partial)).containsExactly("0 rejected BAD_KEY", "2 rejected METRIC_NOT_FOUND");
+    assertThat(counted).containsExactly("shop lamp");
+  }
+
+  private static List<String> rows(HttpResponse<String> response) throws Exception {
+    List<String> rows = new ArrayList<>();
+    for (JsonNode row : new ObjectMapper().readTree(response.body()).path("rows")) {
+      rows.add(
+          row.path("index")
+              + " "
+              + row.path("outcome").asText()
+              + " "
+              + row.path("reason").asText());
+    }
+    return rows;
   }
 
   @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.Increment;
 
@@ -18,26 +17,18 @@ final class EventsDocumentTest {
   void aFractionalTimeMustAlsoBeInMilliseconds() {
     ObjectNode event = event("a").put("time", 1_796_119_200_000.5);
 
-    assertThat(
-            EventsDocument.read("shop", null, new EventsBody(List.of(event), true))
-                .getIncrements(0)
-                .getEventTimeMillis())
+    assertThat(EventsDocument.event("", event, true).getEventTimeMillis())
         .isEqualTo(1_796_119_200_000L);
     event.put("time", 1_796_119_200.5);
-    assertThatThrownBy(
-            () -> EventsDocument.read("shop", null, new EventsBody(List.of(event), true)))
+    assertThatThrownBy(() -> EventsDocument.event("", event, true))
         .hasMessageContaining("looks like seconds, of 2026-12-01T10:00:00Z");
   }
 
   @Test
   void anInvalidKeyErrorNamesTheFieldOnce() {
-    assertThatThrownBy(
-            () -> EventsDocument.read("shop", null, new EventsBody(List.of(event("")), true)))
+    assertThatThrownBy(() -> EventsDocument.event("", event(""), true))
         .hasMessageContaining("INVALID_ARGUMENT: key: 0 bytes (expected: ");
-    assertThatThrownBy(
-            () ->
-                EventsDocument.read(
-                    "shop", null, new EventsBody(List.of(event("a"), event("a\tb")), false)))
+    assertThatThrownBy(() -> EventsDocument.event("[1]", event("a\tb"), false))
         .hasMessageContaining("INVALID_ARGUMENT: [1].key: control character U+0009 at byte 1");
   }
 

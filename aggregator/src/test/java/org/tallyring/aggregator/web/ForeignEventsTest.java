@@ -21,8 +21,8 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.Increment;
-import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.topology.name.EventIdRules;
 
 /** Tests the conversion of CloudEvents, Segment calls and objects with mapped fields. */
@@ -47,8 +47,11 @@ class ForeignEventsTest {
   }
 
   private static List<Increment> increments(SentEvents sent) {
-    RecordRequest request = EventsDocument.read("shop", null, sent.events());
-    return request.getIncrementsList();
+    EventsDocument.Parsed parsed = EventsDocument.read("shop", null, sent);
+    for (com.google.rpc.Status error : parsed.malformed().values()) {
+      throw Errors.fromProto(error);
+    }
+    return parsed.request().getIncrementsList();
   }
 
   private static byte[] gzipped(String text) throws IOException {

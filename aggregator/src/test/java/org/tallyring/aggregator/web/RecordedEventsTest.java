@@ -54,7 +54,7 @@ final class RecordedEventsTest {
             .setError(Errors.toProto(conflict))
             .build();
 
-    AggregatedHttpResponse response = read(RecordedEvents.of(context, result, SENT));
+    AggregatedHttpResponse response = read(RecordedEvents.of(context, result, SENT, false));
 
     assertThat(response.status().code()).isEqualTo(409);
     assertThat(response.contentUtf8())
@@ -93,7 +93,8 @@ final class RecordedEventsTest {
             RecordedEvents.of(
                 context,
                 RecordResponse.newBuilder().setError(Errors.toProto(overloaded)).build(),
-                SENT));
+                SENT,
+                false));
 
     assertThat(response.status().code()).isEqualTo(429);
     assertThat(response.headers().get("retry-after")).isEqualTo("3");

@@ -184,7 +184,9 @@ final class LogPrinter {
   private void addRows(LoggedBatch logged, List<Line> lines) {
     RecordBatch batch = logged.getBatch();
     long base =
-        batch.hasBaseTimeMillis() ? batch.getBaseTimeMillis() : logged.getAcceptedAtMillis();
+        batch.hasBaseTimeMillis()
+            ? batch.getBaseTimeMillis()
+            : logged.getAcceptedAtMillis() - Integer.toUnsignedLong(batch.getAgeMillis());
     int keyAt = 0;
     int userAt = 0;
     int eventIdAt = 0;

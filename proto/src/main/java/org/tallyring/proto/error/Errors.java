@@ -265,4 +265,18 @@ public final class Errors {
     }
     return message.substring(0, end) + "…";
   }
+
+  /** The status code with which a write is rejected for a reason. */
+  public static Status.Code codeOfRejection(ErrorReason reason) {
+    return switch (reason) {
+      case ERROR_REASON_COUNT_OVERFLOW -> Status.Code.OUT_OF_RANGE;
+      case ERROR_REASON_BELOW_MINIMUM -> Status.Code.FAILED_PRECONDITION;
+      case ERROR_REASON_TOO_MANY_KEYS, ERROR_REASON_NAMESPACE_FULL ->
+          Status.Code.RESOURCE_EXHAUSTED;
+      case ERROR_REASON_EVENT_ID_CONFLICT -> Status.Code.ALREADY_EXISTS;
+      case ERROR_REASON_METRIC_NOT_FOUND, ERROR_REASON_NAMESPACE_NOT_FOUND -> Status.Code.NOT_FOUND;
+      case ERROR_REASON_SNAPSHOT_CONFLICT -> Status.Code.ABORTED;
+      default -> Status.Code.INVALID_ARGUMENT;
+    };
+  }
 }

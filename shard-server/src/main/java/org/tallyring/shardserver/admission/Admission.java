@@ -5,13 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.quota.Quotas;
 
@@ -57,6 +60,7 @@ public final class Admission {
         List.of(
             // First, so that the retry of an admitted batch is never rejected.
             sessions,
+            this::checkFormat,
             this::checkSize,
             rate,
             new RowCheck(validator, dryRun, pipeline),
@@ -90,7 +94,13 @@ public final class Admission {
     Submission submission = sessions.scoped(finalRejections.watched(received));
     Candidate batch =
         new Candidate(
-            submission, definitions, clock.millis(), engine.journalTimeMillis(), lookup, columns);
+            submission,
+            definitions,
+            clock.millis(),
+            engine.journalTimeMillis(),
+            pipeline.format(),
+            lookup,
+            columns);
     for (int i = 0; i < checks.size(); i++) {
       Verdict verdict = checks.get(i).check(batch);
       if (verdict != null) {
@@ -101,6 +111,22 @@ public final class Admission {
     checks.forEach(check -> check.admitted(batch));
     return new Verdict.Admit(
         submission, batch.accepted(), () -> checks.forEach(check -> check.applied(batch)));
+  }
+
+  /**
+   * A shard that reads only format 3 would take the gaps in a series of requests for lost entries.
+   */
+  private @Nullable Verdict checkFormat(Candidate batch) {
+    Submission submission = batch.submission();
+    return submission.request() != null
+            && RequestIdentity.requestNumber(submission.batch().sequence()) > 0
+            && pipeline.format() < StorageFormat.V4
+        ? batch.reject(
+            BatchViolation.of(
+                ErrorReason.ERROR_REASON_BAD_SESSION,
+                "sequence",
+                "a request with a sequence needs storage format 4. Upgrade every shard, then retry"))
+        : null;
   }
 
   private @Nullable Verdict checkSize(Candidate batch) {

@@ -64,7 +64,8 @@ public final class BatchResponses {
         Errors.of(
             Code.ALREADY_EXISTS,
             ErrorReason.ERROR_REASON_REQUEST_ID_CONFLICT,
-            "the request id was already used for other increments. Send these with a new request id"));
+            "the request id was already used for other increments, or with a higher sequence."
+                + " Send these with a new request id"));
   }
 
   /** Rejects a batch with an exception built by {@link Errors}. */
@@ -255,24 +256,15 @@ public final class BatchResponses {
     com.google.rpc.Status base =
         Errors.toProto(
             Errors.of(
-                codeOf(violation.reason()), violation.reason(), violation.message(), metadata));
+                Errors.codeOfRejection(violation.reason()),
+                violation.reason(),
+                violation.message(),
+                metadata));
     return RecordStreamResponse.newBuilder()
         .setOutcome(Outcome.OUTCOME_REFUSED)
         .setError(base.toBuilder().addDetails(Any.pack(described.build())))
         .addAllInvalidRows(rows.stream().map(RowViolation::row).toList())
         .addAllInvalidRowReasons(rows.stream().map(RowViolation::reason).toList());
-  }
-
-  private static Code codeOf(ErrorReason reason) {
-    return switch (reason) {
-      case ERROR_REASON_COUNT_OVERFLOW -> Code.OUT_OF_RANGE;
-      case ERROR_REASON_BELOW_MINIMUM -> Code.FAILED_PRECONDITION;
-      case ERROR_REASON_TOO_MANY_KEYS, ERROR_REASON_NAMESPACE_FULL -> Code.RESOURCE_EXHAUSTED;
-      case ERROR_REASON_EVENT_ID_CONFLICT -> Code.ALREADY_EXISTS;
-      case ERROR_REASON_METRIC_NOT_FOUND, ERROR_REASON_NAMESPACE_NOT_FOUND -> Code.NOT_FOUND;
-      case ERROR_REASON_SNAPSHOT_CONFLICT -> Code.ABORTED;
-      default -> Code.INVALID_ARGUMENT;
-    };
   }
 
   private static FieldViolation.Builder describe(String field, String message) {

@@ -7,6 +7,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** A batch on its way through the checks, and then in flight. */
 final class Candidate {
@@ -34,6 +35,7 @@ final class Candidate {
       PendingDefinitions definitions,
       long nowMillis,
       long journalTimeMillis,
+      int format,
       @Nullable EventIdLookup lookup,
       BatchColumns columns) {
     this.submission = submission;
@@ -47,6 +49,7 @@ final class Candidate {
             .setSessionId(submission.sessionId())
             .setNamespaceUid(namespace.getUid())
             .setAcceptedAtMillis(Math.max(nowMillis, journalTimeMillis))
+            .setAgeMillis(format >= StorageFormat.V4 ? submission.batch().ageMillis() : 0)
             .setBatch(submission.batch().bytes())
             .build();
   }

@@ -10,6 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.BatchRejected;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -26,9 +28,23 @@ final class FinalRejections {
 
   private static final int MAX_UNJOURNALED_BYTES = 1 << 20;
 
-  private record Attempt(ByteString session, long sequence) {
-    Attempt(Submission submission) {
-      this(submission.sessionId(), submission.batch().sequence());
+  private record Attempt(ByteString session, long sequence, long fingerprint) {
+    static Attempt of(Submission submission) {
+      ReceivedBatch batch = submission.batch();
+      // A request id belongs to its namespace.
+      ByteString session =
+          batch.requestFingerprint() == 0
+              ? submission.sessionId()
+              : submission.namespacedSessionId();
+      return new Attempt(session, batch.sequence(), batch.requestFingerprint());
+    }
+
+    /** Whether the rejection is that of a later request, or of another with the same number. */
+    boolean conflictsWith(BatchRejected rejection) {
+      long ahead =
+          RequestIdentity.requestNumber(rejection.getSequence())
+              - RequestIdentity.requestNumber(sequence);
+      return ahead > 0 || (ahead == 0 && rejection.getRequestFingerprint() != fingerprint);
     }
   }
 
@@ -55,15 +71,22 @@ final class FinalRejections {
    * Rejects the batch if another attempt of it got a final rejection, and returns whether it did.
    */
   boolean repeat(Submission submission) {
-    Attempt attempt = new Attempt(submission);
+    Attempt attempt = Attempt.of(submission);
     CompletableFuture<RecordStreamResponse> pending = inFlight.get(attempt);
     if (pending != null) {
       var unused = pending.thenAccept(response -> submission.respond(response.toBuilder()));
       return true;
     }
-    ByteString stored = dryRun.finalRejection(attempt.session, attempt.sequence);
+    BatchRejected stored =
+        dryRun.finalRejection(attempt.session, attempt.sequence, attempt.fingerprint);
+    if (stored != null && attempt.conflictsWith(stored)) {
+      submission.respond(BatchResponses.requestIdConflict());
+      return true;
+    }
     RecordStreamResponse response =
-        stored == null ? unjournaled.getIfPresent(attempt) : decode(stored);
+        stored != null && stored.getSequence() == attempt.sequence
+            ? decode(stored.getResponse())
+            : unjournaled.getIfPresent(attempt);
     if (response != null) {
       submission.respond(response.toBuilder());
     }
@@ -89,11 +112,10 @@ final class FinalRejections {
   }
 
   private void reject(Submission submission, RecordStreamResponse response) {
-    Attempt attempt = new Attempt(submission);
+    Attempt attempt = Attempt.of(submission);
     if (pipeline.format() < StorageFormat.V4) {
       unjournaled.put(attempt, response);
-    } else if (!inFlight.containsKey(attempt)
-        && dryRun.finalRejection(attempt.session, attempt.sequence) == null) {
+    } else {
       journal(attempt, response);
     }
     repeat(submission);
@@ -107,6 +129,7 @@ final class FinalRejections {
             // A view would retain the whole received message.
             .setSessionId(ByteString.copyFrom(attempt.session.toByteArray()))
             .setSequence(attempt.sequence)
+            .setRequestFingerprint(attempt.fingerprint)
             .setResponse(response.toByteString());
     var unused =
         pipeline

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.admission;
 
-import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import java.util.HashMap;
 import java.util.Map;
@@ -44,14 +43,7 @@ final class SessionCheck implements Check {
       return submission;
     }
     long namespaceUid = submission.namespace().getUid();
-    ByteString derived =
-        ByteString.copyFrom(
-            Hashing.murmur3_128()
-                .newHasher()
-                .putLong(namespaceUid)
-                .putBytes(submission.sessionId().toByteArray())
-                .hash()
-                .asBytes());
+    ByteString derived = submission.namespacedSessionId();
     RequestIdentity first = request(submission.sessionId());
     // The derived session can outlive the first one.
     boolean taken =
@@ -62,15 +54,23 @@ final class SessionCheck implements Check {
   @Override
   public @Nullable Verdict check(Candidate batch) {
     Submission submission = batch.submission();
-    if (conflicts(submission)) {
-      return batch.respond(BatchResponses.requestIdConflict());
-    }
     ByteString session = submission.sessionId();
     if (session.isEmpty()) {
       return null;
     }
     long sequence = submission.batch().sequence();
     long last = lastSequence(session);
+    RequestIdentity request = submission.request();
+    if (request != null) {
+      long ahead = RequestIdentity.requestNumber(sequence) - RequestIdentity.requestNumber(last);
+      if (ahead > 0 && RequestIdentity.startsRequest(sequence)) {
+        return null;
+      }
+      RequestIdentity known = request(session);
+      if (known != null && (ahead != 0 || !known.equals(request))) {
+        return batch.respond(BatchResponses.requestIdConflict());
+      }
+    }
     if (sequence == last + 1 || (last == -1 && sequence == 1)) {
       return null;
     }
@@ -94,13 +94,6 @@ final class SessionCheck implements Check {
         last == -1
             ? BatchResponses.sessionExpired(sequence, afterMove)
             : BatchResponses.sequenceGap(sequence, last, afterMove));
-  }
-
-  /** Whether the request id of a batch was used for other increments. */
-  private boolean conflicts(Submission submission) {
-    RequestIdentity request = submission.request();
-    RequestIdentity known = request == null ? null : request(submission.sessionId());
-    return known != null && !known.equals(request);
   }
 
   private @Nullable RequestIdentity request(ByteString session) {

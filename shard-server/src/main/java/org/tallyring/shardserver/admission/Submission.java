@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.admission;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,19 @@ public record Submission(
     return sessionId.isEmpty()
         ? null
         : RequestIdentity.of(namespace.getUid(), batch.requestFingerprint());
+  }
+
+  /**
+   * A session id derived from this one and the namespace. Ranges store it, so it must not change.
+   */
+  ByteString namespacedSessionId() {
+    return ByteString.copyFrom(
+        Hashing.murmur3_128()
+            .newHasher()
+            .putLong(namespace.getUid())
+            .putBytes(sessionId.toByteArray())
+            .hash()
+            .asBytes());
   }
 
   /** The same batch in another session. The response names the original session. */

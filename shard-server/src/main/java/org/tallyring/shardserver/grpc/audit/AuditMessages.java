@@ -132,7 +132,8 @@ final class AuditMessages {
         .setSessionId(batch.getSessionId())
         .setNamespaceUid(batch.getNamespaceUid())
         .setAcceptedAtMillis(batch.getAcceptedAtMillis())
-        .setBatch(columns(batch))
+        // Before storage format 4, the age that the producer sent had no effect.
+        .setBatch(columns(batch).toBuilder().setAgeMillis(batch.getAgeMillis()))
         .build();
   }
 

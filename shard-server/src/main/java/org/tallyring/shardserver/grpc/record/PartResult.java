@@ -67,7 +67,7 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
     List<Integer> rows = part.rows();
     if (!sent) {
       if (response.getInvalidRowsCount() > 0) {
-        skip(rows, outcomes);
+        skip(rows, request, outcomes);
       } else if (Errors.reasonOf(response.getError())
           == ErrorReason.ERROR_REASON_REQUEST_ID_CONFLICT) {
         outcomes.settle(rows, RowOutcome.ROW_OUTCOME_REJECTED, response.getError());
@@ -105,12 +105,14 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       outcomes.settle(part.rows(), outcomeOfRejection(error, request), error);
       return;
     }
-    outcomes.fail(
-        Errors.toProto(
-            Errors.of(
-                io.grpc.Status.fromCodeValue(error.getCode()).getCode(),
-                Errors.reasonOf(error),
-                error.getMessage())));
+    if (!request.getPartial()) {
+      outcomes.fail(
+          Errors.toProto(
+              Errors.of(
+                  io.grpc.Status.fromCodeValue(error.getCode()).getCode(),
+                  Errors.reasonOf(error),
+                  error.getMessage())));
+    }
     Map<Integer, String> messages = messages(error);
     for (int i = 0; i < response.getInvalidRowsCount(); i++) {
       int row = response.getInvalidRows(i);
@@ -118,14 +120,23 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
           i < response.getInvalidRowReasonsCount()
               ? response.getInvalidRowReasons(i)
               : Errors.reasonOf(error);
-      String message = messages.getOrDefault(row, error.getMessage());
+      String message =
+          messages.getOrDefault(
+              row,
+              "rows[" + row + "]: rejected with " + reason.name().replace("ERROR_REASON_", ""));
       outcomes.reject(part.rows().get(row), reason, part.inRequest(message, row));
     }
-    skip(part.rows(), outcomes);
+    skip(part.rows(), request, outcomes);
   }
 
-  /** Marks increments as skipped because another one was rejected. */
-  private void skip(List<Integer> rows, RowOutcomes outcomes) {
+  /**
+   * Marks increments as skipped because another one was rejected. A partial request resends them
+   * instead.
+   */
+  private void skip(List<Integer> rows, RecordRequest request, RowOutcomes outcomes) {
+    if (request.getPartial()) {
+      return;
+    }
     Status error = response.getError();
     outcomes.settle(
         rows,

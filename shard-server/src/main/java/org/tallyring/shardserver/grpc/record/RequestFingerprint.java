@@ -26,6 +26,9 @@ final class RequestFingerprint {
           .putByteArray(increment.getEventId().toByteArray())
           .putByteArray(increment.getUser().toByteArray())
           .putInt(increment.getLabelsCount());
+      if (!increment.getDecimalDelta().isEmpty()) {
+        hash.putString(increment.getDecimalDelta());
+      }
       new TreeMap<>(increment.getLabelsMap())
           .forEach((label, value) -> hash.putString(label).putString(value));
     }

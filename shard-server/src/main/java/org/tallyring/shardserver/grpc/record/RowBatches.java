@@ -10,6 +10,7 @@ import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -24,7 +25,7 @@ final class RowBatches {
   /**
    * The increments for one range.
    *
-   * @param batch its sequence starts at 1 for each range
+   * @param batch has the first or the second sequence of the request
    * @param rows for each row of the batch, the index of its increment in the request
    */
   record RangeBatch(ReceivedBatch batch, List<Integer> rows) {
@@ -39,12 +40,15 @@ final class RowBatches {
   private final RangeTable table;
   private final KeyHash hash;
   private final long nowMillis;
+  private final RecordRequest request;
   private final long fingerprint;
   private final Map<Part, Columns> parts = new LinkedHashMap<>();
 
   private record Part(int rangeId, boolean timed) {}
 
-  private RowBatches(String namespace, RangeTable table, long nowMillis, long fingerprint) {
+  private RowBatches(
+      String namespace, RecordRequest request, long fingerprint, RangeTable table, long nowMillis) {
+    this.request = request;
     this.fingerprint = fingerprint;
     this.namespace = namespace;
     this.table = table;
@@ -52,13 +56,19 @@ final class RowBatches {
     this.nowMillis = nowMillis;
   }
 
+  /** Converts the increments that have no outcome yet. */
   static List<RangeBatch> of(
-      String namespace, RecordRequest request, RangeTable table, long nowMillis) {
-    List<Increment> increments = request.getIncrementsList();
-    long fingerprint = request.getRequestId().isEmpty() ? 0 : RequestFingerprint.of(increments);
-    RowBatches batches = new RowBatches(namespace, table, nowMillis, fingerprint);
-    for (int row = 0; row < increments.size(); row++) {
-      batches.add(row, increments.get(row));
+      String namespace,
+      RecordRequest request,
+      long fingerprint,
+      RowOutcomes outcomes,
+      RangeTable table,
+      long nowMillis) {
+    RowBatches batches = new RowBatches(namespace, request, fingerprint, table, nowMillis);
+    for (int row = 0; row < request.getIncrementsCount(); row++) {
+      if (!outcomes.isKnown(row)) {
+        batches.add(row, request.getIncrements(row));
+      }
     }
     List<RangeBatch> result = new ArrayList<>();
     batches.parts.values().forEach(columns -> result.add(columns.build()));
@@ -68,7 +78,9 @@ final class RowBatches {
   private void add(int row, Increment increment) {
     int rangeId = table.rangeOf(hash.hash(increment.getKey().toByteArray()));
     boolean timed = increment.hasEventTimeMillis();
-    int sequence = parts.containsKey(new Part(rangeId, !timed)) ? 2 : 1;
+    long sequence =
+        RequestIdentity.firstSequence(request.getSequence())
+            + (parts.containsKey(new Part(rangeId, !timed)) ? 1 : 0);
     parts
         .computeIfAbsent(new Part(rangeId, timed), part -> new Columns(part, sequence))
         .add(row, increment);
@@ -88,15 +100,18 @@ final class RowBatches {
     private final List<Integer> labelSetIndexes = new ArrayList<>();
     private final List<Integer> rows = new ArrayList<>();
 
-    Columns(Part part, int sequence) {
+    Columns(Part part, long sequence) {
       batch =
           RecordBatch.newBuilder()
               .setNamespace(namespace)
               .setRangeId(part.rangeId)
               .setSequence(sequence)
-              .setRequestFingerprint(fingerprint);
+              .setRequestFingerprint(fingerprint)
+              .setRejectionIsFinal(request.getPartial());
       if (part.timed) {
         batch.setBaseTimeMillis(nowMillis);
+      } else {
+        batch.setAgeMillis(request.getAgeMillis());
       }
     }
 

@@ -42,6 +42,7 @@ final class RowOutcomes {
   private final RowOutcome[] outcomes;
   private final ErrorReason[] reasons;
   private final Map<Integer, String> messages = new HashMap<>();
+  private final Map<Integer, Status> suspected = new HashMap<>();
   private @Nullable Status error;
 
   RowOutcomes(int rows) {
@@ -56,13 +57,22 @@ final class RowOutcomes {
     outcomes[row] = duplicate ? RowOutcome.ROW_OUTCOME_DUPLICATE : RowOutcome.ROW_OUTCOME_APPLIED;
   }
 
+  /** Sets the reason to report if an increment is rejected. It stays without an outcome. */
+  void suspect(int row, Status cause) {
+    suspected.putIfAbsent(row, cause);
+  }
+
+  /** The cause set by {@link #suspect}, if any. */
+  @Nullable Status suspicion(int row) {
+    return suspected.get(row);
+  }
+
   /** Marks an increment as rejected for a reason of its own. */
-  void reject(int row, ErrorReason reason, @Nullable String message) {
+  void reject(int row, ErrorReason reason, String message) {
+    Status cause = suspected.get(row);
     outcomes[row] = RowOutcome.ROW_OUTCOME_REJECTED;
-    reasons[row] = reason;
-    if (message != null) {
-      messages.put(row, message);
-    }
+    reasons[row] = cause == null ? reason : Errors.reasonOf(cause);
+    messages.put(row, cause == null ? message : cause.getMessage());
   }
 
   /** Sets the outcome of those given rows that have none yet. */
@@ -94,6 +104,10 @@ final class RowOutcomes {
     return error;
   }
 
+  boolean areAllKnown() {
+    return countOf(RowOutcome.ROW_OUTCOME_UNSPECIFIED) == 0;
+  }
+
   boolean isKnown(int row) {
     return outcomes[row] != RowOutcome.ROW_OUTCOME_UNSPECIFIED;
   }
@@ -122,14 +136,21 @@ final class RowOutcomes {
         .setLeftOut(countOf(RowOutcome.ROW_OUTCOME_LEFT_OUT))
         .setInDoubt(countOf(RowOutcome.ROW_OUTCOME_IN_DOUBT))
         .addAllOutcomes(List.of(outcomes));
+    if (failure != null || response.getRejected() > 0) {
+      response.addAllReasons(List.of(reasons)).addAllFailures(failures());
+    }
     if (failure != null) {
-      response.addAllReasons(List.of(reasons)).addAllFailures(failures()).setError(failure);
+      response.setError(failure);
     }
     return response.build();
   }
 
   private int countOf(RowOutcome outcome) {
-    return (int) Arrays.stream(outcomes).filter(outcome::equals).count();
+    int count = 0;
+    for (RowOutcome each : outcomes) {
+      count += each == outcome ? 1 : 0;
+    }
+    return count;
   }
 
   /** Lists rejected rows first, because the client must act on them. */

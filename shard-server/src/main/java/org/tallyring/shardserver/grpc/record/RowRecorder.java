@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc.record;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
@@ -16,9 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
@@ -46,11 +45,17 @@ import org.tallyring.topology.range.RangeTable;
  * a range rejects an increment, the whole part is skipped, and so is the range's next part. Sending
  * the remaining rows would consume the part's sequence number, and a retry of the request would
  * then treat the whole part as a duplicate.
+ *
+ * <p>A <em>partial</em> request proceeds in rounds instead. The ranges do all the validation, and
+ * journal their rejections. Each further round sends the skipped rows under a session derived from
+ * the request id. A retry gets the same rejections, even if their cause has passed, so it forms the
+ * same parts in every round, and each of them counts once.
  */
 public final class RowRecorder {
 
   private static final int MAX_INCREMENTS = 10_000;
   private static final int REQUEST_ID_BYTES = 16;
+  private static final long MAX_SEQUENCE = 1L << 53;
   private static final long DEFAULT_DEADLINE_SECONDS = 10;
   private static final long RETRY_MILLIS = 50;
 
@@ -102,6 +107,15 @@ public final class RowRecorder {
           "request_id",
           "request_id: " + requestId.size() + " bytes (expected: 16, or none)");
     }
+    long sequence = request.getSequence();
+    if (sequence < 0 || sequence > (requestId.isEmpty() ? 0 : MAX_SEQUENCE)) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SESSION,
+          "sequence",
+          "sequence: "
+              + Long.toUnsignedString(sequence)
+              + " (expected: 0..2^53, with a request id)");
+    }
     Set<String> metrics = new HashSet<>();
     request.getIncrementsList().forEach(increment -> metrics.add(increment.getMetric()));
     return namespaces
@@ -111,16 +125,38 @@ public final class RowRecorder {
   }
 
   private CompletableFuture<RecordResponse> record(
-      RecordRequest request, NamespaceDefinition namespace, Deadline callDeadline) {
-    RowOutcomes outcomes = new RowOutcomes(request.getIncrementsCount());
+      RecordRequest received, NamespaceDefinition namespace, Deadline callDeadline) {
+    RowOutcomes outcomes = new RowOutcomes(received.getIncrementsCount());
+    RecordRequest request = RowUnits.convert(received, namespace, outcomes);
+    // The conversion of a partial request changes if a missing metric is created between attempts.
+    long fingerprint =
+        request.getRequestId().isEmpty()
+            ? 0
+            : RequestFingerprint.of(
+                (request.getPartial() ? received : request).getIncrementsList());
+    return sendRound(0, new Call(request, fingerprint, namespace, callDeadline, outcomes))
+        .thenApply(done -> outcomes.response(request.getOutcomesByRow() || request.getPartial()));
+  }
+
+  private record Call(
+      RecordRequest request,
+      long fingerprint,
+      NamespaceDefinition namespace,
+      Deadline deadline,
+      RowOutcomes outcomes) {}
+
+  /** Sends the increments that have no outcome. Completes when all have one. */
+  private CompletableFuture<Void> sendRound(int round, Call call) {
+    RecordRequest request = call.request;
+    RowOutcomes outcomes = call.outcomes;
     long now = clock.millis();
     List<RangeBatch> parts =
-        RowBatches.of(
-            namespace.getName(), MinorUnits.convert(request, namespace, outcomes), table, now);
-    rejectInvalid(request, parts, namespace, now, outcomes);
-    if (outcomes.error() != null) {
-      return CompletableFuture.completedFuture(outcomes.response(request.getOutcomesByRow()));
+        RowBatches.of(call.namespace.getName(), request, call.fingerprint, outcomes, table, now);
+    if (!request.getPartial() && rejectInvalid(parts, call.namespace, now, outcomes)) {
+      return CompletableFuture.completedFuture(null);
     }
+    ByteString session = session(request.getRequestId(), round);
+    Deadline callDeadline = call.deadline;
     long marginMillis = responseMarginMillis(callDeadline);
     Deadline retryDeadline =
         callDeadline
@@ -133,11 +169,11 @@ public final class RowRecorder {
       CompletableFuture<PartResult> before = latest.get(rangeId);
       CompletableFuture<PartResult> response =
           before == null
-              ? send(request.getRequestId(), part, retryDeadline, false)
+              ? send(session, part, retryDeadline, false)
               : before.thenCompose(
                   done ->
                       done.counts()
-                          ? send(request.getRequestId(), part, retryDeadline, false)
+                          ? send(session, part, retryDeadline, false)
                           : CompletableFuture.completedFuture(done.skipNext()));
       latest.put(rangeId, response);
       results.add(response);
@@ -148,13 +184,29 @@ public final class RowRecorder {
       long remaining = callDeadline.timeRemaining(TimeUnit.MILLISECONDS) - marginMillis;
       all.completeOnTimeout(null, Math.max(0, remaining), TimeUnit.MILLISECONDS);
     }
-    return all.thenApply(
+    return all.thenCompose(
         done -> {
           for (int i = 0; i < parts.size(); i++) {
             resultOf(results.get(i)).writeTo(parts.get(i), request, outcomes);
           }
-          return outcomes.response(request.getOutcomesByRow());
+          // Only a rejection leaves rows without an outcome, so each round has fewer.
+          return outcomes.areAllKnown()
+              ? CompletableFuture.completedFuture(null)
+              : sendRound(round + 1, call);
         });
+  }
+
+  /** Ranges store the sessions, so their derivation must not change. */
+  private static ByteString session(ByteString requestId, int round) {
+    return round == 0 || requestId.isEmpty()
+        ? requestId
+        : ByteString.copyFrom(
+            Hashing.murmur3_128()
+                .newHasher()
+                .putInt(round)
+                .putBytes(requestId.toByteArray())
+                .hash()
+                .asBytes());
   }
 
   /**
@@ -189,13 +241,11 @@ public final class RowRecorder {
     return outcomes.failure(error);
   }
 
-  /** Rejects every invalid increment. If there is one, all others are skipped. */
-  private void rejectInvalid(
-      RecordRequest request,
-      List<RangeBatch> parts,
-      NamespaceDefinition namespace,
-      long now,
-      RowOutcomes outcomes) {
+  /**
+   * Rejects every invalid increment, and returns whether there is one. All others are then skipped.
+   */
+  private boolean rejectInvalid(
+      List<RangeBatch> parts, NamespaceDefinition namespace, long now, RowOutcomes outcomes) {
     BatchValidator validator = new BatchValidator(table);
     BatchColumns columns = new BatchColumns();
     for (RangeBatch part : parts) {
@@ -203,7 +253,12 @@ public final class RowRecorder {
       if (violation == null) {
         continue;
       }
-      com.google.rpc.Status error = Errors.toProto(toError(part, violation));
+      com.google.rpc.Status suspicion =
+          violation.rows().isEmpty()
+              ? null
+              : outcomes.suspicion(part.rows().get(violation.rows().get(0).row()));
+      com.google.rpc.Status error =
+          suspicion == null ? Errors.toProto(toError(part, violation)) : suspicion;
       outcomes.fail(error);
       for (RowViolation row : violation.rows()) {
         outcomes.reject(
@@ -213,9 +268,7 @@ public final class RowRecorder {
         outcomes.settle(part.rows(), RowOutcome.ROW_OUTCOME_REJECTED, error);
       }
     }
-    if (!request.getAllowEarly1970()) {
-      rejectSeconds(request.getIncrementsList(), outcomes);
-    }
+
     com.google.rpc.Status error = outcomes.error();
     if (error != null) {
       outcomes.settleOthers(
@@ -224,27 +277,7 @@ public final class RowRecorder {
               .setMessage("skipped because another increment was rejected: " + error.getMessage())
               .build());
     }
-  }
-
-  /** Rejects event times that appear to be in seconds instead of milliseconds. */
-  private static void rejectSeconds(List<Increment> increments, RowOutcomes outcomes) {
-    for (int i = 0; i < increments.size(); i++) {
-      long time = increments.get(i).getEventTimeMillis();
-      if (EpochUnits.looksLikeSeconds(time) && !outcomes.isKnown(i)) {
-        String field = "increments[" + i + "].event_time_millis";
-        String message =
-            field
-                + ": "
-                + time
-                + " "
-                + EpochUnits.mistaken(time)
-                + " (expected: milliseconds since 1970-01-01T00:00:00Z)";
-        outcomes.reject(i, ErrorReason.ERROR_REASON_BAD_EVENT_TIME, message);
-        outcomes.fail(
-            Errors.toProto(
-                Errors.invalid(ErrorReason.ERROR_REASON_BAD_EVENT_TIME, field, message)));
-      }
-    }
+    return error != null;
   }
 
   private CompletableFuture<PartResult> send(

@@ -419,9 +419,13 @@ public final class BatchColumns {
     return hasBaseTime ? baseTimeMillis : acceptedAtMillis;
   }
 
-  /** The origin of the time offsets: the batch's base time, or else the acceptance time. */
+  /**
+   * The origin of the time offsets: the batch's base time, or else the acceptance time minus the
+   * batch's age.
+   */
   public long baseTimeMillis(AcceptedBatch accepted) {
-    return baseTimeMillis(accepted.getAcceptedAtMillis());
+    return baseTimeMillis(
+        accepted.getAcceptedAtMillis() - Integer.toUnsignedLong(accepted.getAgeMillis()));
   }
 
   /** A row's event time minus the base time. */

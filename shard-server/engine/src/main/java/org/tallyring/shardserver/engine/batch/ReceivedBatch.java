@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.RecordBatch;
  * @param sequence the producer's batch counter for the range
  * @param increments the number of increments; every row counts at least once, even if its repeats
  *     are invalid
- * @param hasEventIds whether the event id column is present
+ * @param ageMillis unsigned; see {@code RecordBatch.age_millis}
  * @param requestFingerprint 0 unless the session id is a request id
  * @param rejectionIsFinal whether a rejection of rows also applies to delayed attempts
  */
@@ -28,7 +28,7 @@ public record ReceivedBatch(
     long sequence,
     List<String> metrics,
     long increments,
-    boolean hasEventIds,
+    int ageMillis,
     long requestFingerprint,
     boolean rejectionIsFinal) {
 
@@ -65,7 +65,7 @@ public record ReceivedBatch(
     long sequence = 0;
     List<String> metrics = new ArrayList<>(1);
     long increments = 0;
-    boolean hasEventIds = false;
+    int ageMillis = 0;
     long requestFingerprint = 0;
     boolean rejectionIsFinal = false;
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
@@ -85,11 +85,7 @@ public record ReceivedBatch(
             increments += sumExtraIncrements(input);
         case RecordBatch.REPEATS_FIELD_NUMBER << 3 | VARINT ->
             increments += extraIncrements(input.readUInt32());
-        case RecordBatch.EVENT_ID_LENGTHS_FIELD_NUMBER << 3 | BYTES,
-            RecordBatch.EVENT_ID_LENGTHS_FIELD_NUMBER << 3 | VARINT -> {
-          hasEventIds = true;
-          BatchColumns.skipField(input, tag);
-        }
+        case RecordBatch.AGE_MILLIS_FIELD_NUMBER << 3 | VARINT -> ageMillis = input.readUInt32();
         case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
             requestFingerprint = input.readFixed64();
         case RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER << 3 | VARINT ->
@@ -104,7 +100,7 @@ public record ReceivedBatch(
         sequence,
         List.copyOf(metrics),
         increments,
-        hasEventIds,
+        ageMillis,
         requestFingerprint,
         rejectionIsFinal);
   }

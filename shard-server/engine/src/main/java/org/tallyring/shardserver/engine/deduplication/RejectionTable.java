@@ -17,27 +17,43 @@ public final class RejectionTable {
   /** The map entry, the key and the message, without the response. */
   private static final int ENTRY_BYTES = 240;
 
-  private record Attempt(ByteString session, long sequence) {}
+  /** The sequence is 0 for a request id, whose series of requests needs only its last rejection. */
+  private record Attempt(ByteString session, long sequence) {
+    Attempt(ByteString session, long sequence, long requestFingerprint) {
+      this(session, requestFingerprint == 0 ? sequence : 0);
+    }
+  }
 
   /** Oldest first. */
   private final Map<Attempt, BatchRejected> rejections = new LinkedHashMap<>();
 
   private long bytes;
 
-  /** Stores a rejection, unless the batch already has one. */
+  /** Stores a rejection, unless the batch or a later one of its request id already has one. */
   public void add(BatchRejected rejection) {
-    if (rejections.putIfAbsent(
-            new Attempt(rejection.getSessionId(), rejection.getSequence()), rejection)
-        == null) {
-      bytes += bytesOf(rejection);
+    Attempt attempt =
+        new Attempt(
+            rejection.getSessionId(), rejection.getSequence(), rejection.getRequestFingerprint());
+    BatchRejected earlier = rejections.get(attempt);
+    if (earlier != null) {
+      if (earlier.getSequence() >= rejection.getSequence()) {
+        return;
+      }
+      rejections.remove(attempt);
+      bytes -= bytesOf(earlier);
     }
+    rejections.put(attempt, rejection);
+    bytes += bytesOf(rejection);
   }
 
-  /** The encoded response of a rejected batch, or null. */
-  public @Nullable ByteString response(ByteString session, long sequence) {
-    BatchRejected rejection =
-        rejections.isEmpty() ? null : rejections.get(new Attempt(session, sequence));
-    return rejection == null ? null : rejection.getResponse();
+  /**
+   * The rejection of a producer session's batch, or the last one of a request id; null if there is
+   * none.
+   */
+  public @Nullable BatchRejected find(ByteString session, long sequence, long requestFingerprint) {
+    return rejections.isEmpty()
+        ? null
+        : rejections.get(new Attempt(session, sequence, requestFingerprint));
   }
 
   /** Drops the rejections that have expired at a journal time. */

@@ -99,7 +99,12 @@ public final class SessionTable {
       @Nullable RequestIdentity request) {
     Session last = find(sessionId);
     boolean follows = last != null && sequence == last.sequence + 1;
-    boolean begins = sequence == 1 && (last == null || isExpired(last));
+    boolean unknown = last == null || isExpired(last);
+    boolean begins =
+        request == null
+            ? sequence == 1 && unknown
+            : RequestIdentity.startsRequest(sequence)
+                && (last == null || unknown || sequence > last.sequence);
     if (!follows && !begins) {
       throw new IllegalStateException(
           "sequence: "

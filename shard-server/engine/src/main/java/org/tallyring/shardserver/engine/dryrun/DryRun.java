@@ -3,6 +3,7 @@ package org.tallyring.shardserver.engine.dryrun;
 import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.BatchRejected;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePart;
@@ -80,9 +81,13 @@ public final class DryRun {
     return state.sessions.lastSequence(sessionId);
   }
 
-  /** The encoded response of a batch whose rejection is final; null for any other batch. */
-  public @Nullable ByteString finalRejection(ByteString sessionId, long sequence) {
-    return state.rejections.response(sessionId, sequence);
+  /**
+   * The final rejection of a producer session's batch, or the last one of a request id; null if
+   * there is none.
+   */
+  public @Nullable BatchRejected finalRejection(
+      ByteString sessionId, long sequence, long requestFingerprint) {
+    return state.rejections.find(sessionId, sequence, requestFingerprint);
   }
 
   /**

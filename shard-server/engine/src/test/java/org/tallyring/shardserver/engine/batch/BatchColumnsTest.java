@@ -124,9 +124,7 @@ class BatchColumnsTest {
             .mapToLong(repeats -> repeats - 1)
             .sum();
     assertThat(head.increments()).isEqualTo(message.getKeyLengthsCount() + more);
-    if (message.getEventIdLengthsCount() > 0) {
-      assertThat(head.hasEventIds()).isTrue();
-    }
+    assertThat(head.ageMillis()).isEqualTo(message.getAgeMillis());
   }
 
   private static <T> List<T> list(int size, IntFunction<T> element) {

@@ -1,0 +1,213 @@
+package org.tallyring.shardserver.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
+import static org.tallyring.shardserver.grpc.ShardCluster.NOW;
+import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
+import static org.tallyring.shardserver.grpc.ShardCluster.key;
+
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceBlockingStub;
+import org.tallyring.proto.v1.CreateMetricRequest;
+import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
+
+/** Partial requests, series of requests and ages, whose retries must not change what counts. */
+final class RequestRetryTest {
+
+  @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
+  private ShardCluster cluster;
+  private CounterServiceBlockingStub counters;
+
+  @BeforeEach
+  void startCluster() {
+    cluster = new ShardCluster(grpc);
+    counters = CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST));
+  }
+
+  private static Increment.Builder increment(String metric, int range, long delta) {
+    return Increment.newBuilder().setKey(key(range)).setMetric(metric).setDelta(delta);
+  }
+
+  private static RecordRequest.Builder request(long sequence, Increment.Builder... increments) {
+    RecordRequest.Builder request =
+        RecordRequest.newBuilder()
+            .setRequestId(ShardCluster.session(1))
+            .setSequence(sequence)
+            .setPartial(true)
+            .setMajorUnits(true);
+    Stream.of(increments).forEach(request::addIncrements);
+    return request;
+  }
+
+  /** For each increment, the reason of its failure, or else its outcome. */
+  private List<String> record(RecordRequest.Builder request) {
+    RecordResponse response = counters.record(request.build());
+    return IntStream.range(0, response.getOutcomesCount())
+        .mapToObj(
+            row ->
+                row < response.getReasonsCount() && response.getReasonsValue(row) != 0
+                    ? response.getReasons(row).name().replace("ERROR_REASON_", "")
+                    : response.getOutcomes(row).name().replace("ROW_OUTCOME_", ""))
+        .toList();
+  }
+
+  private long count(String metric, int range, Window window) {
+    return counters
+        .getCounts(
+            GetCountsRequest.newBuilder()
+                .setMetric(metric)
+                .setWindow(WindowSelector.newBuilder().setWindow(window).setCurrent(true))
+                .addKeys(key(range))
+                .build())
+        .getCounts(0)
+        .getCount();
+  }
+
+  private long count(String metric, int range) {
+    return count(metric, range, Window.WINDOW_ALL);
+  }
+
+  private void createMetric(MetricDefinition.Builder metric) {
+    AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
+        .createMetric(
+            CreateMetricRequest.newBuilder().setNamespace("default").setMetric(metric).build());
+    cluster.tell();
+  }
+
+  @Test
+  void aRetryRepeatsRejectionsWhoseCauseHasPassedEvenUnderAnotherOwner() {
+    cluster.upgrade();
+    createMetric(MetricDefinition.newBuilder().setName("stock").setMinimum(0));
+    RecordRequest.Builder request =
+        request(
+            0,
+            increment("clicks", 0, 1),
+            increment("revenue", 0, 5),
+            increment("stock", 0, -1),
+            increment("clicks", 0, 10).setEventTimeMillis(NOW),
+            increment("clicks", 0, 1).setDecimalDelta("0.5"),
+            increment("clicks", 2, 100));
+
+    assertThat(record(request))
+        .containsExactly(
+            "APPLIED", "METRIC_NOT_FOUND", "BELOW_MINIMUM", "APPLIED", "BAD_DELTA", "APPLIED");
+    createMetric(MetricDefinition.newBuilder().setName("revenue").setScale(2));
+    record(request(0, increment("stock", 0, 7)).clearRequestId());
+    cluster.abandon(0);
+    cluster.assign(0, SECOND);
+
+    assertThat(record(request))
+        .containsExactly(
+            "DUPLICATE",
+            "METRIC_NOT_FOUND",
+            "BELOW_MINIMUM",
+            "DUPLICATE",
+            "BAD_DELTA",
+            "DUPLICATE");
+    assertThat(
+            List.of(count("clicks", 0), count("clicks", 2), count("revenue", 0), count("stock", 0)))
+        .containsExactly(11L, 100L, 0L, 7L);
+  }
+
+  @Test
+  void aFailedRequestCanBeRetriedAsAPartialOne() {
+    cluster.upgrade();
+    createMetric(MetricDefinition.newBuilder().setName("stock").setMinimum(0));
+    RecordRequest.Builder request =
+        request(0, increment("clicks", 0, 1), increment("stock", 0, -1), increment("clicks", 2, 1));
+
+    assertThat(record(request.setPartial(false).setOutcomesByRow(true)))
+        .containsExactly("BELOW_MINIMUM", "BELOW_MINIMUM", "APPLIED");
+    assertThat(record(request.setPartial(true)))
+        .containsExactly("APPLIED", "BELOW_MINIMUM", "DUPLICATE");
+    assertThat(List.of(count("clicks", 0), count("clicks", 2))).containsExactly(1L, 1L);
+  }
+
+  @Test
+  void aRejectionIsNotRepeatedToOtherIncrementsWithTheSameRequestId() {
+    cluster.upgrade();
+    record(request(0, increment("clicks", 0, 1), increment("typo", 0, 1)));
+
+    assertThat(record(request(0, increment("clicks", 0, 5))))
+        .containsExactly("REQUEST_ID_CONFLICT");
+  }
+
+  /** Each request skips some ranges, has one or two parts, and may have an invalid row. */
+  @Test
+  void eachRequestOfASeriesCountsOnceAndASupersededOneNever() {
+    cluster.upgrade();
+    Random random = new Random(56);
+    long[] expected = new long[ShardCluster.UNOWNED];
+    List<RecordRequest.Builder> sent = new ArrayList<>();
+    for (int sequence = 0; sequence < 60; sequence++) {
+      RecordRequest.Builder request = request(sequence);
+      List<String> outcomes = new ArrayList<>();
+      for (int row = random.nextInt(3); row < 3; row++) {
+        int range = random.nextInt(expected.length);
+        boolean valid = random.nextInt(4) > 0;
+        Increment.Builder increment = increment(valid ? "clicks" : "typo", range, 1);
+        request.addIncrements(random.nextBoolean() ? increment.setEventTimeMillis(NOW) : increment);
+        outcomes.add(valid ? "APPLIED" : "METRIC_NOT_FOUND");
+        expected[range] += valid ? 1 : 0;
+      }
+      assertThat(record(request)).isEqualTo(outcomes);
+      outcomes.replaceAll(outcome -> outcome.replace("APPLIED", "DUPLICATE"));
+      assertThat(record(request)).isEqualTo(outcomes);
+      sent.add(request);
+      assertThat(record(sent.get(random.nextInt(sent.size())))).doesNotContain("APPLIED");
+      if (sequence % 20 == 19) {
+        cluster.abandon(0);
+        cluster.assign(0, sequence % 40 == 19 ? SECOND : FIRST);
+      }
+    }
+
+    assertThat(
+            IntStream.range(0, expected.length)
+                .mapToLong(range -> count("clicks", range))
+                .toArray())
+        .isEqualTo(expected);
+  }
+
+  @Test
+  void aSequenceNeedsFormat4() {
+    assertThat(record(request(1, increment("clicks", 0, 1)))).containsExactly("BAD_SESSION");
+  }
+
+  @Test
+  void anAgeMovesTheEventTimeButNotTheIdentityOfAnEventId() {
+    cluster.upgrade();
+    Increment.Builder identified =
+        increment("clicks", 0, 1).setEventId(ByteString.copyFromUtf8("order-1"));
+    int hour = 3_600_000;
+
+    assertThat(record(request(0, identified).setAgeMillis(hour))).containsExactly("APPLIED");
+    assertThat(record(request(0, identified).setAgeMillis(2 * hour))).containsExactly("DUPLICATE");
+    assertThat(record(request(1, identified))).containsExactly("DUPLICATE");
+    assertThat(
+            List.of(count("clicks", 0, Window.WINDOW_HOUR), count("clicks", 0, Window.WINDOW_DAY)))
+        .containsExactly(0L, 1L);
+  }
+
+  @Test
+  void anAgeIsIgnoredWhileAnOlderShardMayReplayTheJournal() {
+    record(request(0, increment("clicks", 0, 1)).setAgeMillis(3_600_000));
+
+    assertThat(count("clicks", 0, Window.WINDOW_HOUR)).isEqualTo(1);
+  }
+}
