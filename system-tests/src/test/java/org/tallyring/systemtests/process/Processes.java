@@ -165,6 +165,12 @@ public final class Processes
     return launch(name, command, directory(), Map.of());
   }
 
+  /** Starts any program, with additional environment variables. */
+  public TallyProcess startProgram(
+      String name, List<String> command, Map<String, String> environment) {
+    return launch(name, command, directory(), environment);
+  }
+
   /** Options for {@code TALLY_JAVA_OPTS} that enable the class-data archive in scripts. */
   public static String quickStart() {
     return String.join(" ", ClassArchive.jvmOptions());

@@ -44,6 +44,7 @@ public final class Link implements AutoCloseable {
           });
   private final Object lock = new Object();
   private boolean isCut;
+  private volatile boolean dropsResponses;
   private volatile long delayNanos;
 
   private Link(InetAddress address, int port, Route route) {
@@ -109,6 +110,12 @@ public final class Link implements AutoCloseable {
   /** Closes all connections. Clients may reconnect. */
   public void reset() {
     Set.copyOf(open).forEach(this::closeSocket);
+    dropsResponses = false;
+  }
+
+  /** Discards what servers send, until {@link #reset}. */
+  public void dropResponses() {
+    dropsResponses = true;
   }
 
   /** Blocks traffic in both directions. */
@@ -168,22 +175,24 @@ public final class Link implements AutoCloseable {
       open.add(server);
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
-      threads.execute(() -> pump(fromClient, server, client));
-      pump(server.getInputStream(), client, server);
+      threads.execute(() -> pump(fromClient, server, client, false));
+      pump(server.getInputStream(), client, server, true);
     } catch (IOException unreachable) {
       // The server is down. To the client this resembles a refused connection.
       closeSocket(client);
     }
   }
 
-  private void pump(InputStream in, Socket to, Socket from) {
+  private void pump(InputStream in, Socket to, Socket from, boolean responses) {
     byte[] buffer = new byte[CHUNK_BYTES];
     try {
       OutputStream out = to.getOutputStream();
       int read = in.read(buffer);
       while (read >= 0) {
         awaitPassable();
-        out.write(buffer, 0, read);
+        if (!(responses && dropsResponses)) {
+          out.write(buffer, 0, read);
+        }
         read = in.read(buffer);
       }
     } catch (IOException broken) {
