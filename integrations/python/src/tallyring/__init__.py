@@ -1,0 +1,12 @@
+"""A client for Tallyring: batched, exactly-once increments and queries over REST."""
+
+import pkgutil
+
+from ._client import AsyncClient, Client
+from ._model import Increment, Outcome, TallyringError
+from ._queries import Result, Row
+
+# Keeps generated gRPC stubs, which are in tallyring.v1, importable from another directory.
+__path__ = pkgutil.extend_path(__path__, __name__)
+
+__all__ = ["AsyncClient", "Client", "Increment", "Outcome", "Result", "Row", "TallyringError"]

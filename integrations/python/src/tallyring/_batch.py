@@ -1,0 +1,124 @@
+"""Tracks the outcome of each increment of a request across its attempts."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+from ._callbacks import OutcomeFuture, Reporter
+from ._model import Increment, Outcome, TallyringError
+from ._transport import Response
+
+# All events of a request share one age, which is accurate to this many seconds.
+MAX_SPAN = 0.1
+_MAX_EVENTS = 5_000
+_MAX_BYTES = 1 << 20
+
+
+class RequestId(NamedTuple):
+    """An idempotency key. A higher sequence supersedes the earlier requests with the same UUID."""
+
+    uuid: str
+    sequence: int
+
+
+class Batch:
+    """The increments of one request. Every attempt has the same body and request id.
+
+    Each increment is settled once. The recorder's lock guards all state.
+    """
+
+    def __init__(self, created: float, reporter: Reporter) -> None:
+        self.request_id: RequestId | None = None
+        self.created = created
+        self.due = created
+        self.failures = 0
+        self.claimed = False
+        self.in_flight = False
+        self.events: list[bytes] = []
+        self._reporter = reporter
+        self._bytes = 0
+        self._unsettled: dict[int, tuple[Increment, OutcomeFuture | None]] = {}
+        self._in_doubt: set[int] = set()
+        self._rejections: dict[int, TallyringError] = {}
+
+    @property
+    def settled(self) -> bool:
+        return not self._unsettled
+
+    def accepts(self, called: float) -> bool:
+        return (
+            abs(called - self.created) <= MAX_SPAN
+            and len(self.events) < _MAX_EVENTS
+            and self._bytes < _MAX_BYTES
+        )
+
+    def add(self, increment: Increment, event: bytes, future: OutcomeFuture | None) -> None:
+        self._unsettled[len(self.events)] = increment, future
+        self.events.append(event)
+        self._bytes += len(event)
+
+    def apply(self, response: Response) -> bool:
+        """Settles what a response decides. Returns whether it had an outcome for each event."""
+        self.in_flight = False
+        rows = self._rows(response.document)
+        if rows is None:
+            if not _changed_nothing(response):
+                self._in_doubt.update(self._unsettled)
+            return False
+        for index in list(self._unsettled):
+            row = rows.get(index)
+            if row is None:
+                self._succeed(index, "applied")
+            elif row["outcome"] == "duplicate":
+                # After an attempt in doubt, the original may be that attempt.
+                self._succeed(index, "applied" if index in self._in_doubt else "duplicate")
+            elif row["outcome"] == "rejected":
+                reason = row.get("reason", "BAD_RESPONSE")
+                error = TallyringError(
+                    reason, row.get("message", "the server rejected the increment")
+                )
+                if response.status == 200:
+                    self._fail(index, error)
+                else:  # Only status 200 makes an outcome other than counted final.
+                    self._rejections[index] = error
+            elif row["outcome"] != "left_out":
+                self._in_doubt.add(index)
+        return True
+
+    def abandon(self, cause: TallyringError) -> None:
+        """Fails the unsettled increments, as in doubt if any attempt may have counted them."""
+        for index in list(self._unsettled):
+            error = self._rejections.get(index, cause)
+            in_doubt = self.in_flight or index in self._in_doubt
+            self._fail(index, TallyringError(error.reason, error.message, in_doubt))
+
+    def _rows(self, document: dict[str, Any]) -> dict[int, dict[str, Any]] | None:
+        """Returns the rows by index, if the counts confirm that all unlisted events counted."""
+        try:
+            listed: Sequence[dict[str, Any]] = document.get("rows", ())
+            uncounted = sum(row["outcome"] != "duplicate" for row in listed)
+            if document["applied"] + document["duplicate"] + uncounted == len(self.events):
+                return {row["index"]: row for row in listed}
+        except (KeyError, TypeError):
+            pass
+        return None
+
+    def _succeed(self, index: int, outcome: Outcome) -> None:
+        _, future = self._unsettled.pop(index)
+        if future:
+            future.set_result(outcome)
+
+    def _fail(self, index: int, error: TallyringError) -> None:
+        increment, future = self._unsettled.pop(index)
+        if future:
+            future.set_exception(error)
+        else:
+            self._reporter.report(increment, error)
+
+
+def _changed_nothing(response: Response) -> bool:
+    document = response.document
+    if response.status >= 400 and "applied" in document:
+        return not any(document.get(count) for count in ("applied", "duplicate", "in_doubt"))
+    return not response.retryable and (300 <= response.status < 500 or response.status == 507)

@@ -1,0 +1,263 @@
+"""The blocking client and its asyncio view."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import weakref
+from collections.abc import Coroutine, Mapping, Sequence
+from concurrent.futures import Future
+from datetime import datetime
+from decimal import Decimal
+from time import monotonic
+from typing import Any
+from uuid import UUID
+
+from ._batch import MAX_SPAN
+from ._callbacks import FailureHandler, OutcomeFuture
+from ._model import Increment, Outcome, TallyringError
+from ._queries import Queries, Result
+from ._recorder import Recorder, Settings
+from ._transport import Credentials, File, Server, Transport
+
+# Leaves a margin within the hour for which the server deduplicates a request id.
+_MAX_DEADLINE = 1800
+
+_clients: weakref.WeakSet[Client] = weakref.WeakSet()
+
+
+class Client(Queries[Result, dict[str, Any]]):
+    """Records increments in one namespace, and queries it.
+
+    Thread-safe and fork-safe: create one per namespace and share it. The constructor does no I/O.
+    Durations are in seconds.
+
+    Args:
+        servers: The aggregators, as `HOST:PORT` or URLs. Default: `TALLY_SERVER`.
+        token: The bearer token. Default: the file `TALLY_TOKEN_FILE`, else `TALLY_TOKEN`.
+        ca: Use TLS and verify servers against this CA certificate (PEM). Default: `TALLY_CA`.
+        certificate: The client certificate for mutual TLS (PEM). Default: `TALLY_CERT`.
+        key: Its private key (PEM). Default: `TALLY_CERT_KEY`.
+        deadline: How long an increment is retried.
+        max_block: How long `record` waits for room in a full buffer.
+        max_buffered: The number of unacknowledged increments that the buffer holds.
+        linger: How long a batch waits for more increments.
+        exit_timeout: How long `close` and the interpreter's exit wait for the buffer.
+        on_failure: Receives each failed increment that has no future. Default: log it.
+    """
+
+    def __init__(
+        self,
+        servers: str | Sequence[str] | None = None,
+        namespace: str = "default",
+        *,
+        token: str | None = None,
+        ca: File | None = None,
+        certificate: File | None = None,
+        key: File | None = None,
+        deadline: float = 120.0,
+        max_block: float = 1.0,
+        max_buffered: int = 100_000,
+        linger: float = 0.005,
+        exit_timeout: float = 5.0,
+        on_failure: FailureHandler | None = None,
+    ) -> None:
+        super().__init__(namespace)
+        _check_range("deadline", deadline, 0.001, _MAX_DEADLINE)
+        _check_range("max_block", max_block, 0, _MAX_DEADLINE)
+        _check_range("max_buffered", max_buffered, 1, 2**31)
+        _check_range("linger", linger, 0, MAX_SPAN)
+        _check_range("exit_timeout", exit_timeout, 0, _MAX_DEADLINE)
+        self._credentials = Credentials(
+            token=token or _environment("TALLY_TOKEN"),
+            token_file=None if token else _environment("TALLY_TOKEN_FILE"),
+            ca=ca or _environment("TALLY_CA"),
+            certificate=certificate or _environment("TALLY_CERT"),
+            key=key or _environment("TALLY_CERT_KEY"),
+        )
+        if servers is None:
+            servers = _environment("TALLY_SERVER") or "127.0.0.1:7070"
+        addresses = servers.split(",") if isinstance(servers, str) else servers
+        if not addresses:
+            raise ValueError("servers: empty (expected: at least one address)")
+        tls = bool(self._credentials.ca or self._credentials.certificate)
+        self._servers = [Server.parse(address.strip(), tls) for address in addresses]
+        self._max_block = max_block
+        self._settings = Settings(
+            self._path, deadline, max_buffered, linger, exit_timeout, on_failure
+        )
+        self._reset()
+        _clients.add(self)
+
+    @property
+    def aio(self) -> AsyncClient:
+        """The same client with awaitable methods."""
+        return AsyncClient(self)
+
+    def record(
+        self,
+        metric: str,
+        key: str,
+        delta: int | Decimal | float = 1,
+        time: datetime | int | None = None,
+        event_id: str | UUID | None = None,
+        user: str | None = None,
+        labels: Mapping[str, str] | None = None,
+    ) -> None:
+        """Buffers an increment. A failure goes to `on_failure` or the log, and is never raised.
+
+        It never waits for the network, and waits for a full buffer for at most `max_block`.
+        """
+        increment = Increment(metric, key, delta, time, event_id, user, labels)
+        self._recorder.put(increment, None, monotonic(), self._max_block)
+
+    def try_record(
+        self,
+        metric: str,
+        key: str,
+        delta: int | Decimal | float = 1,
+        time: datetime | int | None = None,
+        event_id: str | UUID | None = None,
+        user: str | None = None,
+        labels: Mapping[str, str] | None = None,
+    ) -> bool:
+        """Like `record`, but returns false at once, without a report, if the buffer is full."""
+        increment = Increment(metric, key, delta, time, event_id, user, labels)
+        return self._recorder.offer(increment, None, monotonic(), 0)
+
+    def record_async(
+        self,
+        metric: str,
+        key: str,
+        delta: int | Decimal | float = 1,
+        time: datetime | int | None = None,
+        event_id: str | UUID | None = None,
+        user: str | None = None,
+        labels: Mapping[str, str] | None = None,
+    ) -> Future[Outcome]:
+        """Like `record`, but only the returned future receives the outcome or the error."""
+        increment = Increment(metric, key, delta, time, event_id, user, labels)
+        future = OutcomeFuture(self._recorder.callbacks)
+        self._recorder.put(increment, future, monotonic(), self._max_block)
+        return future
+
+    def flush(self, timeout: float | None = None) -> bool:
+        """Waits until all earlier increments have an outcome, and their callbacks have run.
+
+        Returns false after `timeout`, which defaults to slightly more than the deadline.
+        """
+        limit = self._settings.deadline + 15 if timeout is None else timeout
+        return self._recorder.flush(monotonic() + limit)
+
+    def close(self, timeout: float | None = None) -> None:
+        """Flushes for `timeout` or `exit_timeout`, fails the rest, and stops the threads."""
+        self._recorder.close(self._settings.exit_timeout if timeout is None else timeout)
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def _call(self, method: str, path: str, body: bytes | None, timeout: float) -> Any:
+        return self._transport.call(method, path, body, timeout)
+
+    def _reset(self) -> None:
+        self._transport = Transport(self._servers, self._credentials)
+        self._recorder = Recorder(self._settings, self._transport)
+
+
+class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[str, Any]]]):
+    """A view of a `Client` that never blocks the event loop. Queries use the default executor."""
+
+    def __init__(self, client: Client) -> None:
+        super().__init__(client.namespace)
+        self._client = client
+
+    async def record(
+        self,
+        metric: str,
+        key: str,
+        delta: int | Decimal | float = 1,
+        time: datetime | int | None = None,
+        event_id: str | UUID | None = None,
+        user: str | None = None,
+        labels: Mapping[str, str] | None = None,
+    ) -> Outcome:
+        """Records an increment, and returns its outcome or raises a `TallyringError`.
+
+        Cancellation does not withdraw the increment. A failure then goes to `on_failure`.
+        """
+        increment = Increment(metric, key, delta, time, event_id, user, labels)
+        recorder = self._client._recorder
+        future = OutcomeFuture(recorder.callbacks)
+        loop = asyncio.get_running_loop()
+        done = asyncio.Event()
+
+        def wake(_: object) -> None:
+            with contextlib.suppress(RuntimeError):  # The loop is closed.
+                loop.call_soon_threadsafe(done.set)
+
+        def report(_: object) -> None:
+            if isinstance(error := future.exception(), TallyringError):
+                recorder.reporter.report(increment, error)
+
+        future.add_inline_callback(wake)
+        try:
+            await self._put(increment, future)
+            await done.wait()
+        except asyncio.CancelledError:
+            future.add_inline_callback(report)
+            raise
+        return future.result()
+
+    async def flush(self, timeout: float | None = None) -> bool:
+        """See `Client.flush`."""
+        return await asyncio.to_thread(self._client.flush, timeout)
+
+    async def close(self, timeout: float | None = None) -> None:
+        """See `Client.close`."""
+        await asyncio.to_thread(self._client.close, timeout)
+
+    async def _put(self, increment: Increment, future: OutcomeFuture) -> None:
+        recorder = self._client._recorder
+        called = monotonic()
+        buffered = False
+        try:
+            # Polls, because waiting threads would exhaust the executor during an outage.
+            while not (buffered := recorder.offer(increment, future, called, 0)):
+                if monotonic() >= called + self._client._max_block:
+                    break
+                await asyncio.sleep(0.02)
+        finally:
+            if not buffered:
+                recorder.put(increment, future, called, 0)
+
+    async def _call(self, method: str, path: str, body: bytes | None, timeout: float) -> Any:
+        call = asyncio.to_thread(self._client._call, method, path, body, timeout)
+        try:
+            # The margin lets the transport's error, which names the cause, arrive first.
+            return await asyncio.wait_for(call, timeout + 0.1)
+        except asyncio.TimeoutError:
+            raise TallyringError("DEADLINE", f"no result within {timeout:g} s") from None
+
+
+def _environment(name: str) -> str | None:
+    return os.environ.get(name) or None
+
+
+def _check_range(name: str, value: float, minimum: float, maximum: float) -> None:
+    if not minimum <= value <= maximum:
+        raise ValueError(f"{name}: {value} (expected: {minimum} to {maximum})")
+
+
+def _reset_after_fork() -> None:
+    """Gives the child new buffers, locks and connections. The parent sends what it buffered."""
+    for client in list(_clients):
+        client._transport.close_inherited()
+        client._reset()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_reset_after_fork)

@@ -1,0 +1,190 @@
+"""The query and definition routes, shared by the blocking and the asyncio client."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from decimal import Decimal
+from typing import Any, Generic, TypedDict, TypeVar, Union, cast
+from urllib.parse import quote, urlencode
+
+from ._model import encode_document
+
+Number = Union[int, Decimal]
+Parameter = Union[str, int, float, Decimal, datetime, Sequence[str], None]
+R = TypeVar("R")
+D = TypeVar("D")
+
+TIMEOUT = 15.0
+
+
+class Row(TypedDict, total=False):
+    """A key, label value or time step of a result. The query decides which fields it has."""
+
+    id: str
+    value: str
+    start: str
+    count: Number
+    rank: int
+    total: Number
+    score: Number
+    keys: int
+    included: dict[str, Number]
+    baseline_count: Number
+    baseline_mean: Number
+    compared: Result
+    compared_count: Number
+    by: str
+    items: list[Row]
+    rows: list[Row]
+    points: list[Row]
+    above: list[Row]
+    below: list[Row]
+
+
+class Result(Row, total=False):
+    """The response to a query, with its metadata. Decimal numbers are `Decimal`, never `float`."""
+
+    namespace: str
+    metric: str
+    total_count: Number
+    others: Number
+    unknown: Number
+    previous_rank: int
+    next_page_token: str
+    baseline_hours: int
+    baseline_weeks: int
+    baseline_start: str
+    cohorts: list[dict[str, Any]]
+    steps: list[dict[str, Any]]
+    resolution: str
+    note: str
+    unfiltered_metrics: list[str]
+    window: str
+    bucket: str
+    time_zone: str
+    end: str
+    wider: bool
+    as_of: str
+    final: bool
+    revision: int
+    exact: bool
+    scale: int
+    max_error: Number
+    standard_error: Number
+    since: str
+    ranges_total: int
+    ranges_included: int
+    ranges_outdated: int
+
+
+class Queries(ABC, Generic[R, D]):
+    """Maps methods to routes. `R` is a query's result and `D` a definition, or their awaitables.
+
+    Keyword arguments are the REST API's parameters. `timeout` is in seconds and includes retries.
+    """
+
+    def __init__(self, namespace: str) -> None:
+        self.namespace = namespace
+        self._path = "/v1/namespaces/" + quote(namespace, safe="")
+
+    def query(self, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
+        """Runs any query."""
+        return cast("R", self._post(f"{self._path}/query", parameters, timeout))
+
+    def top_k(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
+        """Returns the top `k` keys as `items`."""
+        return self._of(metric, "top-k", parameters, timeout)
+
+    def total(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
+        """Returns the sum over keys as `total`, or a breakdown `by` a label as `rows`."""
+        return self._of(metric, "total", parameters, timeout)
+
+    def count(
+        self, metric: str, key: str, *, timeout: float = TIMEOUT, **parameters: Parameter
+    ) -> R:
+        """Returns a key's `count`."""
+        return self._of(metric, "counts", {"key": key, **parameters}, timeout)
+
+    def counts(
+        self, metric: str, keys: Sequence[str], *, timeout: float = TIMEOUT, **parameters: Parameter
+    ) -> R:
+        """Returns the counts of several keys as `items`."""
+        return self.query(timeout=timeout, metric=metric, key=keys, **parameters)
+
+    def rank(
+        self, metric: str, key: str, *, timeout: float = TIMEOUT, **parameters: Parameter
+    ) -> R:
+        """Returns a key's `rank`."""
+        return self._of(metric, "ranks", {"key": key, **parameters}, timeout)
+
+    def ranking(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
+        """Returns one page of the ranking as `items`, and the `next_page_token`."""
+        return self._of(metric, "ranking", parameters, timeout)
+
+    def series(
+        self,
+        metric: str,
+        key: str | None = None,
+        *,
+        timeout: float = TIMEOUT,
+        **parameters: Parameter,
+    ) -> R:
+        """Returns a key's counts, or else the totals, for each `step` as `points`."""
+        return self._of(metric, "series", {"key": key, **parameters}, timeout)
+
+    def trending(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
+        """Returns the fastest-growing keys as `items`."""
+        return self._of(metric, "trending", parameters, timeout)
+
+    def cohorts(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
+        """Returns users by their first and later active steps as `cohorts`."""
+        return self._of(metric, "cohorts", parameters, timeout)
+
+    def funnel(
+        self, steps: Sequence[str], *, timeout: float = TIMEOUT, **parameters: Parameter
+    ) -> R:
+        """Returns the users who reached each of the metrics as `steps`."""
+        return self._get(f"{self._path}/funnel", {"steps": steps, **parameters}, timeout)
+
+    def create_namespace(
+        self,
+        name: str,
+        metrics: Sequence[str | Mapping[str, object]],
+        *,
+        timeout: float = TIMEOUT,
+        **settings: Parameter,
+    ) -> D:
+        """Creates a namespace, unless it exists with this definition. Returns the definition."""
+        body = {"name": name, "metrics": metrics, **settings}
+        return cast("D", self._post("/v1/namespaces", body, timeout))
+
+    def create_metric(self, name: str, *, timeout: float = TIMEOUT, **settings: Parameter) -> D:
+        """Creates a metric in the client's namespace. Returns the namespace's definition."""
+        body = {"name": name, **settings}
+        return cast("D", self._post(f"{self._path}/metrics", body, timeout))
+
+    @abstractmethod
+    def _call(self, method: str, path: str, body: bytes | None, timeout: float) -> Any:
+        """Sends a request, and returns its JSON document as `R` or `D`."""
+
+    def _post(self, path: str, body: Mapping[str, object], timeout: float) -> Any:
+        return self._call("POST", path, encode_document(body).encode(), timeout)
+
+    def _of(self, metric: str, route: str, parameters: dict[str, Parameter], timeout: float) -> R:
+        path = f"{self._path}/metrics/{quote(metric, safe='')}/{route}"
+        return self._get(path, parameters, timeout)
+
+    def _get(self, path: str, parameters: dict[str, Parameter], timeout: float) -> R:
+        pairs = {name: _text(value) for name, value in parameters.items() if value is not None}
+        target = f"{path}?{urlencode(pairs, quote_via=quote)}"
+        return cast("R", self._call("GET", target, None, timeout))
+
+
+def _text(value: Parameter) -> str:
+    if isinstance(value, str):
+        return value
+    if isinstance(value, datetime):
+        return value.isoformat()
+    return ",".join(value) if isinstance(value, Sequence) else encode_document(value)

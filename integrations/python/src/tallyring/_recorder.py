@@ -1,0 +1,268 @@
+"""Buffers increments and sends them in the background."""
+
+from __future__ import annotations
+
+import atexit
+import os
+import sys
+import threading
+from time import monotonic
+from typing import NamedTuple
+from uuid import uuid4
+
+from ._batch import MAX_SPAN, Batch, RequestId
+from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter
+from ._model import Increment, TallyringError, encode_increment
+from ._transport import Response, Transport, backoff
+
+_SENDERS = 4
+_ATTEMPT_TIMEOUT = 10.0
+_MIN_CALLBACK_GRACE = 1.0
+
+_running: set[Recorder] = set()
+
+
+class Settings(NamedTuple):
+    path: str
+    deadline: float
+    max_buffered: int
+    linger: float
+    exit_timeout: float
+    on_failure: FailureHandler | None
+
+
+class Recorder:
+    """Owns the buffer and the threads of one client in one process.
+
+    The threads start with the first increment. No thread holds the lock during network I/O. The
+    lock is reentrant, so that a signal handler can call `close`.
+    """
+
+    def __init__(self, settings: Settings, transport: Transport) -> None:
+        self.settings = settings
+        # Holds a whole buffer that expires at once, in addition to a backlog of rejections.
+        self.reporter = Reporter(settings.on_failure, settings.max_buffered + 100_000)
+        self.callbacks = CallbackQueue("tallyring-callbacks", self.reporter.tick)
+        self._transport = transport
+        self._lock = threading.RLock()
+        self._work = threading.Condition(self._lock)
+        self._progress = threading.Condition(self._lock)
+        self._batches: dict[Batch, None] = {}  # An ordered set.
+        self._open: Batch | None = None
+        # Each range retains a UUID for an hour, so batches take turns with as few as possible.
+        self._free_ids: list[RequestId] = []
+        self._buffered = 0
+        self._failures = 0
+        self._paused_until = 0.0
+        self._last_error: TallyringError | None = None
+        self._started = False
+        self._closed = False
+
+    def offer(
+        self, increment: Increment, future: OutcomeFuture | None, called: float, max_block: float
+    ) -> bool:
+        """Buffers an increment or fails it. Returns false, and does neither, if it is full."""
+        if not self._started:
+            self._start()
+        try:
+            event = encode_increment(increment)
+            if increment.labels:  # The caller may reuse its mapping before a failure is reported.
+                increment = increment._replace(labels=dict(increment.labels))
+            with self._lock:
+                if not self._has_room() and not self._progress.wait_for(self._has_room, max_block):
+                    return False
+                if self._closed:
+                    raise TallyringError("CLIENT_CLOSED", "the client is closed; create a new one")
+                batch = self._open
+                if batch is None or not batch.accepts(called):
+                    batch = self._open = Batch(called, self.reporter)
+                    self._batches[batch] = None
+                    self._work.notify()
+                batch.add(increment, event, future)
+                self._buffered += 1
+        except TallyringError as error:
+            self._fail(increment, future, error.with_traceback(None))
+        return True
+
+    def put(
+        self, increment: Increment, future: OutcomeFuture | None, called: float, max_block: float
+    ) -> None:
+        """Like `offer`, but fails the increment if the buffer stays full."""
+        if not self.offer(increment, future, called, max_block):
+            message = (
+                f"the buffer holds {self.settings.max_buffered} increments; check the cluster,"
+                " or raise max_buffered or max_block"
+            )
+            self._fail(increment, future, TallyringError("BUFFER_FULL", message))
+
+    def flush(self, deadline: float) -> bool:
+        done = self._await_batches(deadline) and self._await_callbacks(deadline)
+        self.reporter.log_suppressed()
+        return done
+
+    def close(self, timeout: float) -> None:
+        with self._lock:
+            self._closed = True
+            self._progress.notify_all()
+        self._await_batches(monotonic() + timeout)
+        with self._lock:
+            for batch in list(self._batches):
+                self._abandon(batch, "CLIENT_CLOSED", "the client closed before an acknowledgement")
+            self._work.notify_all()
+        self._await_callbacks(monotonic() + max(timeout, _MIN_CALLBACK_GRACE))
+        self.callbacks.close()
+        self.reporter.close()
+        self._transport.close()
+        _running.discard(self)
+
+    def _has_room(self) -> bool:
+        return self._buffered < self.settings.max_buffered or self._closed
+
+    def _fail(
+        self, increment: Increment, future: OutcomeFuture | None, error: TallyringError
+    ) -> None:
+        if future:
+            future.set_exception(error)
+        else:
+            self.reporter.report(increment, error)
+
+    def _start(self) -> None:
+        with self._lock:
+            if self._started or self._closed:
+                return
+            self._started = True
+            try:
+                self.reporter.queue.thread.start()
+                self.callbacks.thread.start()
+                for _ in range(_SENDERS):
+                    threading.Thread(target=self._run, name="tallyring-sender", daemon=True).start()
+            except RuntimeError:  # The interpreter is shutting down, or has no threads left.
+                self.close(0)
+                return
+            _running.add(self)
+        # A multiprocessing worker ends with os._exit, which skips atexit but not these finalizers.
+        if multiprocessing_util := sys.modules.get("multiprocessing.util"):
+            import multiprocessing
+
+            if multiprocessing.parent_process():
+                multiprocessing_util.Finalize(None, _close_all, exitpriority=0)
+
+    def _await_batches(self, deadline: float) -> bool:
+        with self._lock:
+            self._open = None
+            self._work.notify()
+            earlier = set(self._batches)
+            return self._progress.wait_for(
+                lambda: earlier.isdisjoint(self._batches), deadline - monotonic()
+            )
+
+    def _await_callbacks(self, deadline: float) -> bool:
+        return self.reporter.queue.drain(deadline) and self.callbacks.drain(deadline)
+
+    def _run(self) -> None:
+        while batch := self._claim():
+            self._send(batch)
+
+    def _claim(self) -> Batch | None:
+        """Waits for the batch that has been due longest. Returns None once closed and empty."""
+        with self._lock:
+            while self._batches or not self._closed:
+                now = monotonic()
+                waiting = [batch for batch in self._batches if not batch.claimed]
+                if not waiting:
+                    self._work.wait()
+                    continue
+                oldest = min(waiting, key=lambda batch: batch.created)
+                expiry = oldest.created + self.settings.deadline
+                if now >= expiry:
+                    message = f"no acknowledgement within {self.settings.deadline:g} s"
+                    self._abandon(oldest, "DEADLINE", message)
+                    continue
+                batch = min(waiting, key=self._due)
+                due = max(self._due(batch), self._paused_until)
+                if now < due:
+                    self._work.wait(min(due, expiry) - now)
+                    continue
+                if batch is self._open:
+                    self._open = None
+                batch.claimed = True
+                self._work.notify()
+                return batch
+            return None
+
+    def _due(self, batch: Batch) -> float:
+        if batch is not self._open:
+            return batch.due
+        # Batches grow while an earlier one is pending, so a slow server gets fewer requests.
+        return batch.created + (self.settings.linger if len(self._batches) == 1 else MAX_SPAN)
+
+    def _send(self, batch: Batch) -> None:
+        deadline = min(batch.created + self.settings.deadline, monotonic() + _ATTEMPT_TIMEOUT)
+        connection = self._transport.connect(deadline)
+        if isinstance(connection, Response):
+            with self._lock:
+                self._conclude(batch, connection, has_rows=False)
+            return
+        with self._lock:
+            if batch.settled:  # `close` has reported it as not counted.
+                connection.http.close()
+                return
+            batch.in_flight = True
+            request_id = batch.request_id = batch.request_id or self._take_id()
+        body = b"[" + b",".join(batch.events) + b"]"
+        age = round((monotonic() - batch.created) * 1000)
+        query = f"partial=true&age_ms={age}&sequence={request_id.sequence}"
+        path = f"{self.settings.path}/events?{query}"
+        connection.headers["tallyring-request-id"] = request_id.uuid
+        response = self._transport.exchange(connection, "POST", path, body, deadline)
+        with self._lock:
+            self._conclude(batch, response, batch.apply(response))
+
+    def _take_id(self) -> RequestId:
+        return self._free_ids.pop() if self._free_ids else RequestId(str(uuid4()), 0)
+
+    def _conclude(self, batch: Batch, response: Response, has_rows: bool) -> None:
+        """Removes a batch after an attempt, or schedules its retry."""
+        batch.claimed = False
+        if not response.retryable:
+            self._failures = 0
+            self._last_error = None
+            batch.abandon(response.error())
+        if batch.settled:
+            self._remove(batch)
+            return
+        self._last_error = response.error()
+        if has_rows and response.status != 429:
+            # Only some ranges are unavailable, so other batches continue.
+            batch.failures += 1
+            batch.due = monotonic() + max(response.retry_after, backoff(batch.failures))
+        else:
+            self._failures += 1
+            resume = monotonic() + max(response.retry_after, backoff(self._failures))
+            self._paused_until = max(self._paused_until, resume)
+
+    def _abandon(self, batch: Batch, reason: str, message: str) -> None:
+        if self._last_error:
+            message += f"; last error: {self._last_error}"
+        batch.abandon(TallyringError(reason, message))
+        self._remove(batch)
+
+    def _remove(self, batch: Batch) -> None:
+        if batch is self._open:
+            self._open = None
+        if batch in self._batches:
+            del self._batches[batch]
+            self._buffered -= len(batch.events)
+            if used := batch.request_id:
+                self._free_ids.append(RequestId(used.uuid, used.sequence + 1))
+            self._progress.notify_all()
+
+
+@atexit.register
+def _close_all() -> None:
+    for recorder in list(_running):
+        recorder.close(recorder.settings.exit_timeout)
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_running.clear)

@@ -1,0 +1,257 @@
+"""HTTP connections to the aggregators."""
+
+from __future__ import annotations
+
+import json
+import os
+import random
+import selectors
+import socket
+import ssl
+import weakref
+from collections import deque
+from collections.abc import Sequence
+from decimal import Decimal
+from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from pathlib import Path
+from time import monotonic, sleep
+from typing import Any, NamedTuple, Union
+from urllib.parse import urlsplit
+
+from ._model import TallyringError
+
+File = Union[str, "os.PathLike[str]"]
+
+_CONNECT_TIMEOUT = 3.0
+_MAX_RETRY_AFTER = 60.0
+# Does not consume numbers from a generator that the application has seeded.
+_random = random.SystemRandom()
+
+
+def backoff(failures: int) -> float:
+    """Returns a jittered delay that doubles from 50 ms to 1 s."""
+    return min(1.0, 0.05 * 2.0 ** min(failures - 1, 5)) * _random.uniform(0.5, 1.0)
+
+
+class Server(NamedTuple):
+    host: str
+    port: int
+    tls: bool
+
+    @staticmethod
+    def parse(address: str, tls: bool) -> Server:
+        """Parses `HOST:PORT`, which uses TLS if `tls` is set, or a URL."""
+        message = f"servers: {address!r} (expected: HOST:PORT, or an http or https URL)"
+        try:
+            url = urlsplit(address if "://" in address else "//" + address)
+            port = url.port or {"": 7070, "http": 80, "https": 443}.get(url.scheme, 0)
+        except ValueError:
+            raise ValueError(message) from None
+        if url.scheme not in ("", "http", "https") or not url.hostname or url.path.strip("/"):
+            raise ValueError(message)
+        return Server(url.hostname, port, url.scheme == "https" if url.scheme else tls)
+
+
+class Credentials(NamedTuple):
+    token: str | None
+    token_file: File | None
+    ca: File | None
+    certificate: File | None
+    key: File | None
+
+
+class Response(NamedTuple):
+    """The result of one attempt. The status is 0 if no response arrived."""
+
+    status: int
+    document: dict[str, Any]
+    retry_after: float = 0.0
+
+    @property
+    def retryable(self) -> bool:
+        return self.status in (0, 429, 502, 503, 504) or self.document.get("reason") == "NOT_OWNER"
+
+    def error(self) -> TallyringError:
+        fallback = "UNAVAILABLE" if self.retryable else "BAD_RESPONSE"
+        message = f"HTTP {self.status} is not a response of Tallyring; check the server's address"
+        return TallyringError(
+            self.document.get("reason", fallback), self.document.get("message", message)
+        )
+
+
+class Connection(NamedTuple):
+    """A connection that one thread has borrowed for one request."""
+
+    server: Server
+    http: HTTPConnection
+    headers: dict[str, str]
+
+
+class Transport:
+    """Pools keep-alive connections, and rotates to the next server after a failure.
+
+    Thread-safe without locks: it shares only deques and single assignments.
+    """
+
+    def __init__(self, servers: Sequence[Server], credentials: Credentials) -> None:
+        self._servers = servers
+        self._credentials = credentials
+        self._current = _random.randrange(len(servers))
+        self._idle: dict[Server, deque[HTTPConnection]] = {server: deque() for server in servers}
+        self._sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+        self._tls: ssl.SSLContext | None = None
+        self._closed = False
+
+    def call(self, method: str, path: str, body: bytes | None, timeout: float) -> dict[str, Any]:
+        """Sends an idempotent request, and retries it until the timeout."""
+        deadline = monotonic() + timeout
+        failures = 0
+        while True:
+            connection = self.connect(deadline)
+            if isinstance(connection, Response):
+                response = connection
+            else:
+                response = self.exchange(connection, method, path, body, deadline)
+            if 200 <= response.status < 300 and response.document:
+                return response.document
+            error = response.error()
+            if not response.retryable or error.reason == "BAD_CREDENTIALS":
+                raise error
+            failures += 1
+            delay = max(response.retry_after, backoff(failures))
+            if monotonic() + delay >= deadline:
+                raise TallyringError(
+                    "DEADLINE", f"no result within {timeout:g} s; last error: {error}"
+                )
+            sleep(delay)
+
+    def connect(self, deadline: float) -> Connection | Response:
+        """Borrows a connection, or returns the failure. It sends no request."""
+        server = self._servers[self._current]
+        try:
+            headers = self._headers()
+            tls = self._tls_context() if server.tls else None
+        except (OSError, ValueError) as cause:
+            return self._failure(server, "BAD_CREDENTIALS", "cannot load credentials for", cause)
+        try:
+            http = self._reuse(server) or self._open(server, tls, deadline)
+        except ssl.SSLCertVerificationError as cause:
+            return self._failure(server, "BAD_CREDENTIALS", "cannot verify", cause)
+        except (OSError, HTTPException, ValueError) as cause:
+            return self._failure(server, "UNAVAILABLE", "cannot connect to", cause)
+        return Connection(server, http, headers)
+
+    def exchange(
+        self, connection: Connection, method: str, path: str, body: bytes | None, deadline: float
+    ) -> Response:
+        """Sends one request, and returns the connection to the pool."""
+        server, http, headers = connection
+        sock = http.sock
+        try:
+            sock.settimeout(_remaining(deadline))
+            http.request(method, path, body, headers)
+            sock.settimeout(_remaining(deadline))
+            with http.getresponse() as reply:
+                content = bytearray()
+                while not reply.isclosed() and reply.length != 0:
+                    sock.settimeout(_remaining(deadline))
+                    chunk = reply.read1(1 << 20)
+                    if not chunk and reply.length:
+                        raise HTTPException("the response is truncated")
+                    content += chunk
+        except (OSError, HTTPException) as cause:
+            http.close()
+            return self._failure(server, "UNAVAILABLE", "no response from", cause)
+        if http.sock is not None:
+            self._idle[server].append(http)
+        if self._closed:
+            self.close()
+        delay = reply.getheader("retry-after", "")
+        retry_after = min(float(delay), _MAX_RETRY_AFTER) if delay.isdecimal() else 0
+        response = Response(reply.status, _parse(content), retry_after)
+        if response.retryable:
+            self._rotate(server)
+        return response
+
+    def close(self) -> None:
+        """Closes the idle connections, and each borrowed one when it is returned."""
+        self._closed = True
+        for server in self._servers:
+            while http := self._reuse(server):
+                http.close()
+
+    def close_inherited(self) -> None:
+        """Closes a forked child's file descriptors, which leaves the parent's connections open."""
+        for sock in list(self._sockets):
+            # HTTPConnection.close would wait for a buffer lock that a parent's thread held.
+            if sock.fileno() >= 0:
+                os.close(sock.detach())
+
+    def _reuse(self, server: Server) -> HTTPConnection | None:
+        while True:
+            try:
+                http = self._idle[server].pop()
+            except IndexError:
+                return None
+            # A readable idle socket was closed by the server. A write on it would be in doubt.
+            with selectors.DefaultSelector() as selector:
+                selector.register(http.sock, selectors.EVENT_READ)
+                if not selector.select(0):
+                    return http
+            http.close()
+
+    def _open(self, server: Server, tls: ssl.SSLContext | None, deadline: float) -> HTTPConnection:
+        timeout = min(_CONNECT_TIMEOUT, _remaining(deadline))
+        if tls:
+            http: HTTPConnection = HTTPSConnection(
+                server.host, server.port, timeout=timeout, context=tls
+            )
+        else:
+            http = HTTPConnection(server.host, server.port, timeout=timeout)
+        http.connect()
+        self._sockets.add(http.sock)
+        return http
+
+    def _headers(self) -> dict[str, str]:
+        headers = {"content-type": "application/json"}
+        token = self._credentials.token
+        if self._credentials.token_file:
+            token = Path(self._credentials.token_file).read_text("utf-8")
+        if token := (token or "").strip():
+            if not (token.isascii() and token.isprintable()):
+                raise ValueError("token: invalid characters (expected: printable ASCII)")
+            headers["authorization"] = f"Bearer {token}"
+        return headers
+
+    def _tls_context(self) -> ssl.SSLContext:
+        if self._tls is None:
+            context = ssl.create_default_context(cafile=self._credentials.ca)
+            if self._credentials.certificate:
+                context.load_cert_chain(self._credentials.certificate, self._credentials.key)
+            self._tls = context
+        return self._tls
+
+    def _failure(self, server: Server, reason: str, action: str, cause: Exception) -> Response:
+        self._rotate(server)
+        message = f"{action} {server.host}:{server.port}: {cause}"
+        return Response(0, {"reason": reason, "message": message})
+
+    def _rotate(self, failed: Server) -> None:
+        current = self._current
+        if self._servers[current] == failed:
+            self._current = (current + 1) % len(self._servers)
+
+
+def _remaining(deadline: float) -> float:
+    remaining = deadline - monotonic()
+    if remaining <= 0:
+        raise TimeoutError("timed out")
+    return remaining
+
+
+def _parse(content: bytearray) -> dict[str, Any]:
+    try:
+        document = json.loads(content, parse_float=Decimal)
+    except ValueError:
+        return {}
+    return document if isinstance(document, dict) else {}

@@ -1,0 +1,93 @@
+"""Runs the commands of the cross-language client scenarios, which arrive on standard input.
+
+Usage: driver.py SERVER NAMESPACE DEADLINE_MS MAX_BUFFERED MAX_BLOCK_MS EXIT_TIMEOUT_MS
+"""
+
+import os
+import sys
+import threading
+from decimal import Decimal
+from functools import partial
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "src"))
+
+from tallyring import Client, TallyringError  # noqa: E402
+
+output_lock = threading.Lock()
+
+
+def emit(*fields):
+    with output_lock:
+        print(*fields, sep="\t", flush=True)
+
+
+def emit_failure(key, error):
+    emit("in_doubt" if error.in_doubt else "failed", key, error.reason)
+
+
+def emit_outcome(key, future):
+    try:
+        emit("counted" if future.result() == "applied" else "duplicate", key)
+    except TallyringError as error:
+        emit_failure(key, error)
+
+
+def record_inner(client, metric, key, delta, outer):
+    if outer.exception() is None:
+        emit_outcome(key + "-inner", client.record_async(metric, key + "-inner", delta))
+    emit_outcome(key, outer)
+
+
+def record(client, command, metric, key, delta, event_id=""):
+    arguments = (metric, key, Decimal(delta), None, event_id or None)
+    if command == "record":
+        client.record(*arguments)
+    elif command == "try":
+        if not client.try_record(*arguments):
+            emit("dropped", key)
+    elif command == "await":
+        client.record_async(*arguments).add_done_callback(partial(emit_outcome, key))
+    elif command == "nested":
+        callback = partial(record_inner, client, metric, key, Decimal(delta))
+        client.record_async(*arguments).add_done_callback(callback)
+    else:
+        raise ValueError(f"unknown command: {command}")
+
+
+def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeout_ms):
+    def on_failure(increment, error):
+        emit_failure(increment.key, error)
+
+    sys.stdin.reconfigure(encoding="utf-8")
+    sys.stdout.reconfigure(encoding="utf-8")
+    client = Client(
+        server,
+        namespace,
+        deadline=int(deadline_ms) / 1000,
+        max_buffered=int(max_buffered),
+        max_block=int(max_block_ms) / 1000,
+        exit_timeout=int(exit_timeout_ms) / 1000,
+        on_failure=None if os.environ.get("DRIVER_NO_HANDLER") == "1" else on_failure,
+    )
+    emit("ready")
+    for line in sys.stdin:
+        command, *fields = line.rstrip("\r\n").split("\t")
+        if command == "exit":
+            return
+        if command == "ping":
+            emit("pong")
+        elif command == "flush":
+            emit("flushed" if client.flush() else "flush timed out")
+        elif command == "count":
+            try:
+                emit("count", fields[1], f"{Decimal(client.count(*fields)['count']):f}")
+            except TallyringError as error:
+                emit_failure(fields[1], error)
+        else:
+            record(client, command, *fields)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,98 @@
+"""Tests queries, definitions and configuration against a fake server."""
+
+import asyncio
+import os
+import tempfile
+from datetime import datetime, timezone
+from decimal import Decimal
+
+from fake_server import LOSE_RESPONSE, ClientTestCase
+from tallyring import Client, TallyringError
+from tallyring._transport import Server
+
+
+class QueryTest(ClientTestCase):
+    def test_each_query_uses_its_route(self):
+        client = self.client()
+        start = datetime(2024, 5, 2, tzinfo=timezone.utc)
+        client.top_k("m", k=3, where=["a=b", "c>1"], zeros=True, at=None)
+        client.total("m", start=start)
+        client.count("m", "a/../b +")
+        client.rank("m", "a")
+        client.ranking("m")
+        client.series("m", step="day")
+        client.trending("m", min_count=Decimal("0.10"))
+        client.cohorts("m")
+        client.funnel(["view", "buy"])
+        prefix = len("/v1/namespaces/default/")
+        self.assertEqual(
+            [(request.path[prefix:], request.parameters) for request in self.server.requests],
+            [
+                ("metrics/m/top-k", {"k": "3", "where": "a=b,c>1", "zeros": "true"}),
+                ("metrics/m/total", {"start": "2024-05-02T00:00:00+00:00"}),
+                ("metrics/m/counts", {"key": "a/../b +"}),
+                ("metrics/m/ranks", {"key": "a"}),
+                ("metrics/m/ranking", {}),
+                ("metrics/m/series", {"step": "day"}),
+                ("metrics/m/trending", {"min_count": "0.10"}),
+                ("metrics/m/cohorts", {}),
+                ("funnel", {"steps": "view,buy"}),
+            ],
+        )
+        self.assertEqual(len({request.client_port for request in self.server.requests}), 1)
+
+    def test_bodies_have_exact_numbers(self):
+        client = self.client(namespace="shop")
+        minimum = Decimal("-92233720368547758.07")
+        client.create_namespace("shop", ["views", {"name": "sales", "scale": 2}], lateness="5m")
+        client.create_metric("balance", minimum=minimum)
+        client.counts("views", ["a", "b"])
+        metrics = ["views", {"name": "sales", "scale": 2}]
+        self.assertEqual(
+            [(request.path, request.body) for request in self.server.requests],
+            [
+                ("/v1/namespaces", {"name": "shop", "metrics": metrics, "lateness": "5m"}),
+                ("/v1/namespaces/shop/metrics", {"name": "balance", "minimum": minimum}),
+                ("/v1/namespaces/shop/query", {"metric": "views", "key": ["a", "b"]}),
+            ],
+        )
+
+    def test_retries_and_returns_exact_numbers(self):
+        document = '{"count":92233720368547758.07,"total":9223372036854775807}'
+        self.server.script += [LOSE_RESPONSE, (503, {}), (200, document)]
+        self.assertEqual(
+            asyncio.run(self.client().aio.count("sales", "lamp")),
+            {"count": Decimal("92233720368547758.07"), "total": 2**63 - 1},
+        )
+
+    def test_errors_have_a_reason(self):
+        self.server.script += [(404, {"reason": "METRIC_NOT_FOUND"}), (200, "<html>")]
+        for reason in "METRIC_NOT_FOUND", "BAD_RESPONSE":
+            self.assertEqual(self.reason(self.client()), reason)
+        self.server.resumed.clear()
+        self.assertEqual(self.reason(self.client(), timeout=0.05), "DEADLINE")
+
+    def test_invalid_credentials_fail_at_once(self):
+        self.assertEqual(self.reason(self.client(ca="missing.pem")), "BAD_CREDENTIALS")
+        self.assertEqual(self.reason(self.client(token="a\nb")), "BAD_CREDENTIALS")
+        self.assertEqual(self.server.requests, [])
+
+    def test_the_environment_provides_defaults(self):
+        with tempfile.NamedTemporaryFile("w") as token:
+            print("from-file", file=token, flush=True)
+            os.environ.update(TALLY_SERVER=self.server.address, TALLY_TOKEN_FILE=token.name)
+            with Client() as client:
+                client.total("clicks")
+        self.assertEqual(self.server.requests[0].headers["authorization"], "Bearer from-file")
+
+    def test_parses_addresses(self):
+        self.assertEqual(Server.parse("a.example", True), ("a.example", 7070, True))
+        self.assertEqual(Server.parse("[::1]:80", False), ("::1", 80, False))
+        self.assertEqual(Server.parse("https://a.example/", False), ("a.example", 443, True))
+        for address in "", "a:b", "ftp://a", "http://a/path":
+            self.assertRaises(ValueError, Server.parse, address, False)
+
+    def reason(self, client, **options):
+        with self.assertRaises(TallyringError) as raised:
+            client.total("clicks", **options)
+        return raised.exception.reason
