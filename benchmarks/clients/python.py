@@ -26,7 +26,7 @@ def throughput(server, increments):
         client.create_namespace(NAMESPACE, ["clicks"])
 
         def total():
-            return sum(item["count"] for item in client.counts("clicks", KEYS)["items"])
+            return client.query(metric="clicks", key=KEYS)["total"]
 
         before = total()
         start = perf_counter()

@@ -46,7 +46,7 @@ class QueryTest(ClientTestCase):
         minimum = Decimal("-92233720368547758.07")
         client.create_namespace("shop", ["views", {"name": "sales", "scale": 2}], lateness="5m")
         client.create_metric("balance", minimum=minimum)
-        client.counts("views", ["a", "b"])
+        client.query(metric="views", key=["a", "b"])
         metrics = ["views", {"name": "sales", "scale": 2}]
         self.assertEqual(
             [(request.path, request.body) for request in self.server.requests],

@@ -52,7 +52,7 @@ class Result(Row, total=False):
     others: Number
     unknown: Number
     previous_rank: int
-    next_page_token: str
+    next_page_token: str | None
     baseline_hours: int
     baseline_weeks: int
     baseline_start: str
@@ -106,12 +106,6 @@ class Queries(ABC, Generic[R, D]):
     ) -> R:
         """Returns a key's `count`."""
         return self._of(metric, "counts", {"key": key, **parameters}, timeout)
-
-    def counts(
-        self, metric: str, keys: Sequence[str], *, timeout: float = TIMEOUT, **parameters: Parameter
-    ) -> R:
-        """Returns the counts of several keys as `items`."""
-        return self.query(timeout=timeout, metric=metric, key=keys, **parameters)
 
     def rank(
         self, metric: str, key: str, *, timeout: float = TIMEOUT, **parameters: Parameter
