@@ -56,6 +56,12 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <directory>target/proto-imports</directory>
+      <outputDirectory>proto/src/main/protobuf</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>target/completion</directory>
       <outputDirectory>completion</outputDirectory>
       <fileMode>0644</fileMode>

@@ -57,6 +57,12 @@ public final class Scenes {
 
   /** Runs all blocks in one shell at the project root, and compares every output line. */
   public void run(Processes processes, Map<String, String> environment) throws IOException {
+    run(processes, BuildPaths.root(), environment);
+  }
+
+  /** Runs all blocks in one shell in the given directory, and compares every output line. */
+  void run(Processes processes, Path directory, Map<String, String> environment)
+      throws IOException {
     StringBuilder script =
         new StringBuilder("trap '[ -z \"$cluster\" ] || kill -9 $cluster 2>/dev/null' EXIT\n");
     scenes.forEach(
@@ -66,7 +72,7 @@ public final class Scenes {
     Map<String, String> all = new HashMap<>(environment);
     all.put("TMPDIR", processes.directory().toString());
 
-    TallyProcess bash = processes.startScript(file, BuildPaths.root(), all);
+    TallyProcess bash = processes.startScript(file, directory, all);
 
     assertThat(bash.awaitExit(TIMEOUT)).as(bash.stderr()).isZero();
     String[] printed = bash.stdout().split(END, -1);
