@@ -26,7 +26,7 @@ class RecordTest(ClientTestCase):
         expected = {
             "metric": "sales",
             "key": 'é"',
-            "delta": delta,
+            "delta": "92233720368547758.07",
             "time": "2024-05-02T10:00:00Z",
             "event_id": "00000000-0000-0000-0000-000000000001",
             "user": "ada",

@@ -113,7 +113,7 @@ def _delta(delta: object) -> str:
     if isinstance(delta, Decimal) and delta.is_finite() and abs(delta.adjusted()) < 19:
         text = f"{delta:f}"
         if len(text) <= _MAX_DELTA_DIGITS:
-            return text
+            return f'"{text}"'  # The server rejects a large number that has a decimal point.
     message = f"delta: invalid {type(delta).__name__} (expected: a number that fits 64 bits)"
     raise TallyringError("BAD_DELTA", message)
 
