@@ -1,0 +1,30 @@
+import type { Amount } from "./increment.js";
+
+// Fields have the names of the REST API. Durations are strings such as "5m".
+
+export interface MetricOptions {
+  strategy?: "fixed_window" | "sliding_window" | "morris" | "heavy_hitters" | "distinct";
+  labels?: readonly string[];
+  /** The number of decimal places, 0 to 6. */
+  scale?: number;
+  minimum?: Amount;
+  bucket?: string;
+  horizon?: string;
+  base?: number;
+  map_size?: number;
+  log2_registers?: number;
+}
+
+export interface NamespaceOptions {
+  metrics?: readonly (string | (MetricOptions & { name: string }))[];
+  time_zone?: string;
+  lateness?: string;
+  retention?: string;
+  event_id_horizon?: string;
+  key_ttl?: string;
+  max_rate?: number;
+  max_keys?: number;
+  max_metrics?: number;
+  max_watchers?: number;
+  max_bytes_in_flight?: number;
+}

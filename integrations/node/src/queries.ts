@@ -1,0 +1,116 @@
+import type { Amount } from "./increment.js";
+
+// Parameters and results have the names of the REST API; docs/reference/queries.md defines them.
+
+/** A 64-bit integer or a decimal, as text so that it is never rounded. */
+export type Count = string;
+
+type List = string | readonly string[];
+type Period = "hour" | "day" | "week" | "month" | "quarter" | "year";
+
+/** The parameters of the query methods. The server rejects those that a query does not support. */
+export interface QueryParameters {
+  window?: Period | "all";
+  last?: string;
+  at?: string | Date;
+  start?: string | Date;
+  end?: string | Date;
+  align?: "around";
+  where?: List;
+  prefix?: string;
+  contains?: string;
+  filter_scope?: "all" | "metric";
+  by?: List;
+  step?: "bucket" | "minute" | Period;
+  include?: List;
+  score?: string;
+  keys?: boolean;
+  compare?: "period" | "week" | "year" | "previous";
+  k?: number;
+  order?: "asc" | "desc";
+  zeros?: boolean;
+  ties?: "equal";
+  neighbors?: number;
+  page_size?: number;
+  page_token?: string | undefined;
+  min_count?: Amount;
+  baseline_hours?: number;
+  require_complete?: boolean;
+}
+
+/** The general query. Without `by` or `step` it returns a total. */
+export interface Query extends QueryParameters {
+  metric?: string;
+  key?: List;
+  rank_of?: string;
+  trending?: boolean;
+  cohorts?: boolean;
+  steps?: List;
+}
+
+/** The values of a key or a group. Groups nest as label values, then time, then keys. */
+export interface Row {
+  /** The key. */
+  id?: string;
+  /** The label value. */
+  value?: string;
+  start?: string | null;
+  count?: Count;
+  rank?: number;
+  /** The sum; in a rank or a page, the number of ranked rows. */
+  total?: Count;
+  score?: number;
+  included?: Record<string, Count>;
+  keys?: Count;
+  compared?: Result;
+  compared_count?: Count;
+  baseline_count?: Count;
+  baseline_mean?: number;
+  by?: string;
+  rows?: Row[];
+  points?: Row[];
+  items?: Item[];
+  above?: Item[];
+  below?: Item[];
+}
+
+/** A ranked key. */
+export interface Item extends Row {
+  id: string;
+  count: Count;
+}
+
+/** A query's response, with its metadata on freshness, completeness and error bound. */
+export interface Result extends Row {
+  namespace?: string;
+  metric?: string;
+  window?: string;
+  end?: string | null;
+  bucket?: string;
+  time_zone?: string;
+  wider?: boolean;
+  as_of?: string;
+  final?: boolean;
+  revision?: Count;
+  exact?: boolean;
+  max_error?: Count;
+  standard_error?: number;
+  scale?: number;
+  since?: string;
+  ranges_total?: number;
+  ranges_included?: number;
+  ranges_outdated?: number;
+  note?: string;
+  unfiltered_metrics?: string[];
+  total_count?: Count;
+  others?: Count;
+  unknown?: Count;
+  previous_rank?: number;
+  next_page_token?: string;
+  baseline_hours?: number;
+  baseline_weeks?: number;
+  baseline_start?: string;
+  cohorts?: { start: string; users: Count; periods: { start: string; users: Count }[] }[];
+  resolution?: string;
+  steps?: { metric: string; users: Count; uncertain?: Count }[];
+}

@@ -1,0 +1,232 @@
+import { Batch, type Entry, MAX_SPAN } from "./batch.js";
+import { TallyringError } from "./error.js";
+import { type ExitHook, hasExited, listenForExit, setExitHook } from "./exit.js";
+import type { FailureReporter } from "./failure-reporter.js";
+import { type Attempt, backoff, type Transport } from "./transport.js";
+
+const MAX_IN_FLIGHT = 8;
+
+export interface RecorderSettings {
+  /** The namespace's route. */
+  path: string;
+  deadline: number;
+  maxBuffered: number;
+  linger: number;
+  exitTimeout: number;
+}
+
+/**
+ * Buffers increments in batches, and sends each batch until its increments have a result.
+ *
+ * All sending starts from one unreferenced timer, so `add` does no I/O. If the server as a whole
+ * fails, sending pauses, and then one batch probes it. If only some ranges fail, only the batch
+ * backs off.
+ */
+export class Recorder implements ExitHook {
+  readonly #transport: Transport;
+  readonly #reporter: FailureReporter;
+  readonly #settings: RecorderSettings;
+  /** The batches with undelivered results, oldest first. */
+  readonly #batches = new Set<Batch>();
+  /** For each waiting flush, the batches that it still waits for. */
+  readonly #flushes = new Map<() => void, Set<Batch>>();
+  #newest: Batch | undefined;
+  #buffered = 0;
+  #inFlight = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #wakeAt = Infinity;
+  /** Consecutive failures of the server as a whole. */
+  #failures = 0;
+  #pausedUntil = 0;
+  #lastError: TallyringError | undefined;
+  #exitTimer: NodeJS.Timeout | undefined;
+  /** Prevents endless flushing at exit if the failure handler records. */
+  #exitFlushFailed = false;
+
+  constructor(transport: Transport, reporter: FailureReporter, settings: RecorderSettings) {
+    this.#transport = transport;
+    this.#reporter = reporter;
+    this.#settings = settings;
+    listenForExit();
+  }
+
+  isFull(): boolean {
+    return this.#buffered >= this.#settings.maxBuffered;
+  }
+
+  /** Buffers an increment. The caller has checked that the buffer is not full. */
+  add(entry: Entry): void {
+    const now = performance.now();
+    let batch = this.#newest;
+    if (batch === undefined || batch.isSealed(now)) {
+      batch = this.#newest = new Batch(now, now + this.#settings.linger);
+      this.#batches.add(batch);
+      setExitHook(this, true);
+    }
+    batch.add(entry);
+    this.#buffered++;
+    if (batch.entries.length === 1 || (entry.waiter && batch.notBefore > now)) {
+      batch.notBefore = entry.waiter ? now : batch.notBefore;
+      this.#wake(batch.notBefore);
+    }
+  }
+
+  /** Calls `done` when the results of all earlier increments are delivered. Returns a cancel function. */
+  flush(done: () => void): () => void {
+    if (this.#batches.size === 0) {
+      done();
+    } else {
+      this.#flushes.set(done, new Set(this.#batches));
+      this.#sendNow();
+    }
+    return () => this.#flushes.delete(done);
+  }
+
+  /** Fails every buffered increment, synchronously. */
+  abandon(event: string): void {
+    for (const batch of [...this.#batches]) {
+      this.#fail(batch, "CLIENT_CLOSED", event);
+    }
+  }
+
+  beforeExit(): void {
+    if (!this.#exitFlushFailed) {
+      this.#exitTimer ??= setTimeout(() => {
+        this.#exitTimer = undefined;
+        this.#exitFlushFailed = true;
+        this.abandon("the exit timeout passed");
+      }, this.#settings.exitTimeout);
+      this.#sendNow();
+    }
+  }
+
+  exit(): void {
+    this.abandon("the process exited");
+  }
+
+  #sendNow(): void {
+    if (this.#newest?.attempts === 0) {
+      this.#newest.notBefore = 0;
+    }
+    this.#wake(0);
+  }
+
+  #wake(time: number): void {
+    if (time < this.#wakeAt) {
+      this.#wakeAt = time;
+      clearTimeout(this.#timer);
+      const delay = Math.max(0, Math.ceil(time - performance.now()));
+      this.#timer = setTimeout(() => {
+        this.#wakeAt = Infinity;
+        this.#dispatch();
+      }, delay).unref();
+    }
+  }
+
+  /** Expires and sends the batches that are due, and sets the timer for the next one. */
+  #dispatch(): void {
+    const { deadline } = this.#settings;
+    let next = Infinity;
+    for (const batch of [...this.#batches]) {
+      const now = performance.now();
+      if (now >= batch.created + deadline) {
+        this.#fail(batch, "DEADLINE", `the deadline of ${deadline} ms passed`);
+        continue;
+      }
+      next = Math.min(next, batch.created + deadline);
+      if (batch.inFlight || this.#inFlight >= (this.#failures > 0 ? 1 : MAX_IN_FLIGHT)) {
+        continue;
+      }
+      // While a request is in flight, an open batch continues to fill.
+      const filling = this.#inFlight > 0 && !batch.isSealed(now);
+      const due = Math.max(this.#pausedUntil, filling ? batch.created + MAX_SPAN : batch.notBefore);
+      if (due <= now) {
+        void this.#send(batch, now);
+      } else {
+        next = Math.min(next, due);
+      }
+    }
+    this.#wake(next);
+  }
+
+  async #send(batch: Batch, now: number): Promise<void> {
+    const inFlight = (batch.inFlight = { cancellation: new AbortController(), sent: false as boolean });
+    const { signal } = inFlight.cancellation;
+    batch.attempts++;
+    this.#inFlight++;
+    const path = `${this.#settings.path}/events?partial=true&age_ms=${Math.floor(now - batch.created)}`;
+    const request = { path, body: batch.body(), requestId: batch.requestId, onSent: () => (inFlight.sent = true) };
+    const attempt = await this.#transport.send(request, signal);
+    this.#inFlight--;
+    batch.inFlight = undefined;
+    this.#wake(0);
+    if (signal.aborted) {
+      return;
+    }
+    this.#scheduleRetry(batch, attempt);
+    batch.update(attempt);
+    this.#deliver(batch);
+  }
+
+  #scheduleRetry(batch: Batch, { status, document, error, retryable, retryAfter }: Attempt): void {
+    const now = performance.now();
+    this.#lastError = retryable ? error : undefined;
+    this.#exitFlushFailed &&= error !== undefined;
+    const onlyThisBatch = status === 500 || (status !== 429 && document.rows !== undefined);
+    if (!retryable || onlyThisBatch) {
+      this.#failures = 0;
+      batch.notBefore = now + Math.max(retryAfter, backoff(batch.attempts));
+    } else {
+      // Concurrent attempts that fail together count as one failure.
+      this.#failures += now >= this.#pausedUntil ? 1 : 0;
+      this.#pausedUntil = Math.max(this.#pausedUntil, now + Math.max(retryAfter, backoff(this.#failures)));
+    }
+  }
+
+  #fail(batch: Batch, reason: string, event: string): void {
+    const cause = this.#lastError ? ` (last error: ${this.#lastError.message})` : "";
+    batch.fail(reason, `${event} before the server acknowledged the increment${cause}`);
+    this.#deliver(batch);
+  }
+
+  /** Delivers each result once. The failure handler can call the client, or exit the process. */
+  #deliver(batch: Batch): void {
+    if (this.#newest === batch) {
+      this.#newest = undefined;
+    }
+    for (const entry of batch.pending) {
+      const { increment, result, waiter } = entry;
+      if (result === undefined) {
+        continue;
+      }
+      batch.pending.delete(entry);
+      this.#buffered--;
+      if (typeof result === "string") {
+        waiter?.resolve(result);
+      } else if (waiter && !hasExited()) {
+        waiter.reject(result);
+      } else {
+        this.#reporter.report(increment, result);
+      }
+    }
+    if (batch.pending.size === 0) {
+      this.#remove(batch);
+    }
+  }
+
+  #remove(batch: Batch): void {
+    this.#batches.delete(batch);
+    for (const [done, batches] of this.#flushes) {
+      if (batches.delete(batch) && batches.size === 0) {
+        this.#flushes.delete(done);
+        // Runs after the continuations of the awaited increments.
+        setImmediate(done);
+      }
+    }
+    if (this.#batches.size === 0) {
+      clearTimeout(this.#exitTimer);
+      this.#exitTimer = undefined;
+      setExitHook(this, false);
+    }
+  }
+}

@@ -1,0 +1,218 @@
+import { readFileSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { createSecureContext } from "node:tls";
+import { invalid, TallyringError } from "./error.js";
+import type { ClientOptions } from "./options.js";
+
+const CONNECT_TIMEOUT = 3_000;
+const ATTEMPT_TIMEOUT = 10_000;
+/** Below the server's idle timeout, so that no request is sent on a connection that is closing. */
+const IDLE_TIMEOUT = 5_000;
+
+export interface Request {
+  path: string;
+  /** A request with a body is a POST. */
+  body?: string | undefined;
+  requestId?: string;
+  /** Called once there is a connection, after which the request can reach the server. */
+  onSent?: () => void;
+}
+
+/** The fields of a response that the client interprets. */
+export interface Document {
+  code?: string;
+  reason?: string;
+  message?: string;
+  applied?: number;
+  duplicate?: number;
+  in_doubt?: number;
+  rows?: { index: number; outcome: string; reason?: string; message?: string }[];
+}
+
+/** The result of one attempt. */
+export interface Attempt {
+  /** The HTTP status; 0 without a usable response. */
+  status: number;
+  document: Document;
+  /** Absent if the attempt succeeded. */
+  error?: TallyringError;
+  retryable: boolean;
+  /** The delay that the server requests, in milliseconds. */
+  retryAfter: number;
+  /** Whether the request can have reached the server. */
+  sent: boolean;
+}
+
+/** Returns the jittered delay after a number of consecutive failures, in milliseconds. */
+export function backoff(failures: number): number {
+  return Math.min(25 * 2 ** failures, 1_000) * (0.5 + Math.random() / 2);
+}
+
+/** Sends requests to one aggregator, and to the next after a retryable error. */
+export class Transport {
+  readonly #servers: URL[];
+  readonly #credentials: ClientOptions;
+  readonly #agents = new Map<string, http.Agent>();
+  #current = 0;
+
+  constructor(options: ClientOptions) {
+    const explicitToken = options.token !== undefined;
+    this.#credentials = {
+      token: options.token ?? environment("TALLY_TOKEN"),
+      tokenFile: options.tokenFile ?? (explicitToken ? undefined : environment("TALLY_TOKEN_FILE")),
+      ca: options.ca ?? environment("TALLY_CA"),
+      certificate: options.certificate ?? environment("TALLY_CERT"),
+      key: options.key ?? environment("TALLY_CERT_KEY"),
+    };
+    const tls = (this.#credentials.ca ?? this.#credentials.certificate) !== undefined;
+    const servers = options.servers ?? environment("TALLY_SERVER") ?? "127.0.0.1:7070";
+    this.#servers = String(servers)
+      .split(",")
+      .map((server) => parseServer(server.trim(), tls));
+  }
+
+  /** Makes one attempt. Never rejects, and its socket does not keep the process alive. */
+  async send(request: Request, signal: AbortSignal): Promise<Attempt> {
+    const index = this.#current;
+    const attempt = await this.#attempt(this.#servers[index] as URL, request, signal).catch(
+      (cause: unknown): Attempt => {
+        const message = `cannot use the token or the TLS settings: ${String(cause)}`;
+        const error = new TallyringError("BAD_PARAMETER", message, false, { cause });
+        return { status: 0, document: {}, error, retryable: false, retryAfter: 0, sent: false };
+      },
+    );
+    if (attempt.retryable && this.#current === index) {
+      this.#current = (index + 1) % this.#servers.length;
+    }
+    return attempt;
+  }
+
+  close(): void {
+    for (const agent of this.#agents.values()) {
+      agent.destroy();
+    }
+  }
+
+  #attempt(server: URL, { path, body, requestId, onSent }: Request, signal: AbortSignal): Promise<Attempt> {
+    return new Promise((resolve) => {
+      const tls = server.protocol === "https:";
+      const { tokenFile } = this.#credentials;
+      const token = tokenFile ? readFileSync(tokenFile, "utf8") : this.#credentials.token;
+      const request = (tls ? https : http).request(server, {
+        method: body === undefined ? "GET" : "POST",
+        path: server.pathname.replace(/\/$/, "") + path,
+        headers: {
+          ...(token && { authorization: `Bearer ${token.trim()}` }),
+          ...(body && { "content-type": "application/json" }),
+          ...(requestId && { "tallyring-request-id": requestId }),
+        },
+        agent: this.#agent(server.protocol),
+        signal,
+      });
+      let sent = false;
+      const fail = (cause: NodeJS.ErrnoException): void => {
+        clearTimeout(timer);
+        // The error for a host with several addresses has a code, but no message.
+        const problem = cause.message || String(cause.code);
+        resolve(unavailable(`no response from ${server.host}: ${problem}`, sent, cause));
+      };
+      const failAfter = (delay: number): NodeJS.Timeout =>
+        setTimeout(() => request.destroy(new Error(`timeout after ${delay} ms`)), delay).unref();
+      let timer = failAfter(CONNECT_TIMEOUT);
+      const connected = (): void => {
+        sent = true;
+        onSent?.();
+        clearTimeout(timer);
+        timer = failAfter(ATTEMPT_TIMEOUT);
+      };
+      request.on("socket", (socket) => {
+        socket.unref();
+        if (request.reusedSocket) {
+          connected();
+        } else {
+          socket.once(tls ? "secureConnect" : "connect", connected);
+        }
+      });
+      request.on("error", fail);
+      request.on("response", (response) => {
+        let text = "";
+        response.setEncoding("utf8");
+        response.on("data", (chunk: string) => (text += chunk));
+        response.on("error", fail);
+        response.on("end", () => {
+          clearTimeout(timer);
+          resolve(interpret(server, response, text));
+        });
+      });
+      request.end(body);
+    });
+  }
+
+  #agent(protocol: string): http.Agent {
+    let agent = this.#agents.get(protocol);
+    if (agent === undefined) {
+      const { ca, certificate, key } = this.#credentials;
+      const options = { keepAlive: true, timeout: IDLE_TIMEOUT };
+      agent =
+        protocol === "https:"
+          ? new https.Agent({
+              ...options,
+              secureContext: createSecureContext({ ca: pem(ca), cert: pem(certificate), key: pem(key) }),
+            })
+          : new http.Agent(options);
+      this.#agents.set(protocol, agent);
+    }
+    return agent;
+  }
+}
+
+function environment(name: string): string | undefined {
+  return process.env[name] === "" ? undefined : process.env[name];
+}
+
+function pem(pathOrText: string | undefined): string | undefined {
+  return pathOrText === undefined || pathOrText.includes("-----BEGIN") ? pathOrText : readFileSync(pathOrText, "utf8");
+}
+
+function parseServer(server: string, tls: boolean): URL {
+  const text = server.includes("://") ? server : `${tls ? "https" : "http"}://${server}`;
+  if (!URL.canParse(text) || !(tls ? /^https:/ : /^https?:/).test(text)) {
+    const rule = tls ? "host:port or an https URL, because TLS is configured" : "host:port or an HTTP URL";
+    throw invalid("BAD_PARAMETER", "servers", server, rule);
+  }
+  return new URL(text);
+}
+
+function unavailable(message: string, sent: boolean, cause?: unknown): Attempt {
+  const error = new TallyringError("UNAVAILABLE", message, false, { cause });
+  return { status: 0, document: {}, error, retryable: true, retryAfter: 0, sent };
+}
+
+function interpret(server: URL, response: http.IncomingMessage, text: string): Attempt {
+  const status = response.statusCode ?? 0;
+  const document = parse(text);
+  if (status === 200) {
+    return document === undefined
+      ? unavailable(`the response from ${server.host} is not a JSON object`, true)
+      : { status, document, retryable: false, retryAfter: 0, sent: true };
+  }
+  const { code, reason = `HTTP_${status}`, message = `${server.host} returned HTTP ${status}` } = document ?? {};
+  return {
+    status,
+    document: document ?? {},
+    error: new TallyringError(reason, message),
+    retryable: [408, 429, 500, 502, 503, 504].includes(status) || code === "ABORTED",
+    retryAfter: Math.min(Number(response.headers["retry-after"]) * 1_000 || 0, 3_600_000),
+    sent: true,
+  };
+}
+
+function parse(text: string): Document | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value !== null ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

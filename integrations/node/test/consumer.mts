@@ -1,0 +1,18 @@
+// `check` compiles and runs this file against the installed tarball.
+import { Client, type Count, type Outcome, TallyringError } from "tallyring";
+
+const client = new Client({ servers: ["127.0.0.1:7070"] });
+await client.close();
+
+export async function topCounts(): Promise<Count[] | undefined> {
+  // @ts-expect-error: not a window
+  await client.total("clicks", { window: "fortnight" });
+  const { items } = await client.topK("clicks", { k: 3, signal: AbortSignal.timeout(1_000) });
+  return items?.map((item) => item.count);
+}
+
+const outcome: Promise<Outcome> = client.recordAsync("clicks", "lamp", { delta: 2n });
+const error = await outcome.catch((thrown: unknown) => thrown);
+if (!(error instanceof TallyringError && error.reason === "CLIENT_CLOSED")) {
+  throw new Error(`outcome: ${String(error)} (expected: CLIENT_CLOSED)`);
+}

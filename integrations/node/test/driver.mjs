@@ -1,0 +1,65 @@
+// Runs the commands of the system test's client scenarios, one per line of standard input.
+// Arguments: SERVER NAMESPACE DEADLINE_MS MAX_BUFFERED MAX_BLOCK_MS EXIT_TIMEOUT_MS
+import { createInterface } from "node:readline";
+import { Client } from "tallyring";
+
+// MAX_BLOCK_MS is unused, because this client never blocks.
+const [servers, namespace, deadline, maxBuffered, , exitTimeout] = process.argv.slice(2);
+
+const print = (...fields) => console.log(fields.join("\t"));
+const printFailure = (key, error) => print(error.inDoubt ? "in_doubt" : "failed", key, error.reason);
+
+const client = new Client({
+  servers,
+  namespace,
+  deadline: Number(deadline),
+  maxBuffered: Number(maxBuffered),
+  exitTimeout: Number(exitTimeout),
+  onFailure: process.env.DRIVER_NO_HANDLER === "1" ? undefined : ({ key }, error) => printFailure(key, error),
+});
+
+const awaited = new Set();
+
+function recordAndPrint(metric, key, options, onCounted) {
+  const printed = client.recordAsync(metric, key, options).then(
+    async (outcome) => {
+      await onCounted?.();
+      print(outcome === "applied" ? "counted" : "duplicate", key);
+    },
+    (error) => printFailure(key, error),
+  );
+  awaited.add(printed);
+  return printed.then(() => awaited.delete(printed));
+}
+
+print("ready");
+for await (const line of createInterface({ input: process.stdin })) {
+  const [command, metric, key, delta, eventId] = line.split("\t");
+  const options = { delta, eventId: eventId || undefined };
+  if (command === "record") {
+    client.record(metric, key, options);
+  } else if (command === "try") {
+    if (!client.tryRecord(metric, key, options)) {
+      print("dropped", key);
+    }
+  } else if (command === "await") {
+    recordAndPrint(metric, key, options);
+  } else if (command === "nested") {
+    recordAndPrint(metric, key, options, () => recordAndPrint(metric, `${key}-inner`, { delta }));
+  } else if (command === "flush") {
+    await Promise.all([client.flush(), ...awaited]);
+    print("flushed");
+  } else if (command === "ping") {
+    print("pong");
+  } else if (command === "count") {
+    await client.count(metric, key).then(
+      ({ count }) => print("count", key, count),
+      (error) => printFailure(key, error),
+    );
+  } else if (command === "exit") {
+    break;
+  } else {
+    throw new Error(`unknown command: ${line}`);
+  }
+}
+process.stdin.destroy();

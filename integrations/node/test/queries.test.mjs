@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { connect, fakeServer, hang, respond } from "./fake-server.mjs";
+
+test("each method requests its route, with exact numbers", async (t) => {
+  const server = await fakeServer(t, [respond(200, { count: "9223372036854775807" })]);
+  const { client } = connect(t, server);
+  assert.deepEqual(await client.count("m", "../a b+c"), { count: "9223372036854775807" });
+  await client.topK("m", { k: 3, where: ["a=1", "b=2"], score: "1*a+2*b", timeout: 60_000 });
+  await client.rank("m", "a", { at: new Date(0) });
+  await client.ranking("m", { page_token: undefined });
+  await client.series("m", { key: "a", step: "day" });
+  await client.total("m", { by: "country" });
+  await client.trending("m");
+  await client.cohorts("m");
+  await client.funnel(["a", "b"]);
+  await client.query({ metric: "m", key: ["a", "b"] });
+  await client.createNamespace("shop", { metrics: ["m"] });
+  await client.createMetric("stock", { minimum: -(2n ** 62n) });
+  const metric = "/v1/namespaces/default/metrics/m";
+  assert.deepEqual(
+    server.requests.map(({ target, body }) => (body ? [target, body] : target)),
+    [
+      `${metric}/counts?numbers=text&key=..%2Fa%20b%2Bc`,
+      `${metric}/top-k?numbers=text&k=3&where=a%3D1&where=b%3D2&score=1*a%2B2*b`,
+      `${metric}/ranks?numbers=text&at=1970-01-01T00%3A00%3A00.000Z&key=a`,
+      `${metric}/ranking?numbers=text`,
+      `${metric}/series?numbers=text&key=a&step=day`,
+      `${metric}/total?numbers=text&by=country`,
+      `${metric}/trending?numbers=text`,
+      `${metric}/cohorts?numbers=text`,
+      ["/v1/namespaces/default/query?numbers=text", { steps: ["a", "b"] }],
+      ["/v1/namespaces/default/query?numbers=text", { metric: "m", key: ["a", "b"] }],
+      ["/v1/namespaces", { metrics: ["m"], name: "shop" }],
+      ["/v1/namespaces/default/metrics", { minimum: "-4611686018427387904", name: "stock" }],
+    ],
+  );
+});
+
+test("a query is retried only after a retryable error", async (t) => {
+  const server = await fakeServer(t, [respond(503, {}), respond(400, { reason: "BAD_K", message: "k: 0" })]);
+  await assert.rejects(connect(t, server).client.topK("m"), {
+    name: "TallyringError",
+    reason: "BAD_K",
+    message: "k: 0",
+  });
+  assert.equal(server.requests.length, 2);
+});
+
+test("a signal or a timeout cancels a query", async (t) => {
+  const server = await fakeServer(t, [hang]);
+  const { client } = connect(t, server);
+  const controller = new AbortController();
+  const query = client.topK("m", { signal: controller.signal });
+  await server.nextRequest();
+  const disconnected = new Promise((resolve) => server.requests[0].socket.on("close", resolve));
+  controller.abort();
+  await assert.rejects(query, { name: "AbortError" });
+  await disconnected;
+  await assert.rejects(client.topK("m", { timeout: 1 }), { reason: "DEADLINE" });
+});
