@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { TallyringError } from "./error.js";
 import type { Increment, Outcome } from "./increment.js";
 import type { Attempt } from "./transport.js";
@@ -9,6 +8,12 @@ const MAX_INCREMENTS = 5_000;
 /** At 3 bytes per character, this stays below the server's limit of 4 MiB. */
 const MAX_CHARACTERS = 1_000_000;
 
+/** A request's idempotency key. A higher sequence supersedes the earlier requests of the id. */
+export interface RequestIdentity {
+  readonly requestId: string;
+  readonly sequence: number;
+}
+
 /** A buffered increment. */
 export interface Entry {
   readonly increment: Increment;
@@ -17,22 +22,23 @@ export interface Entry {
   waiter?: { resolve: (outcome: Outcome) => void; reject: (error: TallyringError) => void } | undefined;
   /** Whether an attempt may have counted the increment. */
   inDoubt?: boolean;
-  /** The latest attempt's rejection. A retry evaluates the increment again, so it is not final. */
+  /** The latest attempt's rejection. It is final only once the whole request has succeeded. */
   rejection?: TallyringError | undefined;
   result?: Outcome | TallyringError;
 }
 
 /**
  * The increments of one request, and what its attempts have established about each. Every attempt
- * has the same request id and body, including the increments that already have a result.
+ * has the same identity and body, including the increments that already have a result.
  */
 export class Batch {
-  readonly requestId = randomUUID();
   readonly entries: Entry[] = [];
   /** The entries whose result has not been delivered. */
   readonly pending = new Set<Entry>();
   /** The attempt in flight, and whether its request can have reached the server. */
   inFlight: { cancellation: AbortController; sent: boolean } | undefined;
+  /** Assigned for the first attempt. */
+  identity: RequestIdentity | undefined;
   attempts = 0;
   #characters = 0;
 

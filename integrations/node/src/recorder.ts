@@ -1,4 +1,5 @@
-import { Batch, type Entry, MAX_SPAN } from "./batch.js";
+import { randomUUID } from "node:crypto";
+import { Batch, type Entry, MAX_SPAN, type RequestIdentity } from "./batch.js";
 import { TallyringError } from "./error.js";
 import { type ExitHook, hasExited, listenForExit, setExitHook } from "./exit.js";
 import type { FailureReporter } from "./failure-reporter.js";
@@ -30,6 +31,8 @@ export class Recorder implements ExitHook {
   readonly #batches = new Set<Batch>();
   /** For each waiting flush, the batches that it still waits for. */
   readonly #flushes = new Map<() => void, Set<Batch>>();
+  /** Request ids are reused, because every range stores each id for an hour. */
+  readonly #freeIdentities: RequestIdentity[] = [];
   #newest: Batch | undefined;
   #buffered = 0;
   #inFlight = 0;
@@ -154,8 +157,13 @@ export class Recorder implements ExitHook {
     const { signal } = inFlight.cancellation;
     batch.attempts++;
     this.#inFlight++;
-    const path = `${this.#settings.path}/events?partial=true&age_ms=${Math.floor(now - batch.created)}`;
-    const request = { path, body: batch.body(), requestId: batch.requestId, onSent: () => (inFlight.sent = true) };
+    const { requestId, sequence } = (batch.identity ??= this.#freeIdentities.pop() ?? {
+      requestId: randomUUID(),
+      sequence: 0,
+    });
+    const age = Math.floor(now - batch.created);
+    const path = `${this.#settings.path}/events?partial=true&sequence=${sequence}&age_ms=${age}`;
+    const request = { path, body: batch.body(), requestId, onSent: () => (inFlight.sent = true) };
     const attempt = await this.#transport.send(request, signal);
     this.#inFlight--;
     batch.inFlight = undefined;
@@ -215,7 +223,9 @@ export class Recorder implements ExitHook {
   }
 
   #remove(batch: Batch): void {
-    this.#batches.delete(batch);
+    if (this.#batches.delete(batch) && batch.identity) {
+      this.#freeIdentities.push({ ...batch.identity, sequence: batch.identity.sequence + 1 });
+    }
     for (const [done, batches] of this.#flushes) {
       if (batches.delete(batch) && batches.size === 0) {
         this.#flushes.delete(done);

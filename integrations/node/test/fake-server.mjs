@@ -19,9 +19,11 @@ export async function fakeServer(t, responders = [accept], tls = undefined) {
   const events = new EventEmitter();
   const server = (tls ? https : http).createServer(tls ?? {}, async (incoming, response) => {
     const body = await text(incoming).catch(() => "");
+    const parameters = new URL(incoming.url, "http://127.0.0.1").searchParams;
     const request = {
       target: incoming.url,
-      age: Number(new URL(incoming.url, "http://server").searchParams.get("age_ms")),
+      age: Number(parameters.get("age_ms")),
+      identity: [incoming.headers["tallyring-request-id"], Number(parameters.get("sequence"))],
       headers: incoming.headers,
       body: body ? JSON.parse(body) : undefined,
       socket: incoming.socket,

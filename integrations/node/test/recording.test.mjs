@@ -16,7 +16,7 @@ test("sends every field without rounding, and does not merge increments", async 
   labels.country = "FR";
   client.record("revenue", "c", { delta: 19.99 });
   await client.flush();
-  assert.match(server.requests[0].target, /^\/v1\/namespaces\/shop\/events\?partial=true&age_ms=\d+$/);
+  assert.match(server.requests[0].target, /^\/v1\/namespaces\/shop\/events\?partial=true&sequence=0&age_ms=\d+$/);
   assert.deepEqual(
     server.requests.flatMap((request) => request.body),
     [
@@ -75,7 +75,7 @@ test("each increment gets its own outcome", async (t) => {
   assert.deepEqual(failures, [["d", "METRIC_NOT_FOUND", false]]);
 });
 
-test("a lost response is retried on the next server with the same id and body", async (t) => {
+test("a lost response is retried on the next server with the same id, sequence and body", async (t) => {
   const first = await fakeServer(t, [disconnect]);
   const second = await fakeServer(t, [respond(200, { applied: 0, duplicate: 1, rows: [row(0, "duplicate")] }), accept]);
   const { client } = connect(t, first, { servers: [first.address, second.address] });
@@ -83,8 +83,15 @@ test("a lost response is retried on the next server with the same id and body", 
   await client.recordAsync("clicks", "b");
   const [lost, retried, next] = [...first.requests, ...second.requests];
   assert.deepEqual(retried.body, lost.body);
-  assert.equal(retried.headers["tallyring-request-id"], lost.headers["tallyring-request-id"]);
-  assert.notEqual(next.headers["tallyring-request-id"], lost.headers["tallyring-request-id"]);
+  const [id] = lost.identity;
+  assert.deepEqual(
+    [lost.identity, retried.identity, next.identity],
+    [
+      [id, 0],
+      [id, 0],
+      [id, 1],
+    ],
+  );
 });
 
 test("a retry waits for retry-after, and has the new age", async (t) => {
@@ -99,11 +106,14 @@ test("a retry waits for retry-after, and has the new age", async (t) => {
 
 test("an unavailable range delays only its own increments", async (t) => {
   const moving = respond(503, { applied: 1, rows: [row(1, "left_out", "RANGE_IN_HANDOFF")] }, { "retry-after": "60" });
-  const { client } = connect(t, await fakeServer(t, [moving, accept]));
+  const server = await fakeServer(t, [moving, accept]);
+  const { client } = connect(t, server);
   const counted = client.recordAsync("clicks", "a");
   client.record("clicks", "b");
   assert.equal(await counted, "applied");
   assert.equal(await client.recordAsync("clicks", "c", { timeout: 30_000 }), "applied");
+  // The next sequence of the same id would supersede the unfinished batch.
+  assert.equal(new Set(server.requests.map(({ identity: [id] }) => id)).size, 2);
 });
 
 test("at the deadline, an increment is in doubt only if an attempt can have counted it", async (t) => {
