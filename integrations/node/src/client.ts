@@ -207,7 +207,8 @@ export class Client {
   async #post(path: string, options: CallOptions & (Query | { name: string })): Promise<Result> {
     const [call, fields] = split(options);
     const body = JSON.stringify(fields, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value));
-    return this.#call({ path, body }, call);
+    // The server accepts a minimum only as a number literal, which it parses exactly.
+    return this.#call({ path, body: body.replace(/"minimum":"(-?\d+(?:\.\d+)?)"/g, '"minimum":$1') }, call);
   }
 
   /** Sends an idempotent request until it succeeds, fails finally or times out. */
@@ -238,9 +239,7 @@ export class Client {
       },
       () => {
         const cause = lastError ? ` (last error: ${lastError.message})` : "";
-        return new TallyringError("DEADLINE", `the call timed out after ${timeout} ms${cause}`, false, {
-          cause: lastError,
-        });
+        return new TallyringError("DEADLINE", `the call timed out after ${timeout} ms${cause}`);
       },
     );
   }

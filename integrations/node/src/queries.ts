@@ -32,7 +32,7 @@ export interface QueryParameters {
   ties?: "equal";
   neighbors?: number;
   page_size?: number;
-  page_token?: string | undefined;
+  page_token?: string | null | undefined;
   min_count?: Amount;
   baseline_hours?: number;
   require_complete?: boolean;
@@ -57,11 +57,11 @@ export interface Row {
   start?: string | null;
   count?: Count;
   rank?: number;
-  /** The sum; in a rank or a page, the number of ranked rows. */
-  total?: Count;
+  /** The sum, as text; in a rank or a page, the number of ranked rows. */
+  total?: Count | number;
   score?: number;
   included?: Record<string, Count>;
-  keys?: Count;
+  keys?: number;
   compared?: Result;
   compared_count?: Count;
   baseline_count?: Count;
@@ -106,7 +106,7 @@ export interface Result extends Row {
   others?: Count;
   unknown?: Count;
   previous_rank?: number;
-  next_page_token?: string;
+  next_page_token?: string | null;
   baseline_hours?: number;
   baseline_weeks?: number;
   baseline_start?: string;
