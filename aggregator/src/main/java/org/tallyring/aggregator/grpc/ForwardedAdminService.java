@@ -1,411 +1,157 @@
 package org.tallyring.aggregator.grpc;
 
-import com.linecorp.armeria.server.ServiceRequestContext;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
-import io.grpc.stub.ClientResponseObserver;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.grpc.stub.ServerCalls;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.proto.v1.AddLabelRequest;
-import org.tallyring.proto.v1.AddLabelResponse;
+import org.tallyring.aggregator.collect.ShardCalls.Repeat;
 import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
-import org.tallyring.proto.v1.CreateMetricRequest;
-import org.tallyring.proto.v1.CreateMetricResponse;
-import org.tallyring.proto.v1.CreateNamespaceRequest;
-import org.tallyring.proto.v1.CreateNamespaceResponse;
-import org.tallyring.proto.v1.CreateSnapshotRequest;
-import org.tallyring.proto.v1.CreateSnapshotResponse;
-import org.tallyring.proto.v1.DeleteKeysRequest;
-import org.tallyring.proto.v1.DeleteKeysResponse;
-import org.tallyring.proto.v1.DeleteMetricRequest;
-import org.tallyring.proto.v1.DeleteMetricResponse;
-import org.tallyring.proto.v1.DeleteNamespaceRequest;
-import org.tallyring.proto.v1.DeleteNamespaceResponse;
-import org.tallyring.proto.v1.DeleteSnapshotRequest;
-import org.tallyring.proto.v1.DeleteSnapshotResponse;
-import org.tallyring.proto.v1.DeleteThresholdRequest;
-import org.tallyring.proto.v1.DeleteThresholdResponse;
-import org.tallyring.proto.v1.DeleteWebhookRequest;
-import org.tallyring.proto.v1.DeleteWebhookResponse;
-import org.tallyring.proto.v1.DrainShardRequest;
-import org.tallyring.proto.v1.DrainShardResponse;
-import org.tallyring.proto.v1.ExportSnapshotRequest;
-import org.tallyring.proto.v1.ExportSnapshotResponse;
-import org.tallyring.proto.v1.GetMetricStatsRequest;
-import org.tallyring.proto.v1.GetMetricStatsResponse;
-import org.tallyring.proto.v1.GetNamespaceRequest;
-import org.tallyring.proto.v1.GetNamespaceResponse;
-import org.tallyring.proto.v1.GetNamespaceUseRequest;
-import org.tallyring.proto.v1.GetNamespaceUseResponse;
-import org.tallyring.proto.v1.ImportSnapshotRequest;
-import org.tallyring.proto.v1.ImportSnapshotResponse;
-import org.tallyring.proto.v1.ListBookiesRequest;
-import org.tallyring.proto.v1.ListBookiesResponse;
-import org.tallyring.proto.v1.ListNamespacesRequest;
-import org.tallyring.proto.v1.ListNamespacesResponse;
-import org.tallyring.proto.v1.ListRangesRequest;
-import org.tallyring.proto.v1.ListRangesResponse;
-import org.tallyring.proto.v1.ListSnapshotsRequest;
-import org.tallyring.proto.v1.ListSnapshotsResponse;
-import org.tallyring.proto.v1.ListWebhooksRequest;
-import org.tallyring.proto.v1.ListWebhooksResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.v1.ReadLogRequest;
-import org.tallyring.proto.v1.ReadLogResponse;
-import org.tallyring.proto.v1.RebalanceRequest;
-import org.tallyring.proto.v1.RebalanceResponse;
-import org.tallyring.proto.v1.RemoveBookieRequest;
-import org.tallyring.proto.v1.RemoveBookieResponse;
-import org.tallyring.proto.v1.RepairHistoryRequest;
-import org.tallyring.proto.v1.RepairHistoryResponse;
-import org.tallyring.proto.v1.ResetUndoneSourceRequest;
-import org.tallyring.proto.v1.ResetUndoneSourceResponse;
-import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
-import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
-import org.tallyring.proto.v1.SetNamespaceLimitsResponse;
-import org.tallyring.proto.v1.SetThresholdRequest;
-import org.tallyring.proto.v1.SetThresholdResponse;
-import org.tallyring.proto.v1.SetWebhookRequest;
-import org.tallyring.proto.v1.SetWebhookResponse;
-import org.tallyring.proto.v1.SwapMetricRequest;
-import org.tallyring.proto.v1.SwapMetricResponse;
-import org.tallyring.proto.v1.UpdateNamespaceRequest;
-import org.tallyring.proto.v1.UpdateNamespaceResponse;
-import org.tallyring.proto.v1.VerifyRangesRequest;
-import org.tallyring.proto.v1.VerifyRangesResponse;
-import org.tallyring.proto.v1.WatchEventsRequest;
-import org.tallyring.proto.v1.WatchEventsResponse;
 
 /**
- * Forwards admin calls to a live shard. Any shard accepts any call, and all calls are safe to
- * retry. Changed definitions are applied to the namespace directory, so that the caller's next
- * query sees them.
+ * Forwards the admin calls of gRPC clients and REST routes to any live shard. Thread-safe.
+ *
+ * <p>A method's declaration in {@code admin_service.proto} decides how it is forwarded:
+ *
+ * <ul>
+ *   <li>A unary call fails over to another shard if it has an {@code idempotency_level}, and
+ *       otherwise only if it was never sent.
+ *   <li>If an {@code IDEMPOTENT} call returns a definition in the field {@code namespace}, the
+ *       namespace directory caches it, so that the caller's next query sees the change. A request
+ *       with {@code dry_run} leaves the directory unchanged.
+ *   <li>A stream is proxied to one shard, without a timeout.
+ * </ul>
  */
-public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceImplBase {
+public final class ForwardedAdminService implements BindableService {
 
   private final Cluster cluster;
   private final ShardCalls calls;
   private final DefinitionChanges changes;
-  private final QueryWatches watches;
+
+  /** The unary methods that need more than their declaration implies. */
+  private final Map<MethodDescriptor<?, ?>, Function<?, ?>> overrides = new HashMap<>();
 
   public ForwardedAdminService(
       Cluster cluster, ShardCalls calls, DefinitionChanges changes, QueryWatches watches) {
     this.cluster = cluster;
     this.calls = calls;
     this.changes = changes;
-    this.watches = watches;
+    override(
+        AdminServiceGrpc.getDeleteNamespaceMethod(),
+        request -> changes.delete(request, UnaryReply.timeout()));
+    override(
+        AdminServiceGrpc.getGetNamespaceUseMethod(),
+        request ->
+            forward(AdminServiceGrpc.getGetNamespaceUseMethod(), request)
+                .thenApply(used -> watches.added(request.getNamespace(), used)));
   }
 
-  @Override
-  public void createNamespace(
-      CreateNamespaceRequest request, StreamObserver<CreateNamespaceResponse> observer) {
-    change(
-        AdminServiceGrpc.getCreateNamespaceMethod(),
-        request,
-        CreateNamespaceResponse::getNamespace,
-        observer);
+  private <Q, R> void override(
+      MethodDescriptor<Q, R> method, Function<Q, CompletableFuture<R>> call) {
+    overrides.put(method, call);
   }
 
-  @Override
-  public void listNamespaces(
-      ListNamespacesRequest request, StreamObserver<ListNamespacesResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getListNamespacesMethod(), request), observer);
+  /** Makes a unary call, with the timeout of the current request. */
+  @SuppressWarnings("unchecked") // An override is stored under the method whose types it has.
+  public <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
+    var override = (Function<Q, CompletableFuture<R>>) overrides.get(method);
+    return override == null ? forward(method, request) : override.apply(request);
   }
 
-  @Override
-  public void getNamespace(
-      GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getGetNamespaceMethod(), request), observer);
-  }
-
-  @Override
-  public void deleteNamespace(
-      DeleteNamespaceRequest request, StreamObserver<DeleteNamespaceResponse> observer) {
-    UnaryReply.of(changes.delete(request, UnaryReply.timeout()), observer);
-  }
-
-  @Override
-  public void setNamespaceLimits(
-      SetNamespaceLimitsRequest request, StreamObserver<SetNamespaceLimitsResponse> observer) {
-    change(
-        AdminServiceGrpc.getSetNamespaceLimitsMethod(),
-        request,
-        SetNamespaceLimitsResponse::getNamespace,
-        observer);
-  }
-
-  @Override
-  public void getNamespaceUse(
-      GetNamespaceUseRequest request, StreamObserver<GetNamespaceUseResponse> observer) {
-    UnaryReply.of(
-        forward(AdminServiceGrpc.getGetNamespaceUseMethod(), request)
-            .thenApply(used -> watches.added(request.getNamespace(), used)),
-        observer);
-  }
-
-  @Override
-  public void createMetric(
-      CreateMetricRequest request, StreamObserver<CreateMetricResponse> observer) {
-    change(
-        AdminServiceGrpc.getCreateMetricMethod(),
-        request,
-        CreateMetricResponse::getNamespace,
-        observer);
-  }
-
-  @Override
-  public void swapMetric(SwapMetricRequest request, StreamObserver<SwapMetricResponse> observer) {
-    change(
-        AdminServiceGrpc.getSwapMetricMethod(),
-        request,
-        SwapMetricResponse::getNamespace,
-        observer);
-  }
-
-  @Override
-  public void updateNamespace(
-      UpdateNamespaceRequest request, StreamObserver<UpdateNamespaceResponse> observer) {
-    UnaryReply.of(
-        changes.change(
-            AdminServiceGrpc.getUpdateNamespaceMethod(),
-            request,
-            request.getDryRun(),
-            UpdateNamespaceResponse::getNamespace,
-            UnaryReply.timeout()),
-        observer);
-  }
-
-  @Override
-  public void deleteMetric(
-      DeleteMetricRequest request, StreamObserver<DeleteMetricResponse> observer) {
-    UnaryReply.of(
-        changes.change(
-            AdminServiceGrpc.getDeleteMetricMethod(),
-            request,
-            request.getDryRun(),
-            DeleteMetricResponse::getNamespace,
-            UnaryReply.timeout()),
-        observer);
-  }
-
-  @Override
-  public void addLabel(AddLabelRequest request, StreamObserver<AddLabelResponse> observer) {
-    change(AdminServiceGrpc.getAddLabelMethod(), request, AddLabelResponse::getNamespace, observer);
-  }
-
-  @Override
-  public void deleteKeys(DeleteKeysRequest request, StreamObserver<DeleteKeysResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getDeleteKeysMethod(), request), observer);
-  }
-
-  @Override
-  public void resetUndoneSource(
-      ResetUndoneSourceRequest request, StreamObserver<ResetUndoneSourceResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getResetUndoneSourceMethod(), request), observer);
-  }
-
-  @Override
-  public void setThreshold(
-      SetThresholdRequest request, StreamObserver<SetThresholdResponse> observer) {
-    change(
-        AdminServiceGrpc.getSetThresholdMethod(),
-        request,
-        SetThresholdResponse::getNamespace,
-        observer);
-  }
-
-  @Override
-  public void getMetricStats(
-      GetMetricStatsRequest request, StreamObserver<GetMetricStatsResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getGetMetricStatsMethod(), request), observer);
-  }
-
-  @Override
-  public void deleteThreshold(
-      DeleteThresholdRequest request, StreamObserver<DeleteThresholdResponse> observer) {
-    change(
-        AdminServiceGrpc.getDeleteThresholdMethod(),
-        request,
-        DeleteThresholdResponse::getNamespace,
-        observer);
-  }
-
-  @Override
-  public void setWebhook(SetWebhookRequest request, StreamObserver<SetWebhookResponse> observer) {
-    change(
-        AdminServiceGrpc.getSetWebhookMethod(),
-        request,
-        SetWebhookResponse::getNamespace,
-        observer);
-  }
-
-  @Override
-  public void deleteWebhook(
-      DeleteWebhookRequest request, StreamObserver<DeleteWebhookResponse> observer) {
-    change(
-        AdminServiceGrpc.getDeleteWebhookMethod(),
-        request,
-        DeleteWebhookResponse::getNamespace,
-        observer);
-  }
-
-  @Override
-  public void listWebhooks(
-      ListWebhooksRequest request, StreamObserver<ListWebhooksResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getListWebhooksMethod(), request), observer);
-  }
-
-  /**
-   * If the shard ends the watch, the watcher can continue on another shard with its resume token.
-   */
-  @Override
-  public void watchEvents(
-      WatchEventsRequest request, StreamObserver<WatchEventsResponse> observer) {
-    responses(observer, (shard, responses) -> shard.watchEvents(request, responses));
-  }
-
-  @Override
-  public void verifyRanges(
-      VerifyRangesRequest request, StreamObserver<VerifyRangesResponse> observer) {
-    responses(observer, (shard, responses) -> shard.verifyRanges(request, responses));
-  }
-
-  @Override
-  public void repairHistory(
-      RepairHistoryRequest request, StreamObserver<RepairHistoryResponse> observer) {
-    responses(observer, (shard, responses) -> shard.repairHistory(request, responses));
-  }
-
-  @Override
-  public void readLog(ReadLogRequest request, StreamObserver<ReadLogResponse> observer) {
-    responses(observer, (shard, responses) -> shard.readLog(request, responses));
-  }
-
-  @Override
-  public void createSnapshot(
-      CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> observer) {
-    responses(observer, (shard, responses) -> shard.createSnapshot(request, responses));
-  }
-
-  @Override
-  public void listSnapshots(
-      ListSnapshotsRequest request, StreamObserver<ListSnapshotsResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getListSnapshotsMethod(), request), observer);
-  }
-
-  @Override
-  public void deleteSnapshot(
-      DeleteSnapshotRequest request, StreamObserver<DeleteSnapshotResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getDeleteSnapshotMethod(), request), observer);
-  }
-
-  /** A restore replaces the namespace, so the directory must reload it. */
-  @Override
-  public void restoreSnapshot(
-      RestoreSnapshotRequest request, StreamObserver<RestoreSnapshotResponse> observer) {
-    responses(
-        observer,
-        (shard, responses) ->
-            shard.restoreSnapshot(
-                request,
-                new ResponseInspector<>(
-                    responses,
-                    response -> {
-                      if (!response.getNamespace().isEmpty()) {
-                        changes.restored(response.getNamespace());
-                      }
-                    })));
-  }
-
-  @Override
-  public void exportSnapshot(
-      ExportSnapshotRequest request, StreamObserver<ExportSnapshotResponse> observer) {
-    responses(observer, (shard, responses) -> shard.exportSnapshot(request, responses));
-  }
-
-  @Override
-  public StreamObserver<ImportSnapshotRequest> importSnapshot(
-      StreamObserver<ImportSnapshotResponse> observer) {
-    ForwardedStream<ImportSnapshotRequest, ImportSnapshotResponse> stream =
-        new ForwardedStream<>((ServerCallStreamObserver<ImportSnapshotResponse>) observer);
-    connect(stream, shard -> shard.importSnapshot(stream.shardSide()));
-    return stream.producerSide();
-  }
-
-  /** Forwards a server-streaming call. */
-  private <Q, R> void responses(
-      StreamObserver<R> observer, BiConsumer<AdminServiceStub, ClientResponseObserver<Q, R>> call) {
-    ForwardedStream<Q, R> stream =
-        ForwardedStream.serverStreamingCall((ServerCallStreamObserver<R>) observer);
-    connect(stream, shard -> call.accept(shard, stream.shardSide()));
-  }
-
-  private <Q, R> void connect(ForwardedStream<Q, R> stream, Consumer<AdminServiceStub> call) {
-    ServiceRequestContext context = ServiceRequestContext.currentOrNull();
-    if (context != null) {
-      // A streaming call stays open as long as its caller does.
-      context.clearRequestTimeout();
-    }
-    String address = calls.anyAddress();
-    if (address == null) {
-      stream.refuse(ShardCalls.noShard());
-      return;
-    }
-    try {
-      call.accept(AdminServiceGrpc.newStub(cluster.channel(address)));
-    } catch (IllegalStateException | IllegalArgumentException unreachable) {
-      stream.refuse(ShardCalls.noShard());
-    }
-  }
-
-  @Override
-  public void listRanges(ListRangesRequest request, StreamObserver<ListRangesResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getListRangesMethod(), request), observer);
-  }
-
-  @Override
-  public void drainShard(DrainShardRequest request, StreamObserver<DrainShardResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getDrainShardMethod(), request), observer);
-  }
-
-  @Override
-  public void listBookies(
-      ListBookiesRequest request, StreamObserver<ListBookiesResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getListBookiesMethod(), request), observer);
-  }
-
-  @Override
-  public void removeBookie(
-      RemoveBookieRequest request, StreamObserver<RemoveBookieResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getRemoveBookieMethod(), request), observer);
-  }
-
-  @Override
-  public void rebalance(RebalanceRequest request, StreamObserver<RebalanceResponse> observer) {
-    UnaryReply.of(forward(AdminServiceGrpc.getRebalanceMethod(), request), observer);
-  }
-
-  /**
-   * Forwards a call that changes a namespace, and applies the stored definition to the directory.
-   */
-  private <Q, R> void change(
-      MethodDescriptor<Q, R> method,
-      Q request,
-      Function<R, NamespaceDefinition> stored,
-      StreamObserver<R> observer) {
-    UnaryReply.of(changes.change(method, request, stored, UnaryReply.timeout()), observer);
+  /** Makes a server-streaming call without a timeout, and returns its last message. */
+  public <Q, R> CompletableFuture<R> callForLast(MethodDescriptor<Q, R> method, Q request) {
+    return calls
+        .toAnyForLast(method, request)
+        .thenApply(
+            last -> {
+              evictIfRestored(last);
+              return last;
+            });
   }
 
   private <Q, R> CompletableFuture<R> forward(MethodDescriptor<Q, R> method, Q request) {
-    return calls.toAny(method, request, UnaryReply.timeout(), ShardCalls.Repeat.SAFE);
+    FieldDescriptor stored = storedDefinition(method);
+    if (stored == null) {
+      Repeat repeat = method.isIdempotent() ? Repeat.SAFE : Repeat.UNSAFE;
+      return calls.toAny(method, request, UnaryReply.timeout(), repeat);
+    }
+    return changes.change(
+        method,
+        request,
+        isDryRun((Message) request),
+        response -> (NamespaceDefinition) ((Message) response).getField(stored),
+        UnaryReply.timeout());
+  }
+
+  /**
+   * Returns the response field with the definition that a method stores; null if it stores none.
+   */
+  static @Nullable FieldDescriptor storedDefinition(MethodDescriptor<?, ?> method) {
+    if (!method.isIdempotent()
+        || method.isSafe()
+        || !(method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
+      return null;
+    }
+    FieldDescriptor field =
+        schema.getMethodDescriptor().getOutputType().findFieldByName("namespace");
+    return field != null
+            && field.getType() == FieldDescriptor.Type.MESSAGE
+            && field.getMessageType().equals(NamespaceDefinition.getDescriptor())
+        ? field
+        : null;
+  }
+
+  private static boolean isDryRun(Message request) {
+    FieldDescriptor field = request.getDescriptorForType().findFieldByName("dry_run");
+    return field != null && (boolean) request.getField(field);
+  }
+
+  /** A restore replaces the namespace, so the directory must reload it. */
+  private void evictIfRestored(Object response) {
+    if (response instanceof RestoreSnapshotResponse restored
+        && !restored.getNamespace().isEmpty()) {
+      changes.restored(restored.getNamespace());
+    }
+  }
+
+  @Override
+  public ServerServiceDefinition bindService() {
+    var service = ServerServiceDefinition.builder(AdminServiceGrpc.getServiceDescriptor());
+    AdminServiceGrpc.getServiceDescriptor().getMethods().forEach(method -> bind(service, method));
+    return service.build();
+  }
+
+  private <Q, R> void bind(ServerServiceDefinition.Builder service, MethodDescriptor<Q, R> method) {
+    ServerCallHandler<Q, R> handler =
+        switch (method.getType()) {
+          case UNARY ->
+              ServerCalls.asyncUnaryCall(
+                  (request, observer) -> UnaryReply.of(call(method, request), observer));
+          case SERVER_STREAMING ->
+              ServerCalls.asyncServerStreamingCall(
+                  (request, observer) ->
+                      new ForwardedStream<>(cluster, calls, method, observer, this::evictIfRestored)
+                          .start(request));
+          default ->
+              ServerCalls.asyncBidiStreamingCall(
+                  observer ->
+                      new ForwardedStream<>(cluster, calls, method, observer, response -> {})
+                          .start());
+        };
+    service.addMethod(method, handler);
   }
 }

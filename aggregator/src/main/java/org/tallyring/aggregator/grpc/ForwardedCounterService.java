@@ -1,8 +1,6 @@
 package org.tallyring.aggregator.grpc;
 
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.Cluster;
@@ -98,23 +96,8 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
   @Override
   public StreamObserver<RecordStreamRequest> recordStream(
       StreamObserver<RecordStreamResponse> observer) {
-    ServiceRequestContext context = ServiceRequestContext.currentOrNull();
-    if (context != null) {
-      // A stream lives as long as its producer.
-      context.clearRequestTimeout();
-    }
-    ForwardedStream<RecordStreamRequest, RecordStreamResponse> stream =
-        new ForwardedStream<>((ServerCallStreamObserver<RecordStreamResponse>) observer);
-    String address = calls.anyAddress();
-    if (address == null) {
-      stream.refuse(ShardCalls.noShard());
-      return stream.producerSide();
-    }
-    try {
-      CounterServiceGrpc.newStub(cluster.channel(address)).recordStream(stream.shardSide());
-    } catch (IllegalStateException | IllegalArgumentException unreachable) {
-      stream.refuse(ShardCalls.noShard());
-    }
-    return stream.producerSide();
+    return new ForwardedStream<>(
+            cluster, calls, CounterServiceGrpc.getRecordStreamMethod(), observer, response -> {})
+        .start();
   }
 }

@@ -1,10 +1,18 @@
 package org.tallyring.aggregator.grpc;
 
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.aggregator.collect.Cluster;
+import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.proto.error.Errors;
 
 /*
@@ -17,14 +25,18 @@ import org.tallyring.proto.error.Errors;
  */
 
 /**
- * Proxies a producer's bidirectional stream to one shard.
+ * Proxies a streaming call to one live shard. The caller is called the producer.
  *
  * @param <Q> the request type
  * @param <R> the response type
  */
 final class ForwardedStream<Q, R> {
 
+  private final Cluster cluster;
+  private final ShardCalls calls;
+  private final MethodDescriptor<Q, R> method;
   private final ServerCallStreamObserver<R> producer;
+  private final Consumer<R> inspector;
   private final Object lock = new Object();
   private @Nullable ClientCallStreamObserver<Q> shard;
   // Whether a message was requested from that side and has not arrived yet.
@@ -32,22 +44,57 @@ final class ForwardedStream<Q, R> {
   private boolean awaitingShard;
   private boolean ended;
 
-  ForwardedStream(ServerCallStreamObserver<R> producer) {
-    this.producer = producer;
+  /** Creates a proxy that passes each response to {@code inspector} before it forwards it. */
+  ForwardedStream(
+      Cluster cluster,
+      ShardCalls calls,
+      MethodDescriptor<Q, R> method,
+      StreamObserver<R> responses,
+      Consumer<R> inspector) {
+    this.cluster = cluster;
+    this.calls = calls;
+    this.method = method;
+    this.inspector = inspector;
+    producer = (ServerCallStreamObserver<R>) responses;
     producer.disableAutoRequest();
     producer.setOnReadyHandler(this::requestFromShard);
     producer.setOnCancelHandler(this::onProducerDisconnect);
   }
 
-  /** Creates a proxy for a server-streaming call, whose only request was already received. */
-  static <Q, R> ForwardedStream<Q, R> serverStreamingCall(ServerCallStreamObserver<R> watcher) {
-    ForwardedStream<Q, R> stream = new ForwardedStream<>(watcher);
-    stream.awaitingProducer = true;
-    return stream;
+  /** Starts a server-streaming call, whose only request was already received. */
+  void start(Q request) {
+    synchronized (lock) {
+      awaitingProducer = true;
+    }
+    connect(call -> ClientCalls.asyncServerStreamingCall(call, request, shardSide()));
+  }
+
+  /** Starts a bidirectional call, and returns the observer of its requests. */
+  StreamObserver<Q> start() {
+    connect(call -> ClientCalls.asyncBidiStreamingCall(call, shardSide()));
+    return producerSide();
+  }
+
+  private void connect(Consumer<ClientCall<Q, R>> start) {
+    ServiceRequestContext context = ServiceRequestContext.currentOrNull();
+    if (context != null) {
+      // A stream stays open as long as its caller does.
+      context.clearRequestTimeout();
+    }
+    String address = calls.anyAddress();
+    if (address == null) {
+      fail(ShardCalls.noShard());
+      return;
+    }
+    try {
+      start.accept(cluster.channel(address).newCall(method, CallOptions.DEFAULT));
+    } catch (IllegalStateException | IllegalArgumentException unreachable) {
+      fail(ShardCalls.noShard());
+    }
   }
 
   /** Ends the producer's stream with an error, unless it has ended. */
-  void refuse(Throwable error) {
+  private void fail(Throwable error) {
     synchronized (lock) {
       if (!ended) {
         ended = true;
@@ -83,7 +130,7 @@ final class ForwardedStream<Q, R> {
     }
   }
 
-  StreamObserver<Q> producerSide() {
+  private StreamObserver<Q> producerSide() {
     return new StreamObserver<>() {
       @Override
       public void onNext(Q message) {
@@ -112,7 +159,7 @@ final class ForwardedStream<Q, R> {
     };
   }
 
-  ClientResponseObserver<Q, R> shardSide() {
+  private ClientResponseObserver<Q, R> shardSide() {
     return new ClientResponseObserver<>() {
       @Override
       public void beforeStart(ClientCallStreamObserver<Q> call) {
@@ -126,6 +173,7 @@ final class ForwardedStream<Q, R> {
 
       @Override
       public void onNext(R message) {
+        inspector.accept(message);
         synchronized (lock) {
           awaitingShard = false;
           if (!ended) {
@@ -137,7 +185,7 @@ final class ForwardedStream<Q, R> {
 
       @Override
       public void onError(Throwable failure) {
-        refuse(Errors.fromProto(Errors.toProto(failure)));
+        fail(Errors.fromProto(Errors.toProto(failure)));
       }
 
       @Override

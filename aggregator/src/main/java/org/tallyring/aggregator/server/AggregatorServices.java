@@ -53,7 +53,7 @@ public final class AggregatorServices implements AutoCloseable {
   private final CollectedRankings collected;
   private final NamespaceDirectory namespaces;
   private final Collector collector;
-  private final DefinitionChanges changes;
+  private final ForwardedAdminService admin;
   private final Queries queries;
   private final QueryWatches watches;
 
@@ -83,7 +83,7 @@ public final class AggregatorServices implements AutoCloseable {
             loop);
     namespaces.start();
     collector.start();
-    changes = new DefinitionChanges(calls, namespaces);
+
     queries =
         new Queries(
             config.clock(),
@@ -95,6 +95,9 @@ public final class AggregatorServices implements AutoCloseable {
             new AnswerCache(System::nanoTime, config.metrics()),
             new QueryMetrics(config.metrics()));
     watches = new QueryWatches(queries, loop);
+    admin =
+        new ForwardedAdminService(
+            cluster, calls, new DefinitionChanges(calls, namespaces), watches);
   }
 
   /** Starts discovery and collection. The configured host and port are not used. */
@@ -108,7 +111,7 @@ public final class AggregatorServices implements AutoCloseable {
         new QueryService(queries, watches),
         new TopKService(queries, watches),
         new ForwardedCounterService(cluster, calls),
-        new ForwardedAdminService(cluster, calls, changes, watches),
+        admin,
         new TopologyService(cluster));
   }
 
@@ -119,7 +122,7 @@ public final class AggregatorServices implements AutoCloseable {
         queries,
         watches,
         namespaces,
-        changes,
+        admin,
         calls,
         cluster,
         collected,

@@ -9,7 +9,7 @@ import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.ListBookiesRequest;
@@ -18,22 +18,18 @@ import org.tallyring.proto.v1.RemoveBookieRequest;
 /** The routes that list and decommission bookies. */
 final class BookiesResource {
 
-  private final ShardCalls calls;
+  private final ForwardedAdminService admin;
 
-  BookiesResource(ShardCalls calls) {
-    this.calls = calls;
+  BookiesResource(ForwardedAdminService admin) {
+    this.admin = admin;
   }
 
   /** Lists the bookies, including those that are down but not decommissioned. */
   @Get("/v1/bookies")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
-            AdminServiceGrpc.getListBookiesMethod(),
-            ListBookiesRequest.getDefaultInstance(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+    return admin
+        .call(AdminServiceGrpc.getListBookiesMethod(), ListBookiesRequest.getDefaultInstance())
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -54,12 +50,10 @@ final class BookiesResource {
   public CompletableFuture<HttpResponse> remove(
       ServiceRequestContext context, @Param("bookie") String bookie) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getRemoveBookieMethod(),
-            RemoveBookieRequest.newBuilder().setBookieId(bookie).build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            RemoveBookieRequest.newBuilder().setBookieId(bookie).build())
         .thenApply(
             response ->
                 parameters

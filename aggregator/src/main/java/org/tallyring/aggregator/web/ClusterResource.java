@@ -6,7 +6,6 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.Cluster;
@@ -14,6 +13,7 @@ import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Coverage;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
@@ -27,12 +27,12 @@ final class ClusterResource {
 
   private final Cluster cluster;
   private final CollectedRankings rankings;
-  private final ShardCalls calls;
+  private final ForwardedAdminService admin;
 
-  ClusterResource(Cluster cluster, CollectedRankings rankings, ShardCalls calls) {
+  ClusterResource(Cluster cluster, CollectedRankings rankings, ForwardedAdminService admin) {
     this.cluster = cluster;
     this.rankings = rankings;
-    this.calls = calls;
+    this.admin = admin;
   }
 
   /** The shards, and the ranges with their owners. */
@@ -78,12 +78,8 @@ final class ClusterResource {
   @Get("/v1/ranges")
   public CompletableFuture<HttpResponse> ranges(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
-            AdminServiceGrpc.getListRangesMethod(),
-            ListRangesRequest.getDefaultInstance(),
-            Duration.ofMillis(context.requestTimeoutMillis()),
-            ShardCalls.Repeat.SAFE)
+    return admin
+        .call(AdminServiceGrpc.getListRangesMethod(), ListRangesRequest.getDefaultInstance())
         .thenApply(response -> parameters.reply().with(document(response)));
   }
 

@@ -12,16 +12,12 @@ import com.linecorp.armeria.server.annotation.Patch;
 import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AddLabelRequest;
-import org.tallyring.proto.v1.AddLabelResponse;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteMetricRequest;
-import org.tallyring.proto.v1.DeleteMetricResponse;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
-import org.tallyring.proto.v1.UpdateNamespaceResponse;
 
 /** The routes that delete keys and metrics, add labels and update a namespace. */
 final class CorrectionsResource {
@@ -29,12 +25,10 @@ final class CorrectionsResource {
   private static final String DRY_RUN = "dry_run";
   private static final String PREFIX = "prefix";
 
-  private final ShardCalls calls;
-  private final DefinitionChanges changes;
+  private final ForwardedAdminService admin;
 
-  CorrectionsResource(ShardCalls calls, DefinitionChanges changes) {
-    this.calls = calls;
-    this.changes = changes;
+  CorrectionsResource(ForwardedAdminService admin) {
+    this.admin = admin;
   }
 
   /** Deletes one key. */
@@ -43,7 +37,6 @@ final class CorrectionsResource {
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of(DRY_RUN));
     return delete(
-        context,
         parameters,
         DeleteKeysRequest.newBuilder().setNamespace(namespace).addKeys(PathKey.of(context)));
   }
@@ -57,7 +50,6 @@ final class CorrectionsResource {
     }
     Parameters parameters = new Parameters(context, List.of(PREFIX, "key", DRY_RUN));
     return delete(
-        context,
         parameters,
         DeleteKeysRequest.newBuilder()
             .setNamespace(namespace)
@@ -65,13 +57,11 @@ final class CorrectionsResource {
   }
 
   private CompletableFuture<HttpResponse> delete(
-      ServiceRequestContext context, Parameters parameters, DeleteKeysRequest.Builder request) {
-    return calls
-        .toAny(
+      Parameters parameters, DeleteKeysRequest.Builder request) {
+    return admin
+        .call(
             AdminServiceGrpc.getDeleteKeysMethod(),
-            request.setDryRun(parameters.flag(DRY_RUN)).build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            request.setDryRun(parameters.flag(DRY_RUN)).build())
         .thenApply(
             deleted -> {
               ObjectNode document =
@@ -94,13 +84,8 @@ final class CorrectionsResource {
             .setNamespace(namespace)
             .setDryRun(parameters.flag(DRY_RUN))
             .build();
-    return changes
-        .change(
-            AdminServiceGrpc.getUpdateNamespaceMethod(),
-            request,
-            request.getDryRun(),
-            UpdateNamespaceResponse::getNamespace,
-            NamespacesResource.timeout(context))
+    return admin
+        .call(AdminServiceGrpc.getUpdateNamespaceMethod(), request)
         .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
   }
 
@@ -117,13 +102,8 @@ final class CorrectionsResource {
             .setMetric(metric)
             .setDryRun(parameters.flag(DRY_RUN))
             .build();
-    return changes
-        .change(
-            AdminServiceGrpc.getDeleteMetricMethod(),
-            request,
-            request.getDryRun(),
-            DeleteMetricResponse::getNamespace,
-            NamespacesResource.timeout(context))
+    return admin
+        .call(AdminServiceGrpc.getDeleteMetricMethod(), request)
         .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
   }
 
@@ -135,16 +115,14 @@ final class CorrectionsResource {
       @Param("metric") String metric,
       @Param("label") String label) {
     Parameters parameters = new Parameters(context, List.of());
-    return changes
-        .change(
+    return admin
+        .call(
             AdminServiceGrpc.getAddLabelMethod(),
             AddLabelRequest.newBuilder()
                 .setNamespace(namespace)
                 .setMetric(metric)
                 .setLabel(label)
-                .build(),
-            AddLabelResponse::getNamespace,
-            NamespacesResource.timeout(context))
+                .build())
         .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
   }
 }

@@ -11,35 +11,30 @@ import com.linecorp.armeria.server.annotation.Post;
 import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.namespace.MetricErrors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateMetricRequest;
-import org.tallyring.proto.v1.CreateMetricResponse;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.MetricStats;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SwapMetricRequest;
-import org.tallyring.proto.v1.SwapMetricResponse;
 
 /** The routes for a namespace's metrics: their definitions and statistics. */
 final class MetricsResource {
 
-  private final ShardCalls calls;
-  private final DefinitionChanges changes;
+  private final ForwardedAdminService admin;
 
-  MetricsResource(ShardCalls calls, DefinitionChanges changes) {
-    this.calls = calls;
-    this.changes = changes;
+  MetricsResource(ForwardedAdminService admin) {
+    this.admin = admin;
   }
 
   @Get("/v1/namespaces/{namespace}/metrics")
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
-    return stats(context, namespace)
+    return stats(namespace)
         .thenApply(
             stats -> {
               ObjectNode document = Json.object();
@@ -55,7 +50,7 @@ final class MetricsResource {
       @Param("namespace") String namespace,
       @Param("metric") String metric) {
     Parameters parameters = new Parameters(context, List.of());
-    return stats(context, namespace)
+    return stats(namespace)
         .thenApply(
             stats -> {
               for (MetricStats each : stats.getMetricsList()) {
@@ -82,12 +77,8 @@ final class MetricsResource {
             .setNamespace(namespace)
             .setMetric(DefinitionDocument.metric(RequestBody.of(body, DefinitionDocument.METRIC)))
             .build();
-    return changes
-        .change(
-            AdminServiceGrpc.getCreateMetricMethod(),
-            request,
-            CreateMetricResponse::getNamespace,
-            NamespacesResource.timeout(context))
+    return admin
+        .call(AdminServiceGrpc.getCreateMetricMethod(), request)
         .thenApply(response -> stored(parameters, response.getNamespace()));
   }
 
@@ -106,12 +97,8 @@ final class MetricsResource {
                 DefinitionDocument.swapped(
                     RequestBody.of(body, DefinitionDocument.STRATEGY), metric))
             .build();
-    return changes
-        .change(
-            AdminServiceGrpc.getSwapMetricMethod(),
-            request,
-            SwapMetricResponse::getNamespace,
-            NamespacesResource.timeout(context))
+    return admin
+        .call(AdminServiceGrpc.getSwapMetricMethod(), request)
         .thenApply(response -> stored(parameters, response.getNamespace()));
   }
 
@@ -121,13 +108,10 @@ final class MetricsResource {
     return parameters.reply().with(document);
   }
 
-  private CompletableFuture<GetMetricStatsResponse> stats(
-      ServiceRequestContext context, String namespace) {
-    return calls.toAny(
+  private CompletableFuture<GetMetricStatsResponse> stats(String namespace) {
+    return admin.call(
         AdminServiceGrpc.getGetMetricStatsMethod(),
-        GetMetricStatsRequest.newBuilder().setNamespace(namespace).build(),
-        NamespacesResource.timeout(context),
-        ShardCalls.Repeat.SAFE);
+        GetMetricStatsRequest.newBuilder().setNamespace(namespace).build());
   }
 
   private static void write(ObjectNode document, MetricStats stats) {

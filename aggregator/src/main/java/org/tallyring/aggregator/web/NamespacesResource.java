@@ -10,48 +10,35 @@ import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Post;
 import com.linecorp.armeria.server.annotation.Put;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.Role;
-import org.tallyring.aggregator.answer.QueryWatches;
-import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
-import org.tallyring.proto.v1.CreateNamespaceResponse;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceUseRequest;
 import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
-import org.tallyring.proto.v1.SetNamespaceLimitsResponse;
 
 /** The routes that list, create, limit and delete namespaces. */
 final class NamespacesResource {
 
-  private final ShardCalls calls;
-  private final DefinitionChanges changes;
-  private final QueryWatches watches;
+  private final ForwardedAdminService admin;
 
-  NamespacesResource(ShardCalls calls, DefinitionChanges changes, QueryWatches watches) {
-    this.calls = calls;
-    this.changes = changes;
-    this.watches = watches;
+  NamespacesResource(ForwardedAdminService admin) {
+    this.admin = admin;
   }
 
   /** Lists the namespaces that the caller may see, with their metrics. */
   @Get("/v1/namespaces")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
-            AdminServiceGrpc.getListNamespacesMethod(),
-            ListNamespacesRequest.getDefaultInstance(),
-            timeout(context),
-            Repeat.SAFE)
+    return admin
+        .call(
+            AdminServiceGrpc.getListNamespacesMethod(), ListNamespacesRequest.getDefaultInstance())
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -68,31 +55,27 @@ final class NamespacesResource {
   public CompletableFuture<HttpResponse> describe(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getGetNamespaceMethod(),
-            GetNamespaceRequest.newBuilder().setName(namespace).build(),
-            timeout(context),
-            Repeat.SAFE)
-        .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters, context));
+            GetNamespaceRequest.newBuilder().setName(namespace).build())
+        .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters));
   }
 
   private CompletableFuture<HttpResponse> respondWithUsage(
-      NamespaceDefinition namespace, Parameters parameters, ServiceRequestContext context) {
+      NamespaceDefinition namespace, Parameters parameters) {
     ObjectNode document = document(namespace);
     if (!namespace.hasLimits()) {
       return CompletableFuture.completedFuture(parameters.reply().with(document));
     }
     String name = namespace.getName();
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getGetNamespaceUseMethod(),
-            GetNamespaceUseRequest.newBuilder().setNamespace(name).build(),
-            timeout(context),
-            Repeat.SAFE)
+            GetNamespaceUseRequest.newBuilder().setNamespace(name).build())
         .thenApply(
             used -> {
-              DefinitionDocument.writeUsage(document, namespace, watches.added(name, used));
+              DefinitionDocument.writeUsage(document, namespace, used);
               return parameters.reply().with(document);
             });
   }
@@ -105,17 +88,15 @@ final class NamespacesResource {
       AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     RequestBody limits = RequestBody.of(body, DefinitionDocument.LIMITS);
-    return changes
-        .change(
+    return admin
+        .call(
             AdminServiceGrpc.getSetNamespaceLimitsMethod(),
             SetNamespaceLimitsRequest.newBuilder()
                 .setNamespace(namespace)
                 .setLimits(DefinitionDocument.limits(limits))
                 .addAllRemoved(DefinitionDocument.removedLimits(limits))
-                .build(),
-            SetNamespaceLimitsResponse::getNamespace,
-            timeout(context))
-        .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters, context));
+                .build())
+        .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters));
   }
 
   /** Creates a namespace. Repeating the same definition has no effect. */
@@ -126,12 +107,10 @@ final class NamespacesResource {
     NamespaceDefinition definition =
         DefinitionDocument.namespace(RequestBody.of(body, DefinitionDocument.NAMESPACE));
     RestAuthorizer.require(context, Role.ADMIN, definition.getName());
-    return changes
-        .change(
+    return admin
+        .call(
             AdminServiceGrpc.getCreateNamespaceMethod(),
-            CreateNamespaceRequest.newBuilder().setNamespace(definition).build(),
-            CreateNamespaceResponse::getNamespace,
-            timeout(context))
+            CreateNamespaceRequest.newBuilder().setNamespace(definition).build())
         .thenApply(response -> parameters.reply().with(document(response.getNamespace())));
   }
 
@@ -140,8 +119,10 @@ final class NamespacesResource {
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
-    return changes
-        .delete(DeleteNamespaceRequest.newBuilder().setName(namespace).build(), timeout(context))
+    return admin
+        .call(
+            AdminServiceGrpc.getDeleteNamespaceMethod(),
+            DeleteNamespaceRequest.newBuilder().setName(namespace).build())
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", namespace)));
   }
 
@@ -149,9 +130,5 @@ final class NamespacesResource {
     ObjectNode document = Json.object();
     DefinitionDocument.write(document, namespace);
     return document;
-  }
-
-  static Duration timeout(ServiceRequestContext context) {
-    return Duration.ofMillis(context.requestTimeoutMillis());
   }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -31,11 +32,11 @@ import org.tallyring.proto.v1.Topology;
 final class PlacementResource {
 
   private final Cluster cluster;
-  private final ShardCalls calls;
+  private final ForwardedAdminService admin;
 
-  PlacementResource(Cluster cluster, ShardCalls calls) {
+  PlacementResource(Cluster cluster, ForwardedAdminService admin) {
     this.cluster = cluster;
-    this.calls = calls;
+    this.admin = admin;
   }
 
   /** Lists the shards with their states, including those that are down but not removed. */
@@ -79,12 +80,10 @@ final class PlacementResource {
       ServiceRequestContext context, @Param("shard") String shard, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     RequestBody.of(body, List.of());
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getDrainShardMethod(),
-            DrainShardRequest.newBuilder().setShardId(shard).build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            DrainShardRequest.newBuilder().setShardId(shard).build())
         .thenApply(
             response ->
                 parameters
@@ -98,7 +97,7 @@ final class PlacementResource {
       ServiceRequestContext context, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     boolean dryRun = RequestBody.of(body, List.of("dry_run")).flag("dry_run");
-    return plan(context, dryRun)
+    return plan(dryRun)
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -121,7 +120,7 @@ final class PlacementResource {
   @Get("/v1/decisions")
   public CompletableFuture<HttpResponse> decisions(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return plan(context, true)
+    return plan(true)
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -138,11 +137,9 @@ final class PlacementResource {
             });
   }
 
-  private CompletableFuture<RebalanceResponse> plan(ServiceRequestContext context, boolean dryRun) {
-    return calls.toAny(
+  private CompletableFuture<RebalanceResponse> plan(boolean dryRun) {
+    return admin.call(
         AdminServiceGrpc.getRebalanceMethod(),
-        RebalanceRequest.newBuilder().setDryRun(dryRun).build(),
-        NamespacesResource.timeout(context),
-        ShardCalls.Repeat.SAFE);
+        RebalanceRequest.newBuilder().setDryRun(dryRun).build());
   }
 }

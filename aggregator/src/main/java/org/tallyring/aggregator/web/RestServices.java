@@ -13,9 +13,9 @@ import org.tallyring.aggregator.answer.Queries;
 import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
-import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.OpenStreams;
 
 /** Registers the HTTP services other than gRPC. */
@@ -33,7 +33,7 @@ public final class RestServices {
       Queries queries,
       QueryWatches watches,
       NamespaceDirectory namespaces,
-      DefinitionChanges changes,
+      ForwardedAdminService admin,
       ShardCalls calls,
       Cluster cluster,
       CollectedRankings collected,
@@ -51,15 +51,15 @@ public final class RestServices {
             new TopKStreamResource(queries, watches, lifetime),
             new EventsResource(calls, authenticator, registry),
             new EventStreamResource(cluster, calls, lifetime),
-            new NamespacesResource(calls, changes, watches),
-            new MetricsResource(calls, changes),
-            new CorrectionsResource(calls, changes),
-            new ThresholdsResource(calls, namespaces, changes),
-            new WebhooksResource(calls, changes),
-            new SnapshotsResource(calls, changes),
-            new PlacementResource(cluster, calls),
-            new BookiesResource(calls),
-            new ClusterResource(cluster, collected, calls),
+            new NamespacesResource(admin),
+            new MetricsResource(admin),
+            new CorrectionsResource(admin),
+            new ThresholdsResource(admin, namespaces),
+            new WebhooksResource(admin),
+            new SnapshotsResource(admin),
+            new PlacementResource(cluster, admin),
+            new BookiesResource(admin),
+            new ClusterResource(cluster, collected, admin),
             new SessionResource(authenticator))) {
       server
           .annotatedService()

@@ -13,8 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.Role;
 import org.tallyring.access.SnapshotAccess;
-import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -27,12 +26,10 @@ import org.tallyring.proto.v1.SnapshotInfo;
 /** The routes for named snapshots. Create and restore have no timeout, and respond when done. */
 final class SnapshotsResource {
 
-  private final ShardCalls calls;
-  private final DefinitionChanges changes;
+  private final ForwardedAdminService admin;
 
-  SnapshotsResource(ShardCalls calls, DefinitionChanges changes) {
-    this.calls = calls;
-    this.changes = changes;
+  SnapshotsResource(ForwardedAdminService admin) {
+    this.admin = admin;
   }
 
   /**
@@ -42,12 +39,8 @@ final class SnapshotsResource {
   @Get("/v1/snapshots")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
-            AdminServiceGrpc.getListSnapshotsMethod(),
-            ListSnapshotsRequest.getDefaultInstance(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+    return admin
+        .call(AdminServiceGrpc.getListSnapshotsMethod(), ListSnapshotsRequest.getDefaultInstance())
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -69,8 +62,8 @@ final class SnapshotsResource {
     String namespace = given == null ? Namespaces.DEFAULT : given;
     RestAuthorizer.require(context, Role.ADMIN, namespace);
     context.clearRequestTimeout();
-    return calls
-        .toAnyForLast(
+    return admin
+        .callForLast(
             AdminServiceGrpc.getCreateSnapshotMethod(),
             CreateSnapshotRequest.newBuilder()
                 .setName(body.required("name"))
@@ -94,8 +87,8 @@ final class SnapshotsResource {
     RequestBody body = RequestBody.of(request, List.of("namespace"));
     context.clearRequestTimeout();
     String into = body.text("namespace");
-    return calls
-        .toAnyForLast(
+    return admin
+        .callForLast(
             AdminServiceGrpc.getRestoreSnapshotMethod(),
             RestoreSnapshotRequest.newBuilder()
                 .setName(name)
@@ -103,7 +96,6 @@ final class SnapshotsResource {
                 .build())
         .thenApply(
             last -> {
-              changes.restored(last.getNamespace());
               return parameters
                   .reply()
                   .with(
@@ -119,14 +111,12 @@ final class SnapshotsResource {
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context, @Param("snapshot") String name) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getDeleteSnapshotMethod(),
             DeleteSnapshotRequest.newBuilder()
                 .setName(SnapshotAccess.deletableBy(RestAuthorizer.callerOf(context), name))
-                .build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+                .build())
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));
   }
 

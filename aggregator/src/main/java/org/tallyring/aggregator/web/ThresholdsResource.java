@@ -15,9 +15,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Decimals;
@@ -25,12 +24,10 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
-import org.tallyring.proto.v1.DeleteThresholdResponse;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetThresholdRequest;
-import org.tallyring.proto.v1.SetThresholdResponse;
 import org.tallyring.proto.v1.ThresholdRule;
 
 /** The routes for a namespace's threshold rules. */
@@ -48,26 +45,22 @@ final class ThresholdsResource {
           "weeks",
           "where");
 
-  private final ShardCalls calls;
+  private final ForwardedAdminService admin;
   private final NamespaceDirectory namespaces;
-  private final DefinitionChanges changes;
 
-  ThresholdsResource(ShardCalls calls, NamespaceDirectory namespaces, DefinitionChanges changes) {
-    this.calls = calls;
+  ThresholdsResource(ForwardedAdminService admin, NamespaceDirectory namespaces) {
+    this.admin = admin;
     this.namespaces = namespaces;
-    this.changes = changes;
   }
 
   @Get("/v1/namespaces/{namespace}/thresholds")
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getGetNamespaceMethod(),
-            GetNamespaceRequest.newBuilder().setName(namespace).build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            GetNamespaceRequest.newBuilder().setName(namespace).build())
         .thenApply(response -> rules(parameters, response.getNamespace()));
   }
 
@@ -81,17 +74,13 @@ final class ThresholdsResource {
     Parameters parameters = new Parameters(context, List.of());
     RequestBody fields = RequestBody.of(body, FIELDS);
     ThresholdRule.Builder rule = rule(fields).setName(name);
-    Duration timeout = NamespacesResource.timeout(context);
     return namespaces
         .resolve(namespace, rule.getMetric())
         // The event loop restores the request context, from which the audit log gets the caller.
         .thenComposeAsync(
             definition ->
-                changes.change(
-                    AdminServiceGrpc.getSetThresholdMethod(),
-                    request(definition, rule, fields),
-                    SetThresholdResponse::getNamespace,
-                    timeout),
+                admin.call(
+                    AdminServiceGrpc.getSetThresholdMethod(), request(definition, rule, fields)),
             context.eventLoop())
         .thenApply(response -> rules(parameters, response.getNamespace()));
   }
@@ -117,12 +106,10 @@ final class ThresholdsResource {
       @Param("namespace") String namespace,
       @Param("rule") String name) {
     Parameters parameters = new Parameters(context, List.of());
-    return changes
-        .change(
+    return admin
+        .call(
             AdminServiceGrpc.getDeleteThresholdMethod(),
-            DeleteThresholdRequest.newBuilder().setNamespace(namespace).setName(name).build(),
-            DeleteThresholdResponse::getNamespace,
-            NamespacesResource.timeout(context))
+            DeleteThresholdRequest.newBuilder().setNamespace(namespace).setName(name).build())
         .thenApply(response -> rules(parameters, response.getNamespace()));
   }
 

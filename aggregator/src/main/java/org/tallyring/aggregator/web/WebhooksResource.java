@@ -13,15 +13,12 @@ import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteWebhookRequest;
-import org.tallyring.proto.v1.DeleteWebhookResponse;
 import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.SetWebhookRequest;
-import org.tallyring.proto.v1.SetWebhookResponse;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WebhookFormat;
 import org.tallyring.proto.v1.WebhookState;
@@ -29,12 +26,10 @@ import org.tallyring.proto.v1.WebhookState;
 /** The routes for the webhooks that receive a namespace's threshold events. */
 final class WebhooksResource {
 
-  private final ShardCalls calls;
-  private final DefinitionChanges changes;
+  private final ForwardedAdminService admin;
 
-  WebhooksResource(ShardCalls calls, DefinitionChanges changes) {
-    this.calls = calls;
-    this.changes = changes;
+  WebhooksResource(ForwardedAdminService admin) {
+    this.admin = admin;
   }
 
   /** Lists a namespace's webhooks with their delivery status. */
@@ -42,12 +37,10 @@ final class WebhooksResource {
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getListWebhooksMethod(),
-            ListWebhooksRequest.newBuilder().setNamespace(namespace).build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ListWebhooksRequest.newBuilder().setNamespace(namespace).build())
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -80,17 +73,15 @@ final class WebhooksResource {
       }
       rules.forEach(rule -> webhook.addRules(rule.asText()));
     }
-    return changes
-        .change(
+    return admin
+        .call(
             AdminServiceGrpc.getSetWebhookMethod(),
             SetWebhookRequest.newBuilder()
                 .setNamespace(namespace)
                 .setWebhook(webhook)
                 .setNewSecret(body.flag("new_secret"))
                 .setSecretOverlapMillis(overlap == null ? 0 : overlap)
-                .build(),
-            SetWebhookResponse::getNamespace,
-            NamespacesResource.timeout(context))
+                .build())
         .thenApply(
             response ->
                 parameters
@@ -116,12 +107,10 @@ final class WebhooksResource {
       @Param("namespace") String namespace,
       @Param("webhook") String name) {
     Parameters parameters = new Parameters(context, List.of());
-    return changes
-        .change(
+    return admin
+        .call(
             AdminServiceGrpc.getDeleteWebhookMethod(),
-            DeleteWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build(),
-            DeleteWebhookResponse::getNamespace,
-            NamespacesResource.timeout(context))
+            DeleteWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build())
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));
   }
 

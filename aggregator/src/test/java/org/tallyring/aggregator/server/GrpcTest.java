@@ -40,6 +40,8 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
+import org.tallyring.proto.v1.DeleteMetricRequest;
+import org.tallyring.proto.v1.DeleteMetricResponse;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetCountsRequest;
@@ -485,6 +487,32 @@ final class GrpcTest {
     admin.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName("shop").build());
 
     assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
+  }
+
+  @Test
+  void aDefinitionChangeIsCachedUnlessItIsADryRun() {
+    NamespaceDefinition shop =
+        NamespaceDefinition.newBuilder()
+            .setName("shop")
+            .setUid(FakeShards.UID)
+            .addMetrics(MetricDefinition.newBuilder().setName("sales"))
+            .build();
+    running.servers.stubs.on(
+        AdminServiceGrpc.getDeleteMetricMethod(),
+        (request, call) -> {
+          call.onNext(DeleteMetricResponse.newBuilder().setNamespace(shop).build());
+          call.onCompleted();
+        });
+    // A refresh of the directory would evict the namespace, which the fake shards do not list.
+    running.servers.stubs.on(AdminServiceGrpc.getListNamespacesMethod(), (request, call) -> {});
+    var admin = AdminServiceGrpc.newBlockingStub(running.channel);
+    GetTopKRequest sales = all().toBuilder().setNamespace("shop").build();
+
+    admin.deleteMetric(DeleteMetricRequest.newBuilder().setDryRun(true).build());
+    assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
+
+    admin.deleteMetric(DeleteMetricRequest.getDefaultInstance());
+    assertThat(top(sales).getItemsList()).isEmpty();
   }
 
   @Test
