@@ -1,11 +1,12 @@
 package org.tallyring.aggregator.fake;
 
 import io.grpc.BindableService;
-import io.grpc.Grpc;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,7 +27,8 @@ public final class TcpShards implements AutoCloseable {
     this.shards = shards;
     for (String shardId : shardIds) {
       ServerBuilder<?> builder =
-          Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create()).directExecutor();
+          NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+              .directExecutor();
       for (BindableService service : shards.services(shardId)) {
         builder.addService(service);
       }
