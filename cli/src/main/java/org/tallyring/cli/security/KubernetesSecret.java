@@ -13,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -87,7 +88,8 @@ public final class KubernetesSecret {
   }
 
   /**
-   * Writes the secret's files to a directory. Does nothing if the secret does not exist.
+   * Writes the secret's files to a directory. Only their owner can read them, because they include
+   * private keys and tokens. Does nothing if the secret does not exist.
    *
    * @throws IOException if the secret cannot be read or a file cannot be written
    */
@@ -99,7 +101,10 @@ public final class KubernetesSecret {
     stored = (ObjectNode) JSON.readTree(require(response, OK).body());
     Files.createDirectories(directory);
     for (Map.Entry<String, JsonNode> file : stored.path("data").properties()) {
-      Files.write(directory.resolve(file.getKey()), file.getValue().binaryValue());
+      // A temporary file is created with the mode 0600, whatever the umask is.
+      Path temporary = Files.createTempFile(directory, ".tallyring-", ".tmp");
+      Files.write(temporary, file.getValue().binaryValue());
+      Files.move(temporary, directory.resolve(file.getKey()), StandardCopyOption.ATOMIC_MOVE);
     }
   }
 

@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -141,6 +142,22 @@ final class KubernetesSecretTest {
     assertThatThrownBy(() -> stale.writeFrom(files))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("shop-security: Kubernetes returned 409");
+  }
+
+  @Test
+  void onlyTheOwnerCanReadRestoredFiles() throws IOException {
+    Path files = Files.createDirectory(directory.resolve("files"));
+    Path key = Files.writeString(files.resolve("server.key"), "private\n");
+    Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
+    open().writeFrom(files);
+
+    for (Path target : List.of(directory.resolve("empty"), files)) {
+      open().readInto(target);
+
+      assertThat(Files.getPosixFilePermissions(target.resolve("server.key")))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+      assertThat(target.toFile().list()).containsExactly("server.key");
+    }
   }
 
   @Test
