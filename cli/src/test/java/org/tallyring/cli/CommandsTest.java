@@ -316,6 +316,35 @@ final class CommandsTest {
   }
 
   @Test
+  void showsOptionalColumnsLastAndOnlyIfInUse() {
+    run(
+        "namespace",
+        "create",
+        "shop",
+        "--key-ttl",
+        "90d",
+        "--time-zone",
+        "Asia/Kolkata",
+        "--retention",
+        "hour=400d",
+        "--retention",
+        "day=500d");
+
+    assertThat(run("namespace", "list", "--output", "tsv").outLines())
+        .containsExactly(
+            "default\tclicks\t1m\t" + DEFAULT_RETENTION + "\t1h\tUTC\tnone",
+            "shop\tclicks\t1m\tminute=26h,hour=400d,day=500d\t1h\tAsia/Kolkata\t90d");
+  }
+
+  @Test
+  void anInvalidDefinitionIsAUsageErrorThatNamesTheOption() {
+    Shell.Outcome outcome = run("metric", "create", "hits", "--map-size", "64");
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+    assertThat(outcome.err()).contains("--map-size: requires the strategy heavy_hitters");
+  }
+
+  @Test
   void setsAndShowsTheDeduplicationWindow() {
     run("namespace", "create", "orders", "--event-id-horizon", "36h");
 

@@ -26,6 +26,7 @@ final class BookiesResource {
 
   /** Lists the bookies, including those that are down but not decommissioned. */
   @Get("/v1/bookies")
+  @PermissionOf("AdminService/ListBookies")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     return admin
@@ -47,6 +48,7 @@ final class BookiesResource {
 
   /** Decommissions a bookie that is down, or reports how many ledgers still need re-replication. */
   @Delete("/v1/bookies/{bookie}")
+  @PermissionOf("AdminService/RemoveBookie")
   public CompletableFuture<HttpResponse> remove(
       ServiceRequestContext context, @Param("bookie") String bookie) {
     Parameters parameters = new Parameters(context, List.of());

@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.RequiredPermission.Where;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Coverage;
@@ -37,6 +38,7 @@ final class ClusterResource {
 
   /** The shards, and the ranges with their owners. */
   @Get("/v1/cluster")
+  @PermissionOf("TopologyService/GetTopology")
   public HttpResponse cluster(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     TopologySnapshot snapshot = cluster.picture();
@@ -76,6 +78,7 @@ final class ClusterResource {
 
   /** The statistics of the ranges whose owners respond, with the column names of the CLI. */
   @Get("/v1/ranges")
+  @PermissionOf("AdminService/ListRanges")
   public CompletableFuture<HttpResponse> ranges(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     return admin
@@ -106,6 +109,7 @@ final class ClusterResource {
 
   /** The liveness probe. A supervisor may restart a process that does not respond. */
   @Get("/livez")
+  @Permission(Where.NOWHERE)
   public HttpResponse life(ServiceRequestContext context) {
     new Parameters(context, List.of());
     return Json.response(HttpStatus.OK, Json.object().put("status", "alive"));
@@ -113,6 +117,7 @@ final class ClusterResource {
 
   /** The readiness probe, which for an aggregator equals {@link #health}. */
   @Get("/readyz")
+  @Permission(Where.NOWHERE)
   public HttpResponse readiness(ServiceRequestContext context) {
     return health(context);
   }
@@ -122,6 +127,7 @@ final class ClusterResource {
    * aggregator from a load balancer.
    */
   @Get("/healthz")
+  @Permission(Where.NOWHERE)
   public HttpResponse health(ServiceRequestContext context) {
     new Parameters(context, List.of());
     Coverage coverage = rankings.coverage();

@@ -13,6 +13,7 @@ import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
+import org.tallyring.proto.namespace.NamespaceFields;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteKeysRequest;
@@ -33,6 +34,7 @@ final class CorrectionsResource {
 
   /** Deletes one key. */
   @Delete("regex:^/v1/namespaces/(?<namespace>[^/]+)/keys/[^/]+$")
+  @PermissionOf("AdminService/DeleteKeys")
   public CompletableFuture<HttpResponse> deleteKey(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of(DRY_RUN));
@@ -43,6 +45,7 @@ final class CorrectionsResource {
 
   /** Deletes the keys with a prefix, or a key that cannot be in a path. */
   @Delete("/v1/namespaces/{namespace}/keys")
+  @PermissionOf("AdminService/DeleteKeys")
   public CompletableFuture<HttpResponse> deleteKeys(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     if (PathKey.isInQuery(context)) {
@@ -74,13 +77,14 @@ final class CorrectionsResource {
 
   /** Changes the retention, lateness, event id horizon or key TTL. */
   @Patch("/v1/namespaces/{namespace}")
+  @PermissionOf("AdminService/UpdateNamespace")
   public CompletableFuture<HttpResponse> update(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
       AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of(DRY_RUN));
     UpdateNamespaceRequest request =
-        DefinitionDocument.update(RequestBody.of(body, DefinitionDocument.DURATIONS))
+        NamespaceFields.parse(RequestBody.of(body, DefinitionDocument.UPDATE))
             .setNamespace(namespace)
             .setDryRun(parameters.flag(DRY_RUN))
             .build();
@@ -91,6 +95,7 @@ final class CorrectionsResource {
 
   /** Deletes a metric with its counts. */
   @Delete("/v1/namespaces/{namespace}/metrics/{metric}")
+  @PermissionOf("AdminService/DeleteMetric")
   public CompletableFuture<HttpResponse> deleteMetric(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -109,6 +114,7 @@ final class CorrectionsResource {
 
   /** Adds a label to a metric. */
   @Put("/v1/namespaces/{namespace}/metrics/{metric}/labels/{label}")
+  @PermissionOf("AdminService/AddLabel")
   public CompletableFuture<HttpResponse> addLabel(
       ServiceRequestContext context,
       @Param("namespace") String namespace,

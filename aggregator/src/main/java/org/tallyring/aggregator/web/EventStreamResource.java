@@ -31,6 +31,7 @@ final class EventStreamResource {
 
   /** Streams new events, or resumes an earlier stream. */
   @Get("/v1/events")
+  @PermissionOf("AdminService/WatchEvents")
   public CompletableFuture<HttpResponse> events(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, PARAMETERS);
     WatchEventsRequest.Builder request =

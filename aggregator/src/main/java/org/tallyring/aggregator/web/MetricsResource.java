@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.namespace.MetricErrors;
+import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
@@ -31,6 +32,7 @@ final class MetricsResource {
   }
 
   @Get("/v1/namespaces/{namespace}/metrics")
+  @PermissionOf("AdminService/GetMetricStats")
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
@@ -45,6 +47,7 @@ final class MetricsResource {
   }
 
   @Get("/v1/namespaces/{namespace}/metrics/{metric}")
+  @PermissionOf("AdminService/GetMetricStats")
   public CompletableFuture<HttpResponse> describe(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -67,6 +70,7 @@ final class MetricsResource {
 
   /** Adds a metric. An existing one is not changed. */
   @Post("/v1/namespaces/{namespace}/metrics")
+  @PermissionOf("AdminService/CreateMetric")
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -84,6 +88,7 @@ final class MetricsResource {
 
   /** Swaps a metric's strategy online. */
   @Put("/v1/namespaces/{namespace}/metrics/{metric}")
+  @PermissionOf("AdminService/SwapMetric")
   public CompletableFuture<HttpResponse> swap(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -94,8 +99,7 @@ final class MetricsResource {
         SwapMetricRequest.newBuilder()
             .setNamespace(namespace)
             .setMetric(
-                DefinitionDocument.swapped(
-                    RequestBody.of(body, DefinitionDocument.STRATEGY), metric))
+                MetricFields.parseSwap(metric, RequestBody.of(body, DefinitionDocument.STRATEGY)))
             .build();
     return admin
         .call(AdminServiceGrpc.getSwapMetricMethod(), request)

@@ -12,6 +12,7 @@ import com.linecorp.armeria.server.annotation.Post;
 import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.RequiredPermission.Where;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -34,6 +35,7 @@ final class NamespacesResource {
 
   /** Lists the namespaces that the caller may see, with their metrics. */
   @Get("/v1/namespaces")
+  @PermissionOf("AdminService/ListNamespaces")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     return admin
@@ -52,6 +54,7 @@ final class NamespacesResource {
 
   /** Returns a namespace with the usage of its limits. */
   @Get("/v1/namespaces/{namespace}")
+  @PermissionOf("AdminService/GetNamespace")
   public CompletableFuture<HttpResponse> describe(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
@@ -82,6 +85,7 @@ final class NamespacesResource {
 
   /** Sets or removes limits. Limits that the body omits are unchanged. */
   @Put("/v1/namespaces/{namespace}/limits")
+  @PermissionOf("AdminService/SetNamespaceLimits")
   public CompletableFuture<HttpResponse> limit(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -101,6 +105,7 @@ final class NamespacesResource {
 
   /** Creates a namespace. Repeating the same definition has no effect. */
   @Post("/v1/namespaces")
+  @Permission(Where.ANYWHERE) // The role is checked below: the body names the namespace.
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
@@ -116,6 +121,7 @@ final class NamespacesResource {
 
   /** Deletes a namespace and all its counts, immediately and irreversibly. */
   @Delete("/v1/namespaces/{namespace}")
+  @PermissionOf("AdminService/DeleteNamespace")
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());

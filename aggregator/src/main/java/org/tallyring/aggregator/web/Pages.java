@@ -8,6 +8,8 @@ import com.linecorp.armeria.server.file.HttpFile;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.tallyring.access.RequiredPermission;
+import org.tallyring.aggregator.web.RestAuthorizer.ReadOnly;
 
 /**
  * Serves the web UI from the jar. Its content security policy forbids inline code and requests to
@@ -94,7 +96,10 @@ final class Pages {
   }
 
   static void addTo(ServerBuilder server) {
-    FILES.forEach((path, file) -> server.service(path, service(file)));
+    // The files are public; the UI prompts for a token.
+    FILES.forEach(
+        (path, file) ->
+            server.service(path, new ReadOnly(RequiredPermission.NOTHING, service(file))));
   }
 
   private static HttpService service(String file) {

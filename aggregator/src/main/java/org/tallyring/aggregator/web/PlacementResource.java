@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.RequiredPermission.Where;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
@@ -41,6 +42,7 @@ final class PlacementResource {
 
   /** Lists the shards with their states, including those that are down but not removed. */
   @Get("/v1/shards")
+  @PermissionOf("TopologyService/GetTopology")
   public HttpResponse shards(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     TopologySnapshot snapshot = cluster.picture();
@@ -76,6 +78,7 @@ final class PlacementResource {
 
   /** Starts draining a shard. {@code /v1/shards} shows the progress. */
   @Post("/v1/shards/{shard}/drain")
+  @PermissionOf("AdminService/DrainShard")
   public CompletableFuture<HttpResponse> drain(
       ServiceRequestContext context, @Param("shard") String shard, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
@@ -93,6 +96,7 @@ final class PlacementResource {
 
   /** Rebalances the ranges, or only returns the planned moves in a dry run. */
   @Post("/v1/rebalance")
+  @PermissionOf("AdminService/Rebalance")
   public CompletableFuture<HttpResponse> rebalance(
       ServiceRequestContext context, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
@@ -118,6 +122,7 @@ final class PlacementResource {
 
   /** Lists the controllers' recent decisions, newest first. */
   @Get("/v1/decisions")
+  @Permission(Where.CLUSTER)
   public CompletableFuture<HttpResponse> decisions(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     return plan(true)

@@ -47,6 +47,7 @@ final class QueryResource {
 
   /** Any query, as a JSON object of parameters. */
   @Post("/v1/namespaces/{namespace}/query")
+  @PermissionOf("QueryService/Query")
   public CompletableFuture<HttpResponse> query(
       ServiceRequestContext context,
       AggregatedHttpRequest http,
@@ -86,6 +87,7 @@ final class QueryResource {
 
   /** The top keys; the namespace and the metric are parameters. */
   @Get("/top-k")
+  @PermissionOf("TopKService/GetTopK")
   public CompletableFuture<HttpResponse> topK(ServiceRequestContext context) {
     Parameters parameters = parameters(context, QueryForm.TOP, List.of("namespace", "metric"));
     return respond(
@@ -98,6 +100,7 @@ final class QueryResource {
 
   /** The top keys or label values. */
   @Get(METRIC + "/top-k")
+  @PermissionOf("TopKService/GetTopK")
   public CompletableFuture<HttpResponse> topKOfMetric(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -107,6 +110,7 @@ final class QueryResource {
 
   /** The sum over keys. */
   @Get(METRIC + "/total")
+  @PermissionOf("TopKService/GetTopK")
   public CompletableFuture<HttpResponse> total(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -116,6 +120,7 @@ final class QueryResource {
 
   /** A page of the whole ranking. */
   @Get(METRIC + "/ranking")
+  @PermissionOf("TopKService/ListRanking")
   public CompletableFuture<HttpResponse> ranking(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -125,6 +130,7 @@ final class QueryResource {
 
   /** The keys that grow most. */
   @Get(METRIC + "/trending")
+  @PermissionOf("TopKService/GetTrending")
   public CompletableFuture<HttpResponse> trending(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -134,6 +140,7 @@ final class QueryResource {
 
   /** Keys by their first and later active steps. */
   @Get(METRIC + "/cohorts")
+  @PermissionOf("QueryService/Query")
   public CompletableFuture<HttpResponse> cohorts(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -143,6 +150,7 @@ final class QueryResource {
 
   /** The count of a key. */
   @Get(KEYED + "/counts/[^/]+$")
+  @PermissionOf("CounterService/GetCounts")
   public CompletableFuture<HttpResponse> count(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -152,6 +160,7 @@ final class QueryResource {
 
   /** The count of the key in the parameter {@code key}. */
   @Get(KEYED + "/counts$")
+  @PermissionOf("CounterService/GetCounts")
   public CompletableFuture<HttpResponse> countOfParameter(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -161,6 +170,7 @@ final class QueryResource {
 
   /** The rank of a key. */
   @Get(KEYED + "/ranks/[^/]+$")
+  @PermissionOf("TopKService/GetRank")
   public CompletableFuture<HttpResponse> rank(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -170,6 +180,7 @@ final class QueryResource {
 
   /** The rank of the key in the parameter {@code key}. */
   @Get(KEYED + "/ranks$")
+  @PermissionOf("TopKService/GetRank")
   public CompletableFuture<HttpResponse> rankOfParameter(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -179,6 +190,7 @@ final class QueryResource {
 
   /** The series of a key. */
   @Get(KEYED + "/series/[^/]+$")
+  @PermissionOf("CounterService/GetSeries")
   public CompletableFuture<HttpResponse> series(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -188,6 +200,7 @@ final class QueryResource {
 
   /** The series of the parameter {@code key}, or of the total without it. */
   @Get(KEYED + "/series$")
+  @PermissionOf("CounterService/GetSeries")
   public CompletableFuture<HttpResponse> seriesOfParameter(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -199,6 +212,7 @@ final class QueryResource {
 
   /** The keys that were active in several metrics in order. */
   @Get("/v1/namespaces/{namespace}/funnel")
+  @PermissionOf("QueryService/Query")
   public CompletableFuture<HttpResponse> funnel(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     return run(context, QueryForm.FUNNEL, namespace, "", List.of());

@@ -3,20 +3,20 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import java.io.IOException;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
-import org.tallyring.proto.time.DurationText;
+import org.tallyring.proto.namespace.DefinitionInput;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * A JSON request body, whose field names and value formats match the CLI's options. Unknown fields
  * are rejected. All methods fail with INVALID_ARGUMENT, naming the field.
  */
-final class RequestBody {
+final class RequestBody implements DefinitionInput {
 
   private final JsonNode object;
 
@@ -62,8 +62,8 @@ final class RequestBody {
     return value == null || value.isNull() ? null : value;
   }
 
-  /** Returns a string; null if absent. */
-  @Nullable String text(String name) {
+  @Override
+  public @Nullable String text(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isTextual()) {
       throw bad(name, value + " (expected: a string)");
@@ -89,8 +89,8 @@ final class RequestBody {
     return value == null ? null : value.longValue();
   }
 
-  /** Returns a 32-bit integer; null if absent. */
-  @Nullable Integer int32(String name) {
+  @Override
+  public @Nullable Integer int32(String name) {
     Long value = number(name);
     if (value != null && value != value.intValue()) {
       throw bad(name, value + " (expected: a 32-bit integer)");
@@ -98,10 +98,9 @@ final class RequestBody {
     return value == null ? null : value.intValue();
   }
 
-  /**
-   * Returns a metric's count in minor units; null if absent. A decimal may be given as a string.
-   */
-  @Nullable Long amount(String name, int scale) {
+  /** A decimal may be given as a string. */
+  @Override
+  public @Nullable Long amount(String name, int scale) {
     JsonNode value = value(name);
     if (value == null || scale == 0) {
       return number(name);
@@ -110,8 +109,8 @@ final class RequestBody {
         .orElseThrow(() -> bad(name, value + " (expected: " + Decimals.rule(scale) + ")"));
   }
 
-  /** Returns a floating-point number; null if absent. */
-  @Nullable Double fraction(String name) {
+  @Override
+  public @Nullable Double fraction(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isNumber()) {
       throw bad(name, value + " (expected: a number)");
@@ -128,18 +127,29 @@ final class RequestBody {
     return value != null && value.booleanValue();
   }
 
-  /** Returns a duration in milliseconds; null if absent. */
-  @Nullable Long millis(String name) {
-    String text = text(name);
-    if (text == null) {
-      return null;
+  /** Accepts an array or, as in the CLI, a comma-separated string. */
+  @Override
+  public List<String> list(String name) {
+    JsonNode value = value(name);
+    if (value == null) {
+      return List.of();
     }
-    try {
-      Duration duration = DurationText.parse(text);
-      return duration.toMillis();
-    } catch (IllegalArgumentException malformed) {
-      throw bad(name, String.valueOf(malformed.getMessage()));
+    if (value.isTextual()) {
+      return List.of(value.textValue().split(",", -1));
     }
+    List<String> names = new ArrayList<>();
+    for (JsonNode element : value) {
+      names.add(element.isTextual() ? element.textValue() : "");
+    }
+    if (!value.isArray() || names.contains("")) {
+      throw bad(name, value + " (expected: an array of names)");
+    }
+    return names;
+  }
+
+  @Override
+  public RuntimeException invalid(String name, String problem) {
+    return bad(name, problem);
   }
 
   static RuntimeException bad(String name, String problem) {

@@ -10,6 +10,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
+import com.linecorp.armeria.server.annotation.AnnotatedService;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.Status;
 import io.netty.util.AttributeKey;
@@ -20,6 +21,7 @@ import org.tallyring.access.Caller;
 import org.tallyring.access.Grant;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
+import org.tallyring.access.RpcPermissions;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
@@ -59,8 +61,7 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
         || context.config().service().as(GrpcService.class) != null) {
       return unwrap().serve(context, request);
     }
-    RequiredPermission permission =
-        RestPermissions.of(context.method(), context.config().route().patternString());
+    RequiredPermission permission = permission(context.method(), context.config().service());
     if (permission == null) {
       throw Errors.of(
           Status.Code.PERMISSION_DENIED,
@@ -79,6 +80,23 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
     context.setAttr(CALLER, authContext.caller());
     context.setAttr(AUTHORIZATION, authContext);
     return unwrap().serve(context, request);
+  }
+
+  /** Returns the permission that a route declares; null if it has none, which denies it to all. */
+  static @Nullable RequiredPermission permission(HttpMethod method, HttpService service) {
+    AnnotatedService route = service.as(AnnotatedService.class);
+    if (route == null) {
+      ReadOnly readOnly = service.as(ReadOnly.class);
+      return readOnly != null && (method == HttpMethod.GET || method == HttpMethod.HEAD)
+          ? readOnly.permission
+          : null;
+    }
+    PermissionOf rpc = route.method().getAnnotation(PermissionOf.class);
+    if (rpc != null) {
+      return RpcPermissions.of("tallyring.v1." + rpc.value());
+    }
+    Permission own = route.method().getAnnotation(Permission.class);
+    return own == null ? null : new RequiredPermission(own.value(), own.role());
   }
 
   private static String namespace(ServiceRequestContext context, RequiredPermission permission) {
@@ -136,5 +154,20 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
    */
   static void require(ServiceRequestContext context, Role role, String namespace) {
     RequiredPermission.require(callerOf(context), role, namespace);
+  }
+
+  /** Declares the permission for GET and HEAD of a service that cannot be annotated. */
+  static final class ReadOnly extends SimpleDecoratingHttpService {
+    private final RequiredPermission permission;
+
+    ReadOnly(RequiredPermission permission, HttpService service) {
+      super(service);
+      this.permission = permission;
+    }
+
+    @Override
+    public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
+      return unwrap().serve(context, request);
+    }
   }
 }

@@ -9,6 +9,8 @@ import java.util.Set;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
+import org.tallyring.access.RequiredPermission;
+import org.tallyring.access.Role;
 import org.tallyring.aggregator.answer.Queries;
 import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
@@ -17,6 +19,7 @@ import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.OpenStreams;
+import org.tallyring.aggregator.web.RestAuthorizer.ReadOnly;
 
 /** Registers the HTTP services other than gRPC. */
 public final class RestServices {
@@ -70,8 +73,13 @@ public final class RestServices {
           .build(resource);
     }
     Pages.addTo(server);
-    server.service("/metrics", PrometheusExpositionService.of(registry.getPrometheusRegistry()));
-    server.serviceUnder("/docs", new LazyDocService());
+    // Metrics reveal the namespaces' names and traffic.
+    server.service(
+        "/metrics",
+        new ReadOnly(
+            RequiredPermission.ofCluster(Role.READ),
+            PrometheusExpositionService.of(registry.getPrometheusRegistry())));
+    server.serviceUnder("/docs", new ReadOnly(RequiredPermission.NOTHING, new LazyDocService()));
     server.errorHandler(errors);
     RestLimit.guard(server, inFlight);
     RestAuthorizer.guard(server, authenticator);

@@ -14,6 +14,7 @@ import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
+import org.tallyring.access.RequiredPermission.Where;
 
 /** The routes for the web UI's browser session. */
 final class SessionResource {
@@ -28,6 +29,7 @@ final class SessionResource {
 
   /** Returns the caller's name and grants. */
   @Get("/v1/session")
+  @Permission(Where.ANYWHERE)
   public HttpResponse describe(ServiceRequestContext context) {
     return new Parameters(context, List.of())
         .reply()
@@ -36,6 +38,7 @@ final class SessionResource {
 
   /** Logs in: validates a token and stores it in a cookie. */
   @Post("/v1/session")
+  @Permission(Where.NOWHERE)
   public HttpResponse begin(ServiceRequestContext context, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     String token = RequestBody.of(body, List.of("token")).required("token");
@@ -45,6 +48,7 @@ final class SessionResource {
 
   /** Logs out by expiring the cookie. */
   @Delete("/v1/session")
+  @Permission(Where.NOWHERE)
   public HttpResponse end(ServiceRequestContext context) {
     return withCookie(
         new Parameters(context, List.of()).reply().with(Json.object()),

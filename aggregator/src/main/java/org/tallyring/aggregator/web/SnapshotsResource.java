@@ -11,6 +11,7 @@ import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.RequiredPermission.Where;
 import org.tallyring.access.Role;
 import org.tallyring.access.SnapshotAccess;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
@@ -37,6 +38,7 @@ final class SnapshotsResource {
    * interrupted.
    */
   @Get("/v1/snapshots")
+  @PermissionOf("AdminService/ListSnapshots")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     return admin
@@ -54,6 +56,7 @@ final class SnapshotsResource {
 
   /** Takes a snapshot of a namespace without stopping writes. */
   @Post("/v1/snapshots")
+  @Permission(Where.ANYWHERE) // The role is checked below: the body names the namespace.
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context, AggregatedHttpRequest request) {
     Parameters parameters = new Parameters(context, List.of());
@@ -79,6 +82,7 @@ final class SnapshotsResource {
 
   /** Restores a snapshot into a namespace, atomically. */
   @Post("/v1/snapshots/{snapshot}/restore")
+  @PermissionOf("AdminService/RestoreSnapshot")
   public CompletableFuture<HttpResponse> restore(
       ServiceRequestContext context,
       @Param("snapshot") String name,
@@ -108,6 +112,7 @@ final class SnapshotsResource {
 
   /** Deletes a snapshot; namespaces restored from it stay. */
   @Delete("/v1/snapshots/{snapshot}")
+  @PermissionOf("AdminService/DeleteSnapshot")
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context, @Param("snapshot") String name) {
     Parameters parameters = new Parameters(context, List.of());

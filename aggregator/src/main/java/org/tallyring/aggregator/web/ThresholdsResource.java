@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.RequiredPermission.Where;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.criterion.FilterText;
@@ -54,6 +55,7 @@ final class ThresholdsResource {
   }
 
   @Get("/v1/namespaces/{namespace}/thresholds")
+  @Permission(Where.NAMESPACE)
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
@@ -66,6 +68,7 @@ final class ThresholdsResource {
 
   /** Adds a rule, or replaces the one with the same name. */
   @Put("/v1/namespaces/{namespace}/thresholds/{rule}")
+  @PermissionOf("AdminService/SetThreshold")
   public CompletableFuture<HttpResponse> put(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -101,6 +104,7 @@ final class ThresholdsResource {
   }
 
   @Delete("/v1/namespaces/{namespace}/thresholds/{rule}")
+  @PermissionOf("AdminService/DeleteThreshold")
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context,
       @Param("namespace") String namespace,

@@ -59,6 +59,7 @@ final class TopKStreamResource {
    * is reported by the HTTP status.
    */
   @Get("/v1/namespaces/{namespace}/metrics/{metric}/top-k/stream")
+  @PermissionOf("TopKService/WatchTopK")
   public CompletableFuture<HttpResponse> stream(
       ServiceRequestContext context,
       @Param("namespace") String namespace,

@@ -34,6 +34,7 @@ final class WebhooksResource {
 
   /** Lists a namespace's webhooks with their delivery status. */
   @Get("/v1/namespaces/{namespace}/webhooks")
+  @PermissionOf("AdminService/ListWebhooks")
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
@@ -52,6 +53,7 @@ final class WebhooksResource {
 
   /** Adds a webhook, or replaces the one with the same name. Returns its secret. */
   @Put("/v1/namespaces/{namespace}/webhooks/{webhook}")
+  @PermissionOf("AdminService/SetWebhook")
   public CompletableFuture<HttpResponse> put(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -102,6 +104,7 @@ final class WebhooksResource {
   }
 
   @Delete("/v1/namespaces/{namespace}/webhooks/{webhook}")
+  @PermissionOf("AdminService/DeleteWebhook")
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context,
       @Param("namespace") String namespace,

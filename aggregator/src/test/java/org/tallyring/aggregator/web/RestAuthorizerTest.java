@@ -3,8 +3,13 @@ package org.tallyring.aggregator.web;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.annotation.Get;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -212,6 +217,48 @@ final class RestAuthorizerTest {
   }
 
   @Test
+  void aRouteWithoutAValidPermissionIsDeniedToAll() {
+    ServerBuilder builder =
+        Server.builder()
+            .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .annotatedService(new Undeclared())
+            .service(
+                "/plain",
+                (context, request) -> {
+                  throw new AssertionError("was served");
+                })
+            .errorHandler(new RestErrors());
+    RestAuthorizer.guard(
+        builder,
+        Authenticator.of(
+            new AuthSettings(directory.resolve("callers"), null), InstantSource.system()));
+    Server undeclared = builder.build();
+    undeclared.start().join();
+    try {
+      for (String path : List.of("/none", "/misspelled", "/plain")) {
+        HttpRequest request =
+            HttpRequest.newBuilder(
+                    URI.create("http://127.0.0.1:" + undeclared.activeLocalPort() + path))
+                .header("authorization", "Bearer " + tokens.get("admin:*"))
+                .build();
+        assertThat(client.sendAsync(request, BodyHandlers.ofString()).join().statusCode())
+            .as(path)
+            .isEqualTo(403);
+      }
+    } finally {
+      var unused = undeclared.closeAsync();
+    }
+  }
+
+  @Test
+  void theWebUiAndTheDocsArePublicOnlyForReading() {
+    for (String path : List.of("/", "/openapi.json", "/page/icon.svg", "/docs/")) {
+      assertThat(send("GET", path).statusCode()).as(path).isEqualTo(200);
+      assertThat(send("POST", path).statusCode()).as(path).isEqualTo(403);
+    }
+  }
+
+  @Test
   void aBrowserSessionAuthenticatesWithAnHttpOnlyCookie() throws Exception {
     HttpRequest login =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + "/v1/session"))
@@ -228,5 +275,18 @@ final class RestAuthorizerTest {
     HttpResponse<String> unknown = send("GET", "/v1/session");
     assertThat(unknown.statusCode()).isEqualTo(401);
     assertThat(unknown.headers().firstValue("www-authenticate")).hasValue("Bearer");
+  }
+
+  static final class Undeclared {
+    @Get("/none")
+    public String none() {
+      return "";
+    }
+
+    @Get("/misspelled")
+    @PermissionOf("AdminService/ListBookie")
+    public String misspelled() {
+      return "";
+    }
   }
 }

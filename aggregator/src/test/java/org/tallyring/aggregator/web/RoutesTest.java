@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -52,20 +53,40 @@ final class RoutesTest {
     assertThat(manual).containsExactlyElementsOf(served());
   }
 
-  private static Set<String> described() throws IOException {
-    Set<String> routes = new TreeSet<>();
+  @Test
+  void openApiListsExactlyTheDefinitionFields() throws IOException {
+    JsonNode schemas = openApi().at("/components/schemas");
+    Map.of(
+            "Namespace",
+            DefinitionDocument.NAMESPACE,
+            "Durations",
+            DefinitionDocument.UPDATE,
+            "Metric",
+            DefinitionDocument.METRIC,
+            "Strategy",
+            DefinitionDocument.STRATEGY)
+        .forEach(
+            (schema, fields) ->
+                assertThat(schemas.path(schema).path("properties").fieldNames())
+                    .toIterable()
+                    .as(schema)
+                    .containsExactlyInAnyOrderElementsOf(fields));
+  }
+
+  private static JsonNode openApi() throws IOException {
     try (InputStream file =
         Pages.class.getClassLoader().getResourceAsStream(Pages.FILES.get("/openapi.json"))) {
-      JsonNode paths = Json.read(file.readAllBytes()).path("paths");
-      paths
-          .properties()
-          .forEach(
-              path ->
-                  path.getValue()
-                      .fieldNames()
-                      .forEachRemaining(
-                          method ->
-                              routes.add(method.toUpperCase(Locale.ROOT) + " " + path.getKey())));
+      return Json.read(file.readAllBytes());
+    }
+  }
+
+  private static Set<String> described() throws IOException {
+    Set<String> routes = new TreeSet<>();
+    for (Map.Entry<String, JsonNode> path : openApi().path("paths").properties()) {
+      path.getValue()
+          .fieldNames()
+          .forEachRemaining(
+              method -> routes.add(method.toUpperCase(Locale.ROOT) + " " + path.getKey()));
     }
     return routes;
   }

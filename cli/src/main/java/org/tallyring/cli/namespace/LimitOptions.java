@@ -87,7 +87,7 @@ final class LimitOptions {
       // Reported below, like any other invalid value.
     }
     throw CliException.usage(
-        "--" + limit.text().replace('_', '-'), value, "a positive integer, or none");
+        DefinitionOptions.flag(limit.text()), value, "a positive integer, or none");
   }
 
   private Map<NamespaceLimit, String> given() {

@@ -1,17 +1,14 @@
 package org.tallyring.cli.namespace;
 
-import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.Amounts;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
@@ -21,7 +18,6 @@ import org.tallyring.proto.v1.SwapMetricRequest;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -66,32 +62,7 @@ public final class MetricCommand {
   private static final class Create extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
-    @Mixin private StrategyOptions strategy = new StrategyOptions();
-
-    @Option(
-        names = "--labels",
-        paramLabel = "NAMES",
-        split = ",",
-        description = {
-          "The labels to filter and group by, at most 4: country,device. Only with"
-              + " fixed_window and distinct.",
-          "`tally metric add-label` adds one later."
-        })
-    private List<String> labels = new ArrayList<>();
-
-    @Option(
-        names = "--scale",
-        paramLabel = "N",
-        description =
-            "Digits after the decimal point, 0 to 6: 2 stores 19.99 exactly. Only with fixed_window and sliding_window. Default: 0.")
-    private int scale;
-
-    @Option(
-        names = "--minimum",
-        paramLabel = "N",
-        description =
-            "Reject increments that would take a key's all-time count below N, which is at most 0. Only with fixed_window. Default: no minimum.")
-    private @Nullable String minimum;
+    @Mixin private DefinitionOptions fields = new DefinitionOptions(MetricFields.ALL);
 
     @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
@@ -102,14 +73,7 @@ public final class MetricCommand {
 
     @Override
     public void run() {
-      if (scale < 0 || scale > Decimals.MAX_SCALE) {
-        throw CliException.usage("--scale", scale, "0 to " + Decimals.MAX_SCALE);
-      }
-      MetricDefinition.Builder metric =
-          strategy.definition(name).toBuilder().addAllLabels(labels).setScale(scale);
-      if (minimum != null) {
-        metric.setMinimum(Amounts.minorUnits("--minimum", minimum, scale));
-      }
+      MetricDefinition metric = MetricFields.parse(NameChecks.checked("name", name), fields);
       CreateMetricRequest request =
           CreateMetricRequest.newBuilder().setNamespace(namespace.name()).setMetric(metric).build();
       NamespaceCommand.print(
@@ -133,7 +97,7 @@ public final class MetricCommand {
   private static final class Swap extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
-    @Mixin private StrategyOptions strategy = new StrategyOptions();
+    @Mixin private DefinitionOptions fields = new DefinitionOptions(MetricFields.STRATEGY);
 
     @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
@@ -147,7 +111,7 @@ public final class MetricCommand {
       SwapMetricRequest request =
           SwapMetricRequest.newBuilder()
               .setNamespace(namespace.name())
-              .setMetric(strategy.definitionWithStrategy(name))
+              .setMetric(MetricFields.parseSwap(NameChecks.checked("name", name), fields))
               .build();
       NamespaceCommand.print(
           console, output, List.of(ask(stub -> stub.swapMetric(request)).getNamespace()));
@@ -220,7 +184,7 @@ public final class MetricCommand {
     for (MetricStats metric : metrics) {
       listing.add(
           metric.getMetric().getName(),
-          StrategyOptions.text(metric.getMetric()),
+          MetricFields.summary(metric.getMetric()),
           metric.getHits(),
           metric.getKeys(),
           metric.getEntries(),

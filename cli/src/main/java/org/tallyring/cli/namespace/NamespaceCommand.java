@@ -1,12 +1,13 @@
 package org.tallyring.cli.namespace;
 
 import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameChecks;
@@ -16,9 +17,11 @@ import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.DefinitionField;
+import org.tallyring.proto.namespace.MetricFields;
+import org.tallyring.proto.namespace.NamespaceFields;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.namespace.RetentionText;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceRequest;
@@ -64,43 +67,63 @@ public final class NamespaceCommand {
     listing(namespaces).print(output.format(), console.out());
   }
 
-  /**
-   * Adds the time zone and TTL columns only if they are in use: scripts read columns by position.
-   */
+  /** Adds an optional column only if it is in use: scripts read columns by position. */
   private static Listing listing(List<NamespaceDefinition> namespaces) {
-    boolean isZoned = namespaces.stream().anyMatch(NamespaceDefinition::hasTimeZone);
-    List<String> fields =
-        new ArrayList<>(List.of("name", "metrics", "lateness", "retention", "event_id_horizon"));
-    if (isZoned) {
-      fields.add("time_zone");
+    List<String> columns = new ArrayList<>(List.of("name", "metrics"));
+    columns.addAll(NamespaceFields.format(NamespaceDefinition.getDefaultInstance()).keySet());
+    if (namespaces.stream().anyMatch(NamespaceDefinition::hasTimeZone)) {
+      columns.add("time_zone");
     }
-    boolean hasTtl = namespaces.stream().anyMatch(NamespaceDefinition::hasKeyTtlMillis);
-    if (hasTtl) {
-      fields.add("key_ttl");
+    List<Map<String, String>> rows = namespaces.stream().map(NamespaceCommand::row).toList();
+    for (String field : DefinitionField.names(NamespaceFields.ALL)) {
+      if (!columns.contains(field) && rows.stream().anyMatch(row -> row.containsKey(field))) {
+        columns.add(field);
+      }
     }
-    Listing listing = new Listing("namespaces", fields.toArray(String[]::new));
-    for (NamespaceDefinition namespace : namespaces) {
-      List<Object> row =
-          new ArrayList<>(
-              List.of(
-                  namespace.getName(),
-                  StrategyOptions.text(namespace.getMetricsList()),
-                  DurationText.format(Duration.ofMillis(Namespaces.latenessMillis(namespace))),
-                  RetentionText.format(namespace),
-                  DurationText.format(
-                      Duration.ofMillis(Namespaces.eventIdHorizonMillis(namespace)))));
-      if (isZoned) {
-        row.add(namespace.hasTimeZone() ? namespace.getTimeZone().getName() : "UTC");
-      }
-      if (hasTtl) {
-        row.add(
-            namespace.hasKeyTtlMillis()
-                ? DurationText.format(Duration.ofMillis(namespace.getKeyTtlMillis()))
-                : "none");
-      }
-      listing.add(row.toArray());
+    Listing listing = new Listing("namespaces", columns.toArray(String[]::new));
+    for (Map<String, String> row : rows) {
+      listing.add(
+          columns.stream().map(column -> row.getOrDefault(column, NamespaceFields.NONE)).toArray());
     }
     return listing;
+  }
+
+  private static Map<String, String> row(NamespaceDefinition namespace) {
+    Map<String, String> row = new HashMap<>(NamespaceFields.format(namespace));
+    row.put("name", namespace.getName());
+    row.put("time_zone", namespace.hasTimeZone() ? namespace.getTimeZone().getName() : "UTC");
+    StringJoiner metrics = new StringJoiner(",");
+    for (MetricDefinition metric : namespace.getMetricsList()) {
+      String summary = MetricFields.summary(metric);
+      metrics.add(metric.getName() + (summary.equals("fixed_window") ? "" : " (" + summary + ")"));
+    }
+    row.put("metrics", metrics.toString());
+    return row;
+  }
+
+  /** Describes the data that a change of durations deletes; null if it deletes nothing. */
+  private static @Nullable String describeLoss(
+      NamespaceDefinition before, NamespaceDefinition after) {
+    List<String> lost = new ArrayList<>();
+    if (Namespaces.minuteRetentionMillis(after) < Namespaces.minuteRetentionMillis(before)) {
+      lost.add("older minutes");
+    }
+    if (Namespaces.hourRetentionMillis(after) < Namespaces.hourRetentionMillis(before)) {
+      lost.add("older hours");
+    }
+    if (Namespaces.dayRetentionMillis(after) < Namespaces.dayRetentionMillis(before)) {
+      lost.add("older days");
+    }
+    if (Namespaces.eventIdHorizonMillis(after) < Namespaces.eventIdHorizonMillis(before)) {
+      lost.add("older event ids");
+    }
+    if (after.hasKeyTtlMillis()
+        && (!before.hasKeyTtlMillis() || after.getKeyTtlMillis() < before.getKeyTtlMillis())) {
+      lost.add("idle keys with all their counts");
+    }
+    return lost.isEmpty()
+        ? null
+        : "The change deletes from " + before.getName() + ": " + String.join(", ", lost) + ".";
   }
 
   /** Prints a namespace, with its limits and their usage. */
@@ -152,7 +175,7 @@ public final class NamespaceCommand {
       })
   private static final class Create extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
-    @Mixin private DurationOptions durations = new DurationOptions();
+    @Mixin private DefinitionOptions fields = new DefinitionOptions(NamespaceFields.ALL);
     @Mixin private LimitOptions limits = new LimitOptions();
 
     @Parameters(paramLabel = "NAME", description = "The namespace name.")
@@ -188,7 +211,7 @@ public final class NamespaceCommand {
       if (timeZone != null) {
         definition.setTimeZone(TimeZone.newBuilder().setName(timeZone));
       }
-      Namespaces.update(definition, durations.update());
+      Namespaces.update(definition, NamespaceFields.parse(fields));
       NamespaceLimits given = limits.limits();
       if (!given.equals(NamespaceLimits.getDefaultInstance())) {
         definition.setLimits(given);
@@ -215,7 +238,7 @@ public final class NamespaceCommand {
   private static final class Set extends AdminCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
     @Mixin private OutputOption output = new OutputOption();
-    @Mixin private DurationOptions durations = new DurationOptions();
+    @Mixin private DefinitionOptions fields = new DefinitionOptions(NamespaceFields.ALL);
     @Mixin private LimitOptions limits = new LimitOptions();
 
     @Parameters(paramLabel = "NAME", description = "The namespace name.")
@@ -236,7 +259,7 @@ public final class NamespaceCommand {
       boolean hasLimits =
           request.getRemovedCount() > 0
               || !request.getLimits().equals(NamespaceLimits.getDefaultInstance());
-      UpdateNamespaceRequest.Builder update = durations.update();
+      UpdateNamespaceRequest.Builder update = NamespaceFields.parse(fields);
       boolean hasDurations = !update.build().equals(UpdateNamespaceRequest.getDefaultInstance());
       if (!hasLimits && !hasDurations) {
         throw CliException.usage("settings", "none", "at least one, such as --max-rate 50000");
@@ -267,7 +290,7 @@ public final class NamespaceCommand {
 
     private @Nullable String loss(UpdateNamespaceRequest dryRun) {
       GetNamespaceRequest lookup = GetNamespaceRequest.newBuilder().setName(name).build();
-      return DurationOptions.loss(
+      return describeLoss(
           ask(stub -> stub.getNamespace(lookup)).getNamespace(),
           ask(stub -> stub.updateNamespace(dryRun)).getNamespace());
     }

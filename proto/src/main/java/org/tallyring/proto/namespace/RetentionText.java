@@ -1,6 +1,5 @@
 package org.tallyring.proto.namespace;
 
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -48,14 +47,10 @@ public final class RetentionText {
   /** Formats a namespace's effective retention, including defaults. */
   public static String format(NamespaceDefinition namespace) {
     return "minute="
-        + text(Namespaces.minuteRetentionMillis(namespace))
+        + NamespaceFields.duration(Namespaces.minuteRetentionMillis(namespace))
         + ",hour="
-        + text(Namespaces.hourRetentionMillis(namespace))
+        + NamespaceFields.duration(Namespaces.hourRetentionMillis(namespace))
         + ",day="
-        + text(Namespaces.dayRetentionMillis(namespace));
-  }
-
-  private static String text(long millis) {
-    return DurationText.format(Duration.ofMillis(millis));
+        + NamespaceFields.duration(Namespaces.dayRetentionMillis(namespace));
   }
 }

@@ -1,4 +1,4 @@
-/** Defaults, limits and derived values of namespace definitions. */
+/** The fields, defaults, limits and derived values of namespace and metric definitions. */
 @NullMarked
 package org.tallyring.proto.namespace;
 

@@ -1,0 +1,82 @@
+package org.tallyring.cli.namespace;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.Amounts;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.DefinitionField;
+import org.tallyring.proto.namespace.DefinitionInput;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Spec;
+
+/** A mixin with one option for each of the given definition fields. */
+final class DefinitionOptions implements DefinitionInput {
+
+  private final Map<String, OptionSpec> options = new LinkedHashMap<>();
+
+  DefinitionOptions(List<DefinitionField> fields) {
+    for (DefinitionField field : fields) {
+      OptionSpec.Builder option =
+          OptionSpec.builder(flag(field.name()))
+              .type(field.type())
+              .paramLabel(field.placeholder())
+              .description(field.help().lines().toArray(String[]::new));
+      if (field.type() == List.class) {
+        option.auxiliaryTypes(String.class).splitRegex(",");
+      }
+      options.put(field.name(), option.build());
+    }
+  }
+
+  /** Picocli calls this when it adds the mixin to a command. */
+  @Spec
+  void addTo(CommandSpec mixin) {
+    options.values().forEach(mixin::addOption);
+  }
+
+  @Override
+  public @Nullable String text(String field) {
+    Object value = value(field);
+    return value instanceof List ? String.join(",", list(field)) : (String) value;
+  }
+
+  @Override
+  public @Nullable Integer int32(String field) {
+    return (Integer) value(field);
+  }
+
+  @Override
+  public @Nullable Double fraction(String field) {
+    return (Double) value(field);
+  }
+
+  @Override
+  public @Nullable Long amount(String field, int scale) {
+    String text = text(field);
+    return text == null ? null : Amounts.minorUnits(flag(field), text, scale);
+  }
+
+  @Override
+  public List<String> list(String field) {
+    return value(field) instanceof List<?> values
+        ? values.stream().map(String.class::cast).toList()
+        : List.of();
+  }
+
+  @Override
+  public RuntimeException invalid(String field, String problem) {
+    return CliException.usage(flag(field) + ": " + problem);
+  }
+
+  private @Nullable Object value(String field) {
+    return Objects.requireNonNull(options.get(field), field).getValue();
+  }
+
+  static String flag(String field) {
+    return "--" + field.replace('_', '-');
+  }
+}

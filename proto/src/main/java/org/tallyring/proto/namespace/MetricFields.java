@@ -1,0 +1,165 @@
+package org.tallyring.proto.namespace;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.Message;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
+import org.tallyring.proto.v1.MetricDefinition;
+
+/**
+ * Declares, parses and formats the fields of a metric, for REST and the command line. The shards
+ * validate their bounds.
+ */
+public final class MetricFields {
+
+  /** The strategy and its parameters, which a swap replaces. */
+  public static final List<DefinitionField> STRATEGY =
+      Stream.concat(
+              Stream.of(
+                  new DefinitionField(
+                      "strategy",
+                      String.class,
+                      "NAME",
+                      """
+          The counting strategy. A new metric has fixed_window by default.
+          fixed_window: exact, in buckets of minutes or --bucket, hours, days, months and all time.
+          sliding_window: exact to the millisecond over --horizon, and exact totals.
+          morris: approximate, two bytes per counter.
+          heavy_hitters: the keys with the highest counts, in bounded memory.
+          distinct: the approximate number of distinct users.""")),
+              Arrays.stream(StrategyParameter.values()).map(StrategyParameter::field))
+          .toList();
+
+  /** All fields of a new metric, other than its name. */
+  public static final List<DefinitionField> ALL =
+      Stream.concat(
+              STRATEGY.stream(),
+              Stream.of(
+                  new DefinitionField(
+                      "labels",
+                      List.class,
+                      "NAMES",
+                      "The labels to filter and group by, at most 4: country,device. Only with"
+                          + " fixed_window and distinct.\n`tally metric add-label` adds one later."),
+                  new DefinitionField(
+                      "scale",
+                      Integer.class,
+                      "N",
+                      "Digits after the decimal point, 0 to 6: 2 stores 19.99 exactly. Only with"
+                          + " fixed_window and sliding_window. Default: 0."),
+                  new DefinitionField(
+                      "minimum",
+                      String.class,
+                      "N",
+                      "Reject increments that would take a key's all-time count below N, which is"
+                          + " at most 0. Only with fixed_window. Default: no minimum.")))
+          .toList();
+
+  private MetricFields() {}
+
+  /** Parses {@link #ALL} fields. */
+  public static MetricDefinition parse(String name, DefinitionInput input) {
+    MetricDefinition.Builder metric = withStrategy(name, input).addAllLabels(input.list("labels"));
+    int scale = Objects.requireNonNullElse(input.int32("scale"), 0);
+    if (scale < 0 || scale > Decimals.MAX_SCALE) {
+      throw input.invalid("scale", scale + " (expected: 0 to " + Decimals.MAX_SCALE + ")");
+    }
+    Long minimum = input.amount("minimum", scale);
+    if (minimum != null) {
+      metric.setMinimum(minimum);
+    }
+    return metric.setScale(scale).build();
+  }
+
+  /** Parses the {@link #STRATEGY} fields of a swap, which must name a strategy. */
+  public static MetricDefinition parseSwap(String name, DefinitionInput input) {
+    if (input.text("strategy") == null) {
+      throw invalidStrategy(input, "none");
+    }
+    return withStrategy(name, input).build();
+  }
+
+  private static MetricDefinition.Builder withStrategy(String name, DefinitionInput input) {
+    String strategy = input.text("strategy");
+    for (StrategyParameter parameter : StrategyParameter.values()) {
+      if (!parameter.strategy.equals(strategy) && parameter.read(input) != null) {
+        throw input.invalid(parameter.text(), "requires the strategy " + parameter.strategy);
+      }
+    }
+    MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName(name);
+    if (strategy == null) {
+      return metric;
+    }
+    FieldDescriptor field = MetricDefinition.getDescriptor().findFieldByName(strategy);
+    if (field == null || !strategies().getFields().contains(field)) {
+      throw invalidStrategy(input, strategy);
+    }
+    Message.Builder parameters = metric.newBuilderForField(field);
+    parametersOf(strategy).forEach(parameter -> parameter.parse(input, parameters));
+    return metric.setField(field, parameters.build());
+  }
+
+  private static RuntimeException invalidStrategy(DefinitionInput input, String value) {
+    List<String> names = strategies().getFields().stream().map(FieldDescriptor::getName).toList();
+    int last = names.size() - 1;
+    String expected = String.join(", ", names.subList(0, last)) + " or " + names.get(last);
+    return input.invalid("strategy", value + " (expected: " + expected + ")");
+  }
+
+  /**
+   * Returns the fields that are set by name, in output order. A value is a string, a number or a
+   * list of strings.
+   */
+  public static Map<String, Object> format(MetricDefinition metric) {
+    Map<String, Object> values = new LinkedHashMap<>();
+    FieldDescriptor strategy = metric.getOneofFieldDescriptor(strategies());
+    values.put("strategy", strategy == null ? "fixed_window" : strategy.getName());
+    if (strategy != null) {
+      for (StrategyParameter parameter : parametersOf(strategy.getName())) {
+        Object value = parameter.format((Message) metric.getField(strategy));
+        if (value != null) {
+          values.put(parameter.text(), value);
+        }
+      }
+    }
+    if (metric.getLabelsCount() > 0) {
+      values.put("labels", metric.getLabelsList());
+    }
+    if (metric.getScale() > 0) {
+      values.put("scale", metric.getScale());
+    }
+    if (metric.hasMinimum()) {
+      values.put("minimum", Decimals.of(metric.getMinimum(), metric.getScale()));
+    }
+    return values;
+  }
+
+  /** Formats a definition, such as "morris 1.02" or "fixed_window scale 2 by country, device". */
+  public static String summary(MetricDefinition metric) {
+    List<String> unnamed = DefinitionField.names(STRATEGY);
+    StringJoiner text = new StringJoiner(" ");
+    format(metric.toBuilder().clearLabels().build())
+        .forEach(
+            (field, value) ->
+                text.add(unnamed.contains(field) ? value.toString() : field + " " + value));
+    return metric.getLabelsCount() == 0
+        ? text.toString()
+        : text + " by " + String.join(", ", metric.getLabelsList());
+  }
+
+  private static List<StrategyParameter> parametersOf(String strategy) {
+    return Arrays.stream(StrategyParameter.values())
+        .filter(parameter -> parameter.strategy.equals(strategy))
+        .toList();
+  }
+
+  private static OneofDescriptor strategies() {
+    return MetricDefinition.getDescriptor().findFieldByName("fixed_window").getContainingOneof();
+  }
+}
