@@ -144,7 +144,7 @@ public final class Tally {
   private static void loadAggregator() {
     // Logging must be initialized before a second thread requests a logger.
     LoggerFactory.getILoggerFactory();
-    Thread loading = new Thread(AggregatorServer::loadBeforehand, "loading");
+    Thread loading = new Thread(AggregatorServer::preloadClasses, "loading");
     loading.setDaemon(true);
     loading.start();
   }

@@ -16,7 +16,7 @@ import org.tallyring.access.ServerSecurity;
  * @param seeds shard addresses for discovery, {@code host:port}; at least one
  * @param clock determines which windows are open and which are final
  * @param metrics the registry that {@code /metrics} exposes
- * @param sites allowed CORS origins, such as {@code https://shop.example}
+ * @param origins allowed CORS origins, such as {@code https://shop.example}
  * @param security TLS, authentication and authorization settings
  * @param limits limits on concurrent calls, connections and header size
  */
@@ -26,7 +26,7 @@ public record AggregatorConfig(
     List<String> seeds,
     InstantSource clock,
     PrometheusMeterRegistry metrics,
-    Set<String> sites,
+    Set<String> origins,
     ServerSecurity security,
     ServerLimits limits) {
 
@@ -39,7 +39,7 @@ public record AggregatorConfig(
       throw new IllegalArgumentException("seeds: none (expected: at least one host:port)");
     }
     seeds = List.copyOf(seeds);
-    sites = Set.copyOf(sites);
+    origins = Set.copyOf(origins);
   }
 
   /** Uses default limits, and no TLS or authentication. */
@@ -49,8 +49,8 @@ public record AggregatorConfig(
       List<String> seeds,
       InstantSource clock,
       PrometheusMeterRegistry metrics,
-      Set<String> sites) {
-    this(host, port, seeds, clock, metrics, sites, ServerSecurity.NONE, ServerLimits.DEFAULT);
+      Set<String> origins) {
+    this(host, port, seeds, clock, metrics, origins, ServerSecurity.NONE, ServerLimits.DEFAULT);
   }
 
   /** Allows no cross-origin requests. */

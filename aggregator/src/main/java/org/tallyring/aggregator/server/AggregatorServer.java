@@ -100,7 +100,7 @@ public final class AggregatorServer implements AutoCloseable {
             // By default, Armeria's meters would go to the global registry.
             .meterRegistry(NoopMeterRegistry.get())
             .gracefulShutdownTimeoutMillis(0, 0)
-            .maxNumConnections(limits.mostConnections())
+            .maxNumConnections(limits.maxConnections())
             // Percent-encoding can triple the length of a 2,048-byte key in a path.
             .http1MaxInitialLineLength(limits.headerBytes())
             .http1MaxHeaderSize(limits.headerBytes())
@@ -109,7 +109,7 @@ public final class AggregatorServer implements AutoCloseable {
             .maxRequestLength(0)
             .service(
                 GrpcService.builder()
-                    .addServices(services.overGrpc())
+                    .addServices(services.grpcServices())
                     .addService(healthService())
                     .addService(ProtoReflectionServiceV1.newInstance())
                     .jsonMarshallerFactory(LazyJsonMarshaller::new)
@@ -117,7 +117,7 @@ public final class AggregatorServer implements AutoCloseable {
                     // The last one runs first.
                     .intercept(
                         new ReflectionReadyDeferral(),
-                        new AuthInterceptor(security.gate()),
+                        new AuthInterceptor(security.authenticator()),
                         new DeniedCallInterceptor(denials),
                         new TransportAttributes(),
                         new CallLimitInterceptor(inFlight),
@@ -142,7 +142,7 @@ public final class AggregatorServer implements AutoCloseable {
    * Preloads the classes that dominate startup time. Optional: a process can call it while it does
    * other work before {@link #start}.
    */
-  public static void loadBeforehand() {
+  public static void preloadClasses() {
     // On first use, Armeria builds its JSON marshallers for errors.
     var unusedGrpc = GrpcService.builder();
     var unusedServer = Server.builder();
@@ -220,15 +220,15 @@ public final class AggregatorServer implements AutoCloseable {
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */
-  public void lookNow() {
-    services.lookNow();
+  public void retryDiscovery() {
+    services.retryDiscovery();
   }
 
   /**
    * Registers a shard of this process, to be polled without gRPC. Its address is {@code host:port}.
    */
-  public void meet(String address, InProcessShard shard) {
-    services.meet(address, shard);
+  public void addInProcessShard(String address, InProcessShard shard) {
+    services.addInProcessShard(address, shard);
   }
 
   /** Completes when the topology is known and a collection has covered every range. */
@@ -249,6 +249,8 @@ public final class AggregatorServer implements AutoCloseable {
     shutdown.begin();
     try {
       if (!loopback) {
+        // A load balancer does not report when it has stopped routing, so there is no event to
+        // await.
         Thread.sleep(DEREGISTRATION_DELAY.toMillis());
       }
       shutdown.rejectNewCalls().get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

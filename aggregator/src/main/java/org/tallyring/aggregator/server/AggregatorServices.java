@@ -106,7 +106,7 @@ public final class AggregatorServices implements AutoCloseable {
   }
 
   /** Returns the gRPC services. */
-  public List<BindableService> overGrpc() {
+  public List<BindableService> grpcServices() {
     return List.of(
         new QueryService(queries, watches),
         new TopKService(queries, watches),
@@ -127,19 +127,19 @@ public final class AggregatorServices implements AutoCloseable {
         cluster,
         collected,
         config.metrics(),
-        config.sites(),
-        config.security().gate(),
+        config.origins(),
+        config.security().authenticator(),
         inFlight,
         streams,
         denials);
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */
-  public void lookNow() {
+  public void retryDiscovery() {
     cluster.lookNow();
   }
 
-  void meet(String address, InProcessShard shard) {
+  void addInProcessShard(String address, InProcessShard shard) {
     collector.addInProcessShard(address, shard);
   }
 

@@ -8,7 +8,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Coverage;
@@ -109,7 +109,7 @@ final class ClusterResource {
 
   /** The liveness probe. A supervisor may restart a process that does not respond. */
   @Get("/livez")
-  @Permission(Where.NOWHERE)
+  @Permission(Scope.ANONYMOUS)
   public HttpResponse life(ServiceRequestContext context) {
     new Parameters(context, List.of());
     return Json.response(HttpStatus.OK, Json.object().put("status", "alive"));
@@ -117,7 +117,7 @@ final class ClusterResource {
 
   /** The readiness probe, which for an aggregator equals {@link #health}. */
   @Get("/readyz")
-  @Permission(Where.NOWHERE)
+  @Permission(Scope.ANONYMOUS)
   public HttpResponse readiness(ServiceRequestContext context) {
     return health(context);
   }
@@ -127,7 +127,7 @@ final class ClusterResource {
    * aggregator from a load balancer.
    */
   @Get("/healthz")
-  @Permission(Where.NOWHERE)
+  @Permission(Scope.ANONYMOUS)
   public HttpResponse health(ServiceRequestContext context) {
     new Parameters(context, List.of());
     Coverage coverage = rankings.coverage();

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Authenticator;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Repeat;
@@ -68,7 +68,7 @@ final class EventsResource {
   @Post
   @Path("/v1/batch")
   @Path("/v1/track")
-  @Permission(Where.NOWHERE) // The token may be in the body, and is checked below.
+  @Permission(Scope.ANONYMOUS) // The token may be in the body, and is checked below.
   public CompletableFuture<HttpResponse> recordFromSegment(
       ServiceRequestContext context, AggregatedHttpRequest request) {
     Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);

@@ -12,7 +12,7 @@ import com.linecorp.armeria.server.annotation.Post;
 import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -105,7 +105,7 @@ final class NamespacesResource {
 
   /** Creates a namespace. Repeating the same definition has no effect. */
   @Post("/v1/namespaces")
-  @Permission(Where.ANYWHERE) // The role is checked below: the body names the namespace.
+  @Permission(Scope.AUTHENTICATED) // The role is checked below: the body names the namespace.
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());

@@ -99,7 +99,7 @@ final class Pages {
     // The files are public; the UI prompts for a token.
     FILES.forEach(
         (path, file) ->
-            server.service(path, new ReadOnly(RequiredPermission.NOTHING, service(file))));
+            server.service(path, new ReadOnly(RequiredPermission.ANONYMOUS, service(file))));
   }
 
   private static HttpService service(String file) {

@@ -4,14 +4,14 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 
 /** Declares the permission of a route that has no equivalent RPC. See {@link PermissionOf}. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 @interface Permission {
-  Where value();
+  Scope value();
 
   Role role() default Role.READ;
 }

@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
@@ -122,7 +122,7 @@ final class PlacementResource {
 
   /** Lists the controllers' recent decisions, newest first. */
   @Get("/v1/decisions")
-  @Permission(Where.CLUSTER)
+  @Permission(Scope.CLUSTER)
   public CompletableFuture<HttpResponse> decisions(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     return plan(true)

@@ -68,11 +68,11 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
           ErrorReason.ERROR_REASON_NOT_PERMITTED,
           context.method() + " " + context.path() + " (expected: a route that this server allows)");
     }
-    if (permission.where() == RequiredPermission.Where.NOWHERE) {
+    if (permission.scope() == RequiredPermission.Scope.ANONYMOUS) {
       return unwrap().serve(context, request);
     }
     AuthorizationContext authContext =
-        AuthorizationContext.through(
+        AuthorizationContext.authenticate(
             authenticator, permission, credential(request.headers()), context.sslSession());
     if (permission.dependsOnNamespace()) {
       authContext.require(namespace(context, permission));
@@ -105,7 +105,7 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
       return inPath;
     }
     String fallback =
-        permission.where() == RequiredPermission.Where.NAMESPACE_OR_ALL
+        permission.scope() == RequiredPermission.Scope.NAMESPACE_OR_ALL
             ? Grant.EVERYWHERE
             : Namespaces.DEFAULT;
     String inQuery = Parameters.first(context, "namespace");

@@ -41,7 +41,7 @@ public final class RestServices {
       Cluster cluster,
       CollectedRankings collected,
       PrometheusMeterRegistry registry,
-      Set<String> sites,
+      Set<String> origins,
       Authenticator authenticator,
       InFlightCalls inFlight,
       OpenStreams streams,
@@ -79,11 +79,11 @@ public final class RestServices {
         new ReadOnly(
             RequiredPermission.ofCluster(Role.READ),
             PrometheusExpositionService.of(registry.getPrometheusRegistry())));
-    server.serviceUnder("/docs", new ReadOnly(RequiredPermission.NOTHING, new LazyDocService()));
+    server.serviceUnder("/docs", new ReadOnly(RequiredPermission.ANONYMOUS, new LazyDocService()));
     server.errorHandler(errors);
     RestLimit.guard(server, inFlight);
     RestAuthorizer.guard(server, authenticator);
-    AllowedOrigins.guard(server, sites);
+    AllowedOrigins.guard(server, origins);
     if (!authenticator.isOpen()) {
       server.decorator(new DeniedRequests(denials));
     }

@@ -14,7 +14,7 @@ import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 
 /** The routes for the web UI's browser session. */
 final class SessionResource {
@@ -29,7 +29,7 @@ final class SessionResource {
 
   /** Returns the caller's name and grants. */
   @Get("/v1/session")
-  @Permission(Where.ANYWHERE)
+  @Permission(Scope.AUTHENTICATED)
   public HttpResponse describe(ServiceRequestContext context) {
     return new Parameters(context, List.of())
         .reply()
@@ -38,7 +38,7 @@ final class SessionResource {
 
   /** Logs in: validates a token and stores it in a cookie. */
   @Post("/v1/session")
-  @Permission(Where.NOWHERE)
+  @Permission(Scope.ANONYMOUS)
   public HttpResponse begin(ServiceRequestContext context, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     String token = RequestBody.of(body, List.of("token")).required("token");
@@ -48,7 +48,7 @@ final class SessionResource {
 
   /** Logs out by expiring the cookie. */
   @Delete("/v1/session")
-  @Permission(Where.NOWHERE)
+  @Permission(Scope.ANONYMOUS)
   public HttpResponse end(ServiceRequestContext context) {
     return withCookie(
         new Parameters(context, List.of()).reply().with(Json.object()),

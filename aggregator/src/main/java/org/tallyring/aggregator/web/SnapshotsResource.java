@@ -11,7 +11,7 @@ import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.access.SnapshotAccess;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
@@ -56,7 +56,7 @@ final class SnapshotsResource {
 
   /** Takes a snapshot of a namespace without stopping writes. */
   @Post("/v1/snapshots")
-  @Permission(Where.ANYWHERE) // The role is checked below: the body names the namespace.
+  @Permission(Scope.AUTHENTICATED) // The role is checked below: the body names the namespace.
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context, AggregatedHttpRequest request) {
     Parameters parameters = new Parameters(context, List.of());

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.criterion.FilterText;
@@ -55,7 +55,7 @@ final class ThresholdsResource {
   }
 
   @Get("/v1/namespaces/{namespace}/thresholds")
-  @Permission(Where.NAMESPACE)
+  @Permission(Scope.NAMESPACE)
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());

@@ -167,7 +167,7 @@ public final class TokenCommand {
         listing.add(
             caller.name(),
             Grant.text(caller.grants()),
-            caller.shown().startsWith("sha256:") ? "token" : caller.shown(),
+            caller.credential().startsWith("sha256:") ? "token" : caller.credential(),
             caller.end() == null ? "" : caller.end().toString());
       }
       listing.print(output.format(), console.out());

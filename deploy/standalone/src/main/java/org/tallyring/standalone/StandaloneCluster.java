@@ -178,7 +178,8 @@ public final class StandaloneCluster implements AutoCloseable {
     AggregatorServer started = requireNonNull(aggregator.join());
     awaitReady(started);
     // Only now, because the first collection opens the connections that all other queries need.
-    shards.forEach(shard -> started.meet(HOST + ":" + shard.port(), shard::collectTopK));
+    shards.forEach(
+        shard -> started.addInProcessShard(HOST + ":" + shard.port(), shard::collectTopK));
   }
 
   private void failWith(CompletableFuture<Void> component) {
@@ -258,7 +259,7 @@ public final class StandaloneCluster implements AutoCloseable {
   }
 
   private void awaitReady(AggregatorServer aggregator) throws IOException {
-    aggregator.lookNow();
+    aggregator.retryDiscovery();
     try {
       CompletableFuture.anyOf(aggregator.complete(), failure)
           .get(READY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);

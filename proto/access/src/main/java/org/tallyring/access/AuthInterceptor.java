@@ -45,11 +45,11 @@ public final class AuthInterceptor implements ServerInterceptor {
             ErrorReason.ERROR_REASON_NOT_PERMITTED,
             "call: " + method + " (expected: a method that this server allows)");
       }
-      if (permission.where() == RequiredPermission.Where.NOWHERE) {
+      if (permission.scope() == RequiredPermission.Scope.ANONYMOUS) {
         return next.startCall(call, headers);
       }
       AuthorizationContext authorization =
-          AuthorizationContext.through(
+          AuthorizationContext.authenticate(
               authenticator,
               permission,
               headers.get(ShownToken.AUTHORIZATION),

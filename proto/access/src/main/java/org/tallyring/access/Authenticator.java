@@ -87,7 +87,7 @@ public final class Authenticator {
     Map<String, Caller> known = new HashMap<>(builtInCallers);
     if (settings.callers() != null) {
       for (CallerLine line : new CallerFile(settings.callers()).read()) {
-        known.put(line.shown(), line.caller());
+        known.put(line.credential(), line.caller());
       }
     }
     return Map.copyOf(known);

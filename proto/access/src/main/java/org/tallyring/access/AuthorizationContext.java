@@ -45,7 +45,7 @@ public final class AuthorizationContext {
    * @param connection the TLS session; null for a plaintext connection
    * @throws StatusRuntimeException if authentication fails or the caller lacks the permission
    */
-  public static AuthorizationContext through(
+  public static AuthorizationContext authenticate(
       Authenticator authenticator,
       RequiredPermission permission,
       @Nullable String authorization,

@@ -46,7 +46,7 @@ public final class CallLimitInterceptor implements ServerInterceptor {
     RequiredPermission permission = RpcPermissions.of(method.getFullMethodName());
     return permission == null
         || (permission.role() != Role.PEER
-            && !(permission.where() == RequiredPermission.Where.NOWHERE
+            && !(permission.scope() == RequiredPermission.Scope.ANONYMOUS
                 && method.getType() == MethodDescriptor.MethodType.UNARY));
   }
 

@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
  * billing   read:*                certificate:billing.example
  * </pre>
  *
- * @param shown the credential: a token's hash or a name in a certificate, prefixed with its type
+ * @param credential a token's hash or a name in a certificate, prefixed with its type
  * @param end the first day, in UTC, on which the credential is rejected; null if it never expires
  */
-public record CallerLine(String name, List<Grant> grants, String shown, @Nullable LocalDate end) {
+public record CallerLine(
+    String name, List<Grant> grants, String credential, @Nullable LocalDate end) {
 
   private static final String HASH = "sha256:";
   private static final String CERTIFICATE = "certificate:";
@@ -63,19 +64,21 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
               + fields.length
               + " (expected: name, roles, credential and an optional expiry date)");
     }
-    String shown = fields[2];
+    String credential = fields[2];
     boolean isHash =
-        shown.startsWith(HASH) && HASH_VALUE.matcher(shown.substring(HASH.length())).matches();
-    if (!isHash && !(shown.startsWith(CERTIFICATE) && shown.length() > CERTIFICATE.length())) {
+        credential.startsWith(HASH)
+            && HASH_VALUE.matcher(credential.substring(HASH.length())).matches();
+    if (!isHash
+        && !(credential.startsWith(CERTIFICATE) && credential.length() > CERTIFICATE.length())) {
       throw new IllegalArgumentException(
           "credential: "
-              + shown
+              + credential
               + " (expected: sha256: and 64 hexadecimal digits, or certificate:NAME)");
     }
     return new CallerLine(
         fields[0],
         Grant.parse("roles", fields[1]),
-        shown,
+        credential,
         fields.length == 4 ? parseDate(fields[3]) : null);
   }
 
@@ -113,6 +116,6 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
 
   /** Formats the line for the file. */
   String text() {
-    return name + "  " + Grant.text(grants) + "  " + shown + (end == null ? "" : "  " + end);
+    return name + "  " + Grant.text(grants) + "  " + credential + (end == null ? "" : "  " + end);
   }
 }

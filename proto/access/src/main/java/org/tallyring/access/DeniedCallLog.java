@@ -38,7 +38,7 @@ public final class DeniedCallLog {
 
   public DeniedCallLog(ServerSecurity security, InstantSource clock) {
     Consumer<String> audit = security.audit();
-    this.authenticator = security.gate();
+    this.authenticator = security.authenticator();
     this.clock = clock;
     this.lines = audit == null ? line -> log.info("denied: {}", line) : audit;
   }

@@ -24,7 +24,7 @@ public final class LoadMeters {
       InFlightCalls calls,
       Supplier<Number> connections) {
     Tags tags = Tags.of("server", server);
-    int mostConnections = limits.mostConnections();
+    int maxConnections = limits.maxConnections();
     Gauge.builder("tallyring.calls", calls, InFlightCalls::open)
         .description("Calls in flight, including streams")
         .tags(tags)
@@ -41,7 +41,7 @@ public final class LoadMeters {
         .description("Open connections")
         .tags(tags)
         .register(registry);
-    Gauge.builder("tallyring.max.connections", () -> mostConnections)
+    Gauge.builder("tallyring.max.connections", () -> maxConnections)
         .description("Limit on open connections, above which new ones are closed")
         .tags(tags)
         .register(registry);

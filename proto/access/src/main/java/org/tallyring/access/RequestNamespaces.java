@@ -41,7 +41,7 @@ final class RequestNamespaces {
 
   /** Returns the namespace to check for a request that names none. */
   static String fallback(RequiredPermission permission) {
-    return permission.where() == RequiredPermission.Where.NAMESPACE_OR_ALL
+    return permission.scope() == RequiredPermission.Scope.NAMESPACE_OR_ALL
         ? Grant.EVERYWHERE
         : Namespaces.DEFAULT;
   }

@@ -6,14 +6,14 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /** The role that a call requires, and the scope in which the caller must have it. */
-public record RequiredPermission(Where where, Role role) {
+public record RequiredPermission(Scope scope, Role role) {
 
   /** The scope of a required role. */
-  public enum Where {
+  public enum Scope {
     /** No authentication is required. */
-    NOWHERE,
+    ANONYMOUS,
     /** Any authenticated caller is allowed; the response is filtered by its roles. */
-    ANYWHERE,
+    AUTHENTICATED,
     /** Any role in the request's namespace. */
     NAMESPACE_BY_ANY_ROLE,
     /** The role in the request's namespace. */
@@ -27,30 +27,32 @@ public record RequiredPermission(Where where, Role role) {
   }
 
   /** Allows anonymous callers. */
-  public static final RequiredPermission NOTHING = new RequiredPermission(Where.NOWHERE, Role.READ);
+  public static final RequiredPermission ANONYMOUS =
+      new RequiredPermission(Scope.ANONYMOUS, Role.READ);
 
   /** Requires authentication, but no role. */
-  public static final RequiredPermission A_NAME = new RequiredPermission(Where.ANYWHERE, Role.READ);
+  public static final RequiredPermission AUTHENTICATED =
+      new RequiredPermission(Scope.AUTHENTICATED, Role.READ);
 
   /** Requires any role in the request's namespace. */
-  public static final RequiredPermission A_ROLE =
-      new RequiredPermission(Where.NAMESPACE_BY_ANY_ROLE, Role.READ);
+  public static final RequiredPermission ANY_ROLE =
+      new RequiredPermission(Scope.NAMESPACE_BY_ANY_ROLE, Role.READ);
 
   /** Requires a role in the request's namespace. */
   public static RequiredPermission of(Role role) {
-    return new RequiredPermission(Where.NAMESPACE, role);
+    return new RequiredPermission(Scope.NAMESPACE, role);
   }
 
   /** Requires a role in the whole cluster. */
   public static RequiredPermission ofCluster(Role role) {
-    return new RequiredPermission(Where.CLUSTER, role);
+    return new RequiredPermission(Scope.CLUSTER, role);
   }
 
   /** Returns whether the check needs the request's namespace. */
   public boolean dependsOnNamespace() {
-    return where == Where.NAMESPACE
-        || where == Where.NAMESPACE_OR_ALL
-        || where == Where.NAMESPACE_BY_ANY_ROLE;
+    return scope == Scope.NAMESPACE
+        || scope == Scope.NAMESPACE_OR_ALL
+        || scope == Scope.NAMESPACE_BY_ANY_ROLE;
   }
 
   /**
@@ -60,8 +62,8 @@ public record RequiredPermission(Where where, Role role) {
    * @throws StatusRuntimeException PERMISSION_DENIED
    */
   public void require(Caller caller, String namespace) {
-    switch (where) {
-      case NOWHERE, ANYWHERE -> {}
+    switch (scope) {
+      case ANONYMOUS, AUTHENTICATED -> {}
       case NAMESPACE_BY_ANY_ROLE -> {
         if (!caller.knows(namespace)) {
           require(caller, role, namespace);

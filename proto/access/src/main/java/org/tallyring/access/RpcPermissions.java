@@ -4,7 +4,7 @@ import io.grpc.MethodDescriptor;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.RequiredPermission.Where;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -13,10 +13,9 @@ import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
-/** What each gRPC call needs: the one table for shards and aggregators. */
+/** Maps each RPC to its required permission, for shards and aggregators. */
 public final class RpcPermissions {
 
-  /** What reads or changes a cluster as a whole concerns everybody's counts. */
   private static final RequiredPermission SEE_CLUSTER = RequiredPermission.ofCluster(Role.READ);
 
   private static final RequiredPermission CHANGE_CLUSTER = RequiredPermission.ofCluster(Role.ADMIN);
@@ -30,7 +29,7 @@ public final class RpcPermissions {
     put(CounterServiceGrpc.getRecordStreamMethod(), RequiredPermission.of(Role.WRITE));
     put(CounterServiceGrpc.getGetCountsMethod(), RequiredPermission.of(Role.READ));
     put(CounterServiceGrpc.getGetSeriesMethod(), RequiredPermission.of(Role.READ));
-    // Who records out of a log asks where to go on.
+    // A producer that imports a log needs its resume position.
     put(CounterServiceGrpc.getGetSourcePositionsMethod(), RequiredPermission.of(Role.WRITE));
 
     put(TopKServiceGrpc.getGetTopKMethod(), RequiredPermission.of(Role.READ));
@@ -43,13 +42,13 @@ public final class RpcPermissions {
     put(QueryServiceGrpc.getQueryMethod(), RequiredPermission.of(Role.READ));
     put(QueryServiceGrpc.getWatchQueryMethod(), RequiredPermission.of(Role.READ));
 
-    // A client asks where to send what.
-    put(TopologyServiceGrpc.getGetTopologyMethod(), RequiredPermission.A_NAME);
-    put(TopologyServiceGrpc.getWatchTopologyMethod(), RequiredPermission.A_NAME);
+    // Every client needs the topology to route its requests.
+    put(TopologyServiceGrpc.getGetTopologyMethod(), RequiredPermission.AUTHENTICATED);
+    put(TopologyServiceGrpc.getWatchTopologyMethod(), RequiredPermission.AUTHENTICATED);
 
     put(AdminServiceGrpc.getCreateNamespaceMethod(), RequiredPermission.of(Role.ADMIN));
-    put(AdminServiceGrpc.getListNamespacesMethod(), RequiredPermission.A_NAME);
-    put(AdminServiceGrpc.getGetNamespaceMethod(), RequiredPermission.A_ROLE);
+    put(AdminServiceGrpc.getListNamespacesMethod(), RequiredPermission.AUTHENTICATED);
+    put(AdminServiceGrpc.getGetNamespaceMethod(), RequiredPermission.ANY_ROLE);
     put(AdminServiceGrpc.getDeleteNamespaceMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getCreateMetricMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getSwapMetricMethod(), RequiredPermission.of(Role.ADMIN));
@@ -59,27 +58,27 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getAddLabelMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getResetUndoneSourceMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getGetMetricStatsMethod(), RequiredPermission.of(Role.READ));
-    // How much a namespace may take is for who runs the cluster to say, and not for who uses it.
+    // Only the cluster's operator sets limits, so that a tenant cannot raise its own.
     put(AdminServiceGrpc.getSetNamespaceLimitsMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getGetNamespaceUseMethod(), RequiredPermission.of(Role.READ));
     put(AdminServiceGrpc.getSetThresholdMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getDeleteThresholdMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getSetWebhookMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getDeleteWebhookMethod(), RequiredPermission.of(Role.ADMIN));
-    // Their addresses may hold secrets of those who get the alerts.
+    // A webhook's URL may contain the receiver's secret.
     put(AdminServiceGrpc.getListWebhooksMethod(), RequiredPermission.of(Role.ADMIN));
     put(
         AdminServiceGrpc.getWatchEventsMethod(),
-        new RequiredPermission(Where.NAMESPACE_OR_ALL, Role.READ));
+        new RequiredPermission(Scope.NAMESPACE_OR_ALL, Role.READ));
     put(AdminServiceGrpc.getCreateSnapshotMethod(), RequiredPermission.of(Role.ADMIN));
 
     // SnapshotAccess limits these two to the caller's namespaces.
     put(
         AdminServiceGrpc.getListSnapshotsMethod(),
-        new RequiredPermission(Where.CLUSTER_OR_OWN_NAMESPACES, Role.READ));
+        new RequiredPermission(Scope.CLUSTER_OR_OWN_NAMESPACES, Role.READ));
     put(
         AdminServiceGrpc.getDeleteSnapshotMethod(),
-        new RequiredPermission(Where.CLUSTER_OR_OWN_NAMESPACES, Role.ADMIN));
+        new RequiredPermission(Scope.CLUSTER_OR_OWN_NAMESPACES, Role.ADMIN));
     put(AdminServiceGrpc.getRestoreSnapshotMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getExportSnapshotMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getImportSnapshotMethod(), CHANGE_CLUSTER);
@@ -89,7 +88,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getRemoveBookieMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getDrainShardMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getRebalanceMethod(), CHANGE_CLUSTER);
-    // They read whole journals, everybody's keys and users among them.
+    // These read whole journals, which contain the keys and users of all namespaces.
     put(AdminServiceGrpc.getVerifyRangesMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getReadLogMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getRepairHistoryMethod(), CHANGE_CLUSTER);
@@ -100,25 +99,25 @@ public final class RpcPermissions {
     put(ScanServiceGrpc.getScanMethod(), RequiredPermission.ofCluster(Role.PEER));
   }
 
-  private static void put(MethodDescriptor<?, ?> method, RequiredPermission need) {
-    BY_METHOD.put(method.getFullMethodName(), need);
+  private static void put(MethodDescriptor<?, ?> method, RequiredPermission permission) {
+    BY_METHOD.put(method.getFullMethodName(), permission);
   }
 
   /**
-   * What a call needs; null for one that is not in the table, which nobody may make.
+   * Returns the required permission, or null for an unlisted RPC, which is denied to all.
    *
    * @param method its full name, {@code tallyring.v1.CounterService/Record}
    */
   public static @Nullable RequiredPermission of(String method) {
-    RequiredPermission need = BY_METHOD.get(method);
-    if (need != null) {
-      return need;
+    RequiredPermission permission = BY_METHOD.get(method);
+    if (permission != null) {
+      return permission;
     }
     if (method.startsWith("grpc.health.v1.Health/")) {
-      return RequiredPermission.NOTHING;
+      return RequiredPermission.ANONYMOUS;
     }
     return method.startsWith("grpc.reflection.v1.ServerReflection/")
-        ? RequiredPermission.A_NAME
+        ? RequiredPermission.AUTHENTICATED
         : null;
   }
 }

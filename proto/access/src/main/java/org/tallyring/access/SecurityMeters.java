@@ -41,7 +41,7 @@ public final class SecurityMeters {
 
   private static double millisToExpiry(ServerSecurity security) {
     return security
-        .certificateEnd()
+        .certificateExpiry()
         .map(end -> (double) Duration.between(Instant.now(), end).toMillis())
         .orElse(0.0);
   }

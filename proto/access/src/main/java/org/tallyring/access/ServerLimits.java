@@ -8,7 +8,7 @@ import java.lang.management.ManagementFactory;
  * cluster, and keep the process alive when all clients call it at once.
  *
  * @param calls the maximum number of calls and HTTP requests in flight, including streams
- * @param connections the maximum number of open connections; 0 to {@linkplain #mostConnections()
+ * @param connections the maximum number of open connections; 0 to {@linkplain #maxConnections()
  *     derive it} from the file descriptor limit
  * @param headerBytes the maximum size of one request's headers
  */
@@ -31,7 +31,7 @@ public record ServerLimits(int calls, int connections, int headerBytes) {
    * Returns the connection limit. By default it is 75% of the file descriptor limit, because a
    * process without free descriptors cannot write its data either.
    */
-  public int mostConnections() {
+  public int maxConnections() {
     if (connections > 0) {
       return connections;
     }

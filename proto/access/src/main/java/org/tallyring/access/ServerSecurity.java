@@ -19,13 +19,13 @@ import org.tallyring.proto.credential.Credentials;
  * The TLS, authentication and audit configuration of a server.
  *
  * @param certificates the server's certificate and trusted CAs; null for plaintext
- * @param gate authenticates incoming calls
+ * @param authenticator authenticates incoming calls
  * @param peers the credentials for calls to other servers
  * @param audit receives the audit log's lines; null if there is no audit log
  */
 public record ServerSecurity(
     @Nullable CertificateFiles certificates,
-    Authenticator gate,
+    Authenticator authenticator,
     Credentials peers,
     @Nullable Consumer<String> audit) {
 
@@ -38,7 +38,7 @@ public record ServerSecurity(
     if (certificates != null && certificates.keyManager() == null) {
       throw new IllegalArgumentException("certificate: none (expected: the server's certificate)");
     }
-    if (!gate.acceptsAsPeer(peers, certificates)) {
+    if (!authenticator.acceptsAsPeer(peers, certificates)) {
       throw new IllegalArgumentException(
           "callers: this server is not listed; add its certificate or token with the role peer,"
               + " so that the servers can authenticate to each other");
@@ -60,13 +60,13 @@ public record ServerSecurity(
   }
 
   /** Returns when the server's certificate expires; empty if it has none. */
-  public Optional<Instant> certificateEnd() {
+  public Optional<Instant> certificateExpiry() {
     return certificates == null ? Optional.empty() : certificates.end();
   }
 
   /** Returns whether there may be files to reload. */
   public boolean isFromFiles() {
-    return certificates != null || !gate.isOpen() || peers.isFromFiles();
+    return certificates != null || !authenticator.isOpen() || peers.isFromFiles();
   }
 
   /** Reloads the certificate, callers and token files. */
@@ -74,7 +74,7 @@ public record ServerSecurity(
     if (certificates != null) {
       certificates.readAgain();
     }
-    gate.readAgain();
+    authenticator.readAgain();
     peers.readAgain();
   }
 
@@ -87,7 +87,7 @@ public record ServerSecurity(
     if (isLoopback(host)) {
       return Optional.empty();
     }
-    if (gate.isOpen()) {
+    if (authenticator.isOpen()) {
       return Optional.of(
           "authentication is off: any client that can reach "
               + host

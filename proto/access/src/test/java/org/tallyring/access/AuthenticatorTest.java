@@ -50,7 +50,7 @@ final class AuthenticatorTest {
     Authenticator authenticator = authenticator(null);
     assertThat(authenticator.identify("Bearer " + first, null).name()).isEqualTo("first");
     AuthorizationContext authorization =
-        AuthorizationContext.through(
+        AuthorizationContext.authenticate(
             authenticator, RequiredPermission.of(Role.WRITE), "bearer " + first, null);
     authorization.require("shop");
 
@@ -67,7 +67,7 @@ final class AuthenticatorTest {
         .hasMessageStartingWith("UNAUTHENTICATED");
 
     AuthorizationContext other =
-        AuthorizationContext.through(
+        AuthorizationContext.authenticate(
             authenticator, RequiredPermission.of(Role.WRITE), "Bearer " + second, null);
     other.require("other");
     file.remove("second");

@@ -149,11 +149,13 @@ final class RpcPermissionsTest {
       tokens.put(
           role, file.add(role.replace(':', '-').replace("*", "all"), Grant.parse("", role), null));
     }
-    Authenticator gate =
+    Authenticator authenticator =
         Authenticator.of(new AuthSettings(directory.resolve("callers"), null), () -> NOW);
     String name = InProcessServerBuilder.generateName();
     InProcessServerBuilder builder =
-        InProcessServerBuilder.forName(name).directExecutor().intercept(new AuthInterceptor(gate));
+        InProcessServerBuilder.forName(name)
+            .directExecutor()
+            .intercept(new AuthInterceptor(authenticator));
     services().forEach(service -> builder.addService(answering(service)));
     server = builder.build().start();
     channel = InProcessChannelBuilder.forName(name).directExecutor().build();

@@ -65,7 +65,7 @@ public final class ShardEndpoint implements AutoCloseable {
       ServerSecurity security,
       ServerLimits limits) {
     calls = new InFlightCalls(limits.calls());
-    connections = new ConnectionLimiter(limits.mostConnections());
+    connections = new ConnectionLimiter(limits.maxConnections());
     callThreads = new CallThreads(shardId);
     services =
         new ShardServices(

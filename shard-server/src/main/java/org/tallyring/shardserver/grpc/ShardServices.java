@@ -101,7 +101,7 @@ final class ShardServices implements AutoCloseable {
       ServerSecurity security,
       InFlightCalls calls) {
     this.shardId = shardId;
-    gate = new AuthInterceptor(security.gate());
+    gate = new AuthInterceptor(security.authenticator());
     limit = new CallLimitInterceptor(calls);
     NamespaceDirectory namespaces =
         new NamespaceDirectory(coordination.watch(), coordination.namespaces());

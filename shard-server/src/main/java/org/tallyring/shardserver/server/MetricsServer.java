@@ -139,7 +139,8 @@ public final class MetricsServer implements AutoCloseable {
             });
     server.setExecutor(threads);
     server.createContext(
-        "/", exchange -> handle(exchange, registry, health, ready, warning, security.gate()));
+        "/",
+        exchange -> handle(exchange, registry, health, ready, warning, security.authenticator()));
     server.start();
     return new MetricsServer(server, threads);
   }

@@ -272,7 +272,7 @@ public final class ShardServer implements AutoCloseable {
   private Member withCertificate(Member member) {
     return settings
         .security()
-        .certificateEnd()
+        .certificateExpiry()
         .map(end -> member.toBuilder().setCertificateEndMillis(end.toEpochMilli()).build())
         .orElse(member);
   }

@@ -102,12 +102,12 @@ final class MemoryCluster implements AutoCloseable {
 
   private static Server overGrpc(AggregatorServices aggregator) {
     NettyServerBuilder server = NettyServerBuilder.forAddress(new InetSocketAddress(HOST, 0));
-    aggregator.overGrpc().forEach(server::addService);
+    aggregator.grpcServices().forEach(server::addService);
     return server
         .addService(new HealthStatusManager().getHealthService())
         .addService(ProtoReflectionServiceV1.newInstance())
         // The last interceptor runs first, so it sees the others' rejections.
-        .intercept(new AuthInterceptor(ServerSecurity.NONE.gate()))
+        .intercept(new AuthInterceptor(ServerSecurity.NONE.authenticator()))
         .intercept(new ErrorInterceptor())
         .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
         .permitKeepAliveTime(MIN_PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
