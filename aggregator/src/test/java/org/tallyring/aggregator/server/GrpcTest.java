@@ -60,6 +60,8 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.RestoreSnapshotRequest;
+import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.VerifyRangesRequest;
@@ -490,7 +492,7 @@ final class GrpcTest {
   }
 
   @Test
-  void aDefinitionChangeIsCachedUnlessItIsADryRun() {
+  void aDefinitionIsCachedAfterAChangeAndEvictedByARestore() throws Exception {
     NamespaceDefinition shop =
         NamespaceDefinition.newBuilder()
             .setName("shop")
@@ -513,6 +515,21 @@ final class GrpcTest {
 
     admin.deleteMetric(DeleteMetricRequest.getDefaultInstance());
     assertThat(top(sales).getItemsList()).isEmpty();
+
+    running.servers.stubs.on(
+        AdminServiceGrpc.getRestoreSnapshotMethod(),
+        (request, call) -> {
+          call.onNext(RestoreSnapshotResponse.newBuilder().setNamespace("shop").build());
+          call.onCompleted();
+        });
+    assertThat(admin.restoreSnapshot(RestoreSnapshotRequest.getDefaultInstance()))
+        .toIterable()
+        .hasSize(1);
+    assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
+
+    admin.deleteMetric(DeleteMetricRequest.getDefaultInstance());
+    assertThat(running.post("/v1/snapshots/monday/restore", "{}").statusCode()).isEqualTo(200);
+    assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
   }
 
   @Test
