@@ -6,14 +6,15 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Coverage;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
@@ -27,16 +28,17 @@ final class ClusterResource {
 
   private final Cluster cluster;
   private final CollectedRankings rankings;
-  private final ShardCalls calls;
+  private final ForwardedAdminService admin;
 
-  ClusterResource(Cluster cluster, CollectedRankings rankings, ShardCalls calls) {
+  ClusterResource(Cluster cluster, CollectedRankings rankings, ForwardedAdminService admin) {
     this.cluster = cluster;
     this.rankings = rankings;
-    this.calls = calls;
+    this.admin = admin;
   }
 
   /** The shards, and the ranges with their owners. */
   @Get("/v1/cluster")
+  @PermissionOf("TopologyService/GetTopology")
   public HttpResponse cluster(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     TopologySnapshot snapshot = cluster.picture();
@@ -76,14 +78,11 @@ final class ClusterResource {
 
   /** The statistics of the ranges whose owners respond, with the column names of the CLI. */
   @Get("/v1/ranges")
+  @PermissionOf("AdminService/ListRanges")
   public CompletableFuture<HttpResponse> ranges(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
-            AdminServiceGrpc.getListRangesMethod(),
-            ListRangesRequest.getDefaultInstance(),
-            Duration.ofMillis(context.requestTimeoutMillis()),
-            ShardCalls.Repeat.SAFE)
+    return admin
+        .call(AdminServiceGrpc.getListRangesMethod(), ListRangesRequest.getDefaultInstance())
         .thenApply(response -> parameters.reply().with(document(response)));
   }
 
@@ -110,6 +109,7 @@ final class ClusterResource {
 
   /** The liveness probe. A supervisor may restart a process that does not respond. */
   @Get("/livez")
+  @Permission(Scope.ANONYMOUS)
   public HttpResponse life(ServiceRequestContext context) {
     new Parameters(context, List.of());
     return Json.response(HttpStatus.OK, Json.object().put("status", "alive"));
@@ -117,6 +117,7 @@ final class ClusterResource {
 
   /** The readiness probe, which for an aggregator equals {@link #health}. */
   @Get("/readyz")
+  @Permission(Scope.ANONYMOUS)
   public HttpResponse readiness(ServiceRequestContext context) {
     return health(context);
   }
@@ -126,6 +127,7 @@ final class ClusterResource {
    * aggregator from a load balancer.
    */
   @Get("/healthz")
+  @Permission(Scope.ANONYMOUS)
   public HttpResponse health(ServiceRequestContext context) {
     new Parameters(context, List.of());
     Coverage coverage = rankings.coverage();

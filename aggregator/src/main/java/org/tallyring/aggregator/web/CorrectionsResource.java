@@ -12,16 +12,13 @@ import com.linecorp.armeria.server.annotation.Patch;
 import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
+import org.tallyring.proto.namespace.NamespaceFields;
 import org.tallyring.proto.v1.AddLabelRequest;
-import org.tallyring.proto.v1.AddLabelResponse;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteMetricRequest;
-import org.tallyring.proto.v1.DeleteMetricResponse;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
-import org.tallyring.proto.v1.UpdateNamespaceResponse;
 
 /** The routes that delete keys and metrics, add labels and update a namespace. */
 final class CorrectionsResource {
@@ -29,27 +26,26 @@ final class CorrectionsResource {
   private static final String DRY_RUN = "dry_run";
   private static final String PREFIX = "prefix";
 
-  private final ShardCalls calls;
-  private final DefinitionChanges changes;
+  private final ForwardedAdminService admin;
 
-  CorrectionsResource(ShardCalls calls, DefinitionChanges changes) {
-    this.calls = calls;
-    this.changes = changes;
+  CorrectionsResource(ForwardedAdminService admin) {
+    this.admin = admin;
   }
 
   /** Deletes one key. */
   @Delete("regex:^/v1/namespaces/(?<namespace>[^/]+)/keys/[^/]+$")
+  @PermissionOf("AdminService/DeleteKeys")
   public CompletableFuture<HttpResponse> deleteKey(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of(DRY_RUN));
     return delete(
-        context,
         parameters,
         DeleteKeysRequest.newBuilder().setNamespace(namespace).addKeys(PathKey.of(context)));
   }
 
   /** Deletes the keys with a prefix, or a key that cannot be in a path. */
   @Delete("/v1/namespaces/{namespace}/keys")
+  @PermissionOf("AdminService/DeleteKeys")
   public CompletableFuture<HttpResponse> deleteKeys(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     if (PathKey.isInQuery(context)) {
@@ -57,7 +53,6 @@ final class CorrectionsResource {
     }
     Parameters parameters = new Parameters(context, List.of(PREFIX, "key", DRY_RUN));
     return delete(
-        context,
         parameters,
         DeleteKeysRequest.newBuilder()
             .setNamespace(namespace)
@@ -65,13 +60,11 @@ final class CorrectionsResource {
   }
 
   private CompletableFuture<HttpResponse> delete(
-      ServiceRequestContext context, Parameters parameters, DeleteKeysRequest.Builder request) {
-    return calls
-        .toAny(
+      Parameters parameters, DeleteKeysRequest.Builder request) {
+    return admin
+        .call(
             AdminServiceGrpc.getDeleteKeysMethod(),
-            request.setDryRun(parameters.flag(DRY_RUN)).build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            request.setDryRun(parameters.flag(DRY_RUN)).build())
         .thenApply(
             deleted -> {
               ObjectNode document =
@@ -84,28 +77,25 @@ final class CorrectionsResource {
 
   /** Changes the retention, lateness, event id horizon or key TTL. */
   @Patch("/v1/namespaces/{namespace}")
+  @PermissionOf("AdminService/UpdateNamespace")
   public CompletableFuture<HttpResponse> update(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
       AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of(DRY_RUN));
     UpdateNamespaceRequest request =
-        DefinitionDocument.update(RequestBody.of(body, DefinitionDocument.DURATIONS))
+        NamespaceFields.parse(RequestBody.of(body, DefinitionDocument.UPDATE))
             .setNamespace(namespace)
             .setDryRun(parameters.flag(DRY_RUN))
             .build();
-    return changes
-        .change(
-            AdminServiceGrpc.getUpdateNamespaceMethod(),
-            request,
-            request.getDryRun(),
-            UpdateNamespaceResponse::getNamespace,
-            NamespacesResource.timeout(context))
+    return admin
+        .call(AdminServiceGrpc.getUpdateNamespaceMethod(), request)
         .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
   }
 
   /** Deletes a metric with its counts. */
   @Delete("/v1/namespaces/{namespace}/metrics/{metric}")
+  @PermissionOf("AdminService/DeleteMetric")
   public CompletableFuture<HttpResponse> deleteMetric(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -117,34 +107,28 @@ final class CorrectionsResource {
             .setMetric(metric)
             .setDryRun(parameters.flag(DRY_RUN))
             .build();
-    return changes
-        .change(
-            AdminServiceGrpc.getDeleteMetricMethod(),
-            request,
-            request.getDryRun(),
-            DeleteMetricResponse::getNamespace,
-            NamespacesResource.timeout(context))
+    return admin
+        .call(AdminServiceGrpc.getDeleteMetricMethod(), request)
         .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
   }
 
   /** Adds a label to a metric. */
   @Put("/v1/namespaces/{namespace}/metrics/{metric}/labels/{label}")
+  @PermissionOf("AdminService/AddLabel")
   public CompletableFuture<HttpResponse> addLabel(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
       @Param("metric") String metric,
       @Param("label") String label) {
     Parameters parameters = new Parameters(context, List.of());
-    return changes
-        .change(
+    return admin
+        .call(
             AdminServiceGrpc.getAddLabelMethod(),
             AddLabelRequest.newBuilder()
                 .setNamespace(namespace)
                 .setMetric(metric)
                 .setLabel(label)
-                .build(),
-            AddLabelResponse::getNamespace,
-            NamespacesResource.timeout(context))
+                .build())
         .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
   }
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Authenticator;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Repeat;
@@ -53,6 +54,7 @@ final class EventsResource {
    * the response reports which events were counted.
    */
   @Post("/v1/namespaces/{namespace}/events")
+  @PermissionOf("CounterService/Record")
   public CompletableFuture<HttpResponse> record(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
@@ -75,6 +77,7 @@ final class EventsResource {
   @Post
   @Path("/v1/batch")
   @Path("/v1/track")
+  @Permission(Scope.ANONYMOUS) // The token may be in the body, and is checked below.
   public CompletableFuture<HttpResponse> recordFromSegment(
       ServiceRequestContext context, AggregatedHttpRequest request) {
     Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);

@@ -12,9 +12,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -31,15 +33,16 @@ import org.tallyring.proto.v1.Topology;
 final class PlacementResource {
 
   private final Cluster cluster;
-  private final ShardCalls calls;
+  private final ForwardedAdminService admin;
 
-  PlacementResource(Cluster cluster, ShardCalls calls) {
+  PlacementResource(Cluster cluster, ForwardedAdminService admin) {
     this.cluster = cluster;
-    this.calls = calls;
+    this.admin = admin;
   }
 
   /** Lists the shards with their states, including those that are down but not removed. */
   @Get("/v1/shards")
+  @PermissionOf("TopologyService/GetTopology")
   public HttpResponse shards(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     TopologySnapshot snapshot = cluster.picture();
@@ -75,16 +78,15 @@ final class PlacementResource {
 
   /** Starts draining a shard. {@code /v1/shards} shows the progress. */
   @Post("/v1/shards/{shard}/drain")
+  @PermissionOf("AdminService/DrainShard")
   public CompletableFuture<HttpResponse> drain(
       ServiceRequestContext context, @Param("shard") String shard, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     RequestBody.of(body, List.of());
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getDrainShardMethod(),
-            DrainShardRequest.newBuilder().setShardId(shard).build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            DrainShardRequest.newBuilder().setShardId(shard).build())
         .thenApply(
             response ->
                 parameters
@@ -94,11 +96,12 @@ final class PlacementResource {
 
   /** Rebalances the ranges, or only returns the planned moves in a dry run. */
   @Post("/v1/rebalance")
+  @PermissionOf("AdminService/Rebalance")
   public CompletableFuture<HttpResponse> rebalance(
       ServiceRequestContext context, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     boolean dryRun = RequestBody.of(body, List.of("dry_run")).flag("dry_run");
-    return plan(context, dryRun)
+    return plan(dryRun)
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -119,9 +122,10 @@ final class PlacementResource {
 
   /** Lists the controllers' recent decisions, newest first. */
   @Get("/v1/decisions")
+  @Permission(Scope.CLUSTER)
   public CompletableFuture<HttpResponse> decisions(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return plan(context, true)
+    return plan(true)
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -138,11 +142,9 @@ final class PlacementResource {
             });
   }
 
-  private CompletableFuture<RebalanceResponse> plan(ServiceRequestContext context, boolean dryRun) {
-    return calls.toAny(
+  private CompletableFuture<RebalanceResponse> plan(boolean dryRun) {
+    return admin.call(
         AdminServiceGrpc.getRebalanceMethod(),
-        RebalanceRequest.newBuilder().setDryRun(dryRun).build(),
-        NamespacesResource.timeout(context),
-        ShardCalls.Repeat.SAFE);
+        RebalanceRequest.newBuilder().setDryRun(dryRun).build());
   }
 }

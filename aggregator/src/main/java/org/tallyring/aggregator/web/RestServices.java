@@ -9,14 +9,17 @@ import java.util.Set;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
+import org.tallyring.access.RequiredPermission;
+import org.tallyring.access.Role;
 import org.tallyring.aggregator.answer.Queries;
 import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
-import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.OpenStreams;
+import org.tallyring.aggregator.web.RestAuthorizer.ReadOnly;
 
 /** Registers the HTTP services other than gRPC. */
 public final class RestServices {
@@ -33,12 +36,12 @@ public final class RestServices {
       Queries queries,
       QueryWatches watches,
       NamespaceDirectory namespaces,
-      DefinitionChanges changes,
+      ForwardedAdminService admin,
       ShardCalls calls,
       Cluster cluster,
       CollectedRankings collected,
       PrometheusMeterRegistry registry,
-      Set<String> sites,
+      Set<String> origins,
       Authenticator authenticator,
       InFlightCalls inFlight,
       OpenStreams streams,
@@ -51,15 +54,15 @@ public final class RestServices {
             new TopKStreamResource(queries, watches, lifetime),
             new EventsResource(calls, authenticator, registry),
             new EventStreamResource(cluster, calls, lifetime),
-            new NamespacesResource(calls, changes, watches),
-            new MetricsResource(calls, changes),
-            new CorrectionsResource(calls, changes),
-            new ThresholdsResource(calls, namespaces, changes),
-            new WebhooksResource(calls, changes),
-            new SnapshotsResource(calls, changes),
-            new PlacementResource(cluster, calls),
-            new BookiesResource(calls),
-            new ClusterResource(cluster, collected, calls),
+            new NamespacesResource(admin),
+            new MetricsResource(admin),
+            new CorrectionsResource(admin),
+            new ThresholdsResource(admin, namespaces),
+            new WebhooksResource(admin),
+            new SnapshotsResource(admin),
+            new PlacementResource(cluster, admin),
+            new BookiesResource(admin),
+            new ClusterResource(cluster, collected, admin),
             new SessionResource(authenticator))) {
       server
           .annotatedService()
@@ -70,12 +73,17 @@ public final class RestServices {
           .build(resource);
     }
     Pages.addTo(server);
-    server.service("/metrics", PrometheusExpositionService.of(registry.getPrometheusRegistry()));
-    server.serviceUnder("/docs", new LazyDocService());
+    // Metrics reveal the namespaces' names and traffic.
+    server.service(
+        "/metrics",
+        new ReadOnly(
+            RequiredPermission.ofCluster(Role.READ),
+            PrometheusExpositionService.of(registry.getPrometheusRegistry())));
+    server.serviceUnder("/docs", new ReadOnly(RequiredPermission.ANONYMOUS, new LazyDocService()));
     server.errorHandler(errors);
     RestLimit.guard(server, inFlight);
     RestAuthorizer.guard(server, authenticator);
-    AllowedOrigins.guard(server, sites);
+    AllowedOrigins.guard(server, origins);
     if (!authenticator.isOpen()) {
       server.decorator(new DeniedRequests(denials));
     }

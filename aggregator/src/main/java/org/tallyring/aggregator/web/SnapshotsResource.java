@@ -11,10 +11,10 @@ import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.access.SnapshotAccess;
-import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -27,12 +27,10 @@ import org.tallyring.proto.v1.SnapshotInfo;
 /** The routes for named snapshots. Create and restore have no timeout, and respond when done. */
 final class SnapshotsResource {
 
-  private final ShardCalls calls;
-  private final DefinitionChanges changes;
+  private final ForwardedAdminService admin;
 
-  SnapshotsResource(ShardCalls calls, DefinitionChanges changes) {
-    this.calls = calls;
-    this.changes = changes;
+  SnapshotsResource(ForwardedAdminService admin) {
+    this.admin = admin;
   }
 
   /**
@@ -40,14 +38,11 @@ final class SnapshotsResource {
    * interrupted.
    */
   @Get("/v1/snapshots")
+  @PermissionOf("AdminService/ListSnapshots")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
-            AdminServiceGrpc.getListSnapshotsMethod(),
-            ListSnapshotsRequest.getDefaultInstance(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+    return admin
+        .call(AdminServiceGrpc.getListSnapshotsMethod(), ListSnapshotsRequest.getDefaultInstance())
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -61,6 +56,7 @@ final class SnapshotsResource {
 
   /** Takes a snapshot of a namespace without stopping writes. */
   @Post("/v1/snapshots")
+  @Permission(Scope.AUTHENTICATED) // The role is checked below: the body names the namespace.
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context, AggregatedHttpRequest request) {
     Parameters parameters = new Parameters(context, List.of());
@@ -69,8 +65,8 @@ final class SnapshotsResource {
     String namespace = given == null ? Namespaces.DEFAULT : given;
     RestAuthorizer.require(context, Role.ADMIN, namespace);
     context.clearRequestTimeout();
-    return calls
-        .toAnyForLast(
+    return admin
+        .callForLast(
             AdminServiceGrpc.getCreateSnapshotMethod(),
             CreateSnapshotRequest.newBuilder()
                 .setName(body.required("name"))
@@ -86,6 +82,7 @@ final class SnapshotsResource {
 
   /** Restores a snapshot into a namespace, atomically. */
   @Post("/v1/snapshots/{snapshot}/restore")
+  @PermissionOf("AdminService/RestoreSnapshot")
   public CompletableFuture<HttpResponse> restore(
       ServiceRequestContext context,
       @Param("snapshot") String name,
@@ -94,8 +91,8 @@ final class SnapshotsResource {
     RequestBody body = RequestBody.of(request, List.of("namespace"));
     context.clearRequestTimeout();
     String into = body.text("namespace");
-    return calls
-        .toAnyForLast(
+    return admin
+        .callForLast(
             AdminServiceGrpc.getRestoreSnapshotMethod(),
             RestoreSnapshotRequest.newBuilder()
                 .setName(name)
@@ -103,7 +100,6 @@ final class SnapshotsResource {
                 .build())
         .thenApply(
             last -> {
-              changes.restored(last.getNamespace());
               return parameters
                   .reply()
                   .with(
@@ -116,17 +112,16 @@ final class SnapshotsResource {
 
   /** Deletes a snapshot; namespaces restored from it stay. */
   @Delete("/v1/snapshots/{snapshot}")
+  @PermissionOf("AdminService/DeleteSnapshot")
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context, @Param("snapshot") String name) {
     Parameters parameters = new Parameters(context, List.of());
-    return calls
-        .toAny(
+    return admin
+        .call(
             AdminServiceGrpc.getDeleteSnapshotMethod(),
             DeleteSnapshotRequest.newBuilder()
                 .setName(SnapshotAccess.deletableBy(RestAuthorizer.callerOf(context), name))
-                .build(),
-            NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+                .build())
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));
   }
 

@@ -40,6 +40,8 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
+import org.tallyring.proto.v1.DeleteMetricRequest;
+import org.tallyring.proto.v1.DeleteMetricResponse;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetCountsRequest;
@@ -58,6 +60,8 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.RestoreSnapshotRequest;
+import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.VerifyRangesRequest;
@@ -484,6 +488,47 @@ final class GrpcTest {
 
     admin.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName("shop").build());
 
+    assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
+  }
+
+  @Test
+  void aDefinitionIsCachedAfterAChangeAndEvictedByARestore() throws Exception {
+    NamespaceDefinition shop =
+        NamespaceDefinition.newBuilder()
+            .setName("shop")
+            .setUid(FakeShards.UID)
+            .addMetrics(MetricDefinition.newBuilder().setName("sales"))
+            .build();
+    running.servers.stubs.on(
+        AdminServiceGrpc.getDeleteMetricMethod(),
+        (request, call) -> {
+          call.onNext(DeleteMetricResponse.newBuilder().setNamespace(shop).build());
+          call.onCompleted();
+        });
+    // A refresh of the directory would evict the namespace, which the fake shards do not list.
+    running.servers.stubs.on(AdminServiceGrpc.getListNamespacesMethod(), (request, call) -> {});
+    var admin = AdminServiceGrpc.newBlockingStub(running.channel);
+    GetTopKRequest sales = all().toBuilder().setNamespace("shop").build();
+
+    admin.deleteMetric(DeleteMetricRequest.newBuilder().setDryRun(true).build());
+    assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
+
+    admin.deleteMetric(DeleteMetricRequest.getDefaultInstance());
+    assertThat(top(sales).getItemsList()).isEmpty();
+
+    running.servers.stubs.on(
+        AdminServiceGrpc.getRestoreSnapshotMethod(),
+        (request, call) -> {
+          call.onNext(RestoreSnapshotResponse.newBuilder().setNamespace("shop").build());
+          call.onCompleted();
+        });
+    assertThat(admin.restoreSnapshot(RestoreSnapshotRequest.getDefaultInstance()))
+        .toIterable()
+        .hasSize(1);
+    assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
+
+    admin.deleteMetric(DeleteMetricRequest.getDefaultInstance());
+    assertThat(running.post("/v1/snapshots/monday/restore", "{}").statusCode()).isEqualTo(200);
     assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
   }
 
