@@ -38,7 +38,7 @@ final class RecordedEvents {
   /**
    * Converts a shard's response.
    *
-   * @param partial whether a success lists every event that this request did not apply
+   * @param partial whether the rows include the duplicates
    */
   static CompletableFuture<HttpResponse> of(
       ServiceRequestContext context, RecordResponse result, SentEvents sent, boolean partial) {
@@ -61,7 +61,7 @@ final class RecordedEvents {
           putSuccessCounts(document, result.getApplied(), result.getDuplicate());
           putFailureCounts(
               document, result.getRejected(), result.getLeftOut(), result.getInDoubt());
-          addRows(document.putArray("rows"), result, sent.indexes(), false);
+          addRows(document.putArray("rows"), result, sent.indexes(), partial);
         });
   }
 
