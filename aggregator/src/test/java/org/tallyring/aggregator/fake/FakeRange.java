@@ -18,7 +18,6 @@ import org.tallyring.proto.internal.v1.KeptFrom;
 import org.tallyring.proto.internal.v1.LateCorrections;
 import org.tallyring.proto.internal.v1.RangeRanking;
 import org.tallyring.proto.internal.v1.RangeVersion;
-import org.tallyring.proto.internal.v1.RankingRows;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Windows;
@@ -176,9 +175,7 @@ final class FakeRange {
   /** Sorts all counts and returns the top {@code k}. */
   private RangeRanking ranking(WindowKey window, int k) {
     Counts counts = windows.getOrDefault(window, new Counts());
-    RankingRows rows =
-        rows(sorted(counts.counts).stream().filter(row -> row.getValue() != 0).limit(k).toList());
-    return RangeRanking.newBuilder()
+    return rows(sorted(counts.counts).stream().filter(row -> row.getValue() != 0).limit(k).toList())
         .setRangeId(id)
         .setNamespaceUid(window.namespaceUid())
         .setMetric(window.metric())
@@ -187,9 +184,6 @@ final class FakeRange {
         .setRevision(counts.revision)
         .setQuality(counts.quality)
         .setTotal(total(window))
-        .setKeys(rows.getKeys())
-        .addAllKeyLengths(rows.getKeyLengthsList())
-        .addAllCounts(rows.getCountsList())
         .build();
   }
 
@@ -311,13 +305,13 @@ final class FakeRange {
         .toList();
   }
 
-  private static RankingRows rows(List<Map.Entry<ByteString, Long>> rows) {
-    RankingRows.Builder message = RankingRows.newBuilder();
+  private static RangeRanking.Builder rows(List<Map.Entry<ByteString, Long>> rows) {
+    RangeRanking.Builder message = RangeRanking.newBuilder();
     ByteString allKeys = ByteString.EMPTY;
     for (Map.Entry<ByteString, Long> row : rows) {
       allKeys = allKeys.concat(row.getKey());
       message.addKeyLengths(row.getKey().size()).addCounts(row.getValue());
     }
-    return message.setKeys(allKeys).build();
+    return message.setKeys(allKeys);
   }
 }

@@ -98,12 +98,8 @@ final class RpcPermissionsTest {
       RangeService/CutNamespace: peer
       RangeService/DeleteRangeKeys: peer
       RangeService/HandOffRange: peer
-      RangeService/QueryBreakdown: peer
       RangeService/QueryCounts: peer
-      RangeService/QueryRank: peer
-      RangeService/QueryRankingPage: peer
       RangeService/QuerySeries: peer
-      RangeService/QueryTopK: peer
       RangeService/RecordForwarded: peer
       RangeService/ResetRangeSource: peer
       RangeService/SettleNamespace: peer

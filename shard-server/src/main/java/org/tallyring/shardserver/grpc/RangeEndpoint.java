@@ -19,18 +19,10 @@ import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysResponse;
 import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.HandOffRangeResponse;
-import org.tallyring.proto.internal.v1.QueryBreakdownRequest;
-import org.tallyring.proto.internal.v1.QueryBreakdownResponse;
 import org.tallyring.proto.internal.v1.QueryCountsRequest;
 import org.tallyring.proto.internal.v1.QueryCountsResponse;
-import org.tallyring.proto.internal.v1.QueryRankRequest;
-import org.tallyring.proto.internal.v1.QueryRankResponse;
-import org.tallyring.proto.internal.v1.QueryRankingPageRequest;
-import org.tallyring.proto.internal.v1.QueryRankingPageResponse;
 import org.tallyring.proto.internal.v1.QuerySeriesRequest;
 import org.tallyring.proto.internal.v1.QuerySeriesResponse;
-import org.tallyring.proto.internal.v1.QueryTopKRequest;
-import org.tallyring.proto.internal.v1.QueryTopKResponse;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceImplBase;
 import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
@@ -58,7 +50,6 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.HandOffCalls;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.ForwardedBatches;
-import org.tallyring.shardserver.grpc.scan.LegacyQueries;
 import org.tallyring.shardserver.grpc.scan.RangeScans;
 import org.tallyring.shardserver.grpc.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.ownership.EventSource;
@@ -72,7 +63,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   private final RangeReads reads;
   private final RangeRankings rankings;
   private final RangeScans scans;
-  private final LegacyQueries legacy;
+
   private final BatchRouter router;
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
@@ -99,7 +90,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
     this.reads = reads;
     this.rankings = rankings;
     this.scans = scans;
-    this.legacy = new LegacyQueries(scans);
+
     this.router = router;
     this.namespaces = namespaces;
     this.guard = guard;
@@ -158,49 +149,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void resetRangeSource(
       ResetRangeSourceRequest request, StreamObserver<ResetRangeSourceResponse> call) {
     Calls.answer(call, corrections.reset(request));
-  }
-
-  @Override
-  public void queryTopK(QueryTopKRequest request, StreamObserver<QueryTopKResponse> call) {
-    guard.check();
-    serveQuery(
-        request.getNamespace(),
-        request.getMetric(),
-        call,
-        namespace -> legacy.topK(namespace, request));
-  }
-
-  @Override
-  public void queryRank(QueryRankRequest request, StreamObserver<QueryRankResponse> call) {
-    guard.check();
-    CountsReader.checkKeys(List.of(request.getKey()));
-    serveQuery(
-        request.getNamespace(),
-        request.getMetric(),
-        call,
-        namespace -> legacy.rank(namespace, request));
-  }
-
-  @Override
-  public void queryRankingPage(
-      QueryRankingPageRequest request, StreamObserver<QueryRankingPageResponse> call) {
-    guard.check();
-    serveQuery(
-        request.getNamespace(),
-        request.getMetric(),
-        call,
-        namespace -> legacy.page(namespace, request));
-  }
-
-  @Override
-  public void queryBreakdown(
-      QueryBreakdownRequest request, StreamObserver<QueryBreakdownResponse> call) {
-    guard.check();
-    serveQuery(
-        request.getNamespace(),
-        request.getMetric(),
-        call,
-        namespace -> legacy.breakdown(namespace, request));
   }
 
   /** Resolves the metric's namespace, runs the query and sends its result. */

@@ -10,7 +10,6 @@ import org.tallyring.proto.internal.v1.LateCorrections;
 import org.tallyring.proto.internal.v1.RangeRanking;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RankingFloor;
-import org.tallyring.proto.internal.v1.RankingRows;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
@@ -80,31 +79,21 @@ final class RankingMessages {
   }
 
   /** Converts a ranking. The caller sets the range id. */
-  static RangeRanking.Builder ranking(WindowKey window, Ranking ranking) {
-    RankingRows rows = rows(ranking);
+  private static RangeRanking.Builder ranking(WindowKey window, Ranking ranking) {
     RangeRanking.Builder message =
         RangeRanking.newBuilder()
             .setNamespaceUid(window.namespaceUid())
             .setMetric(window.metric())
             .setWindow(Windows.window(window.level()))
             .setStartMillis(window.startMillis())
-            .setRevision(ranking.revision())
-            .setKeys(rows.getKeys())
-            .addAllKeyLengths(rows.getKeyLengthsList())
-            .addAllCounts(rows.getCountsList());
+            .setRevision(ranking.revision());
     QualityMessages.write(ranking.quality(), message::setQuality);
-    return message;
-  }
-
-  /** Encodes a ranking's rows in columnar form. */
-  static RankingRows rows(Ranking ranking) {
-    RankingRows.Builder rows = RankingRows.newBuilder();
     ByteString.Output keys = ByteString.newOutput();
     for (int i = 0; i < ranking.size(); i++) {
       byte[] key = ranking.key(i);
       keys.write(key, 0, key.length);
-      rows.addKeyLengths(key.length).addCounts(ranking.count(i));
+      message.addKeyLengths(key.length).addCounts(ranking.count(i));
     }
-    return rows.setKeys(keys.toByteString()).build();
+    return message.setKeys(keys.toByteString());
   }
 }

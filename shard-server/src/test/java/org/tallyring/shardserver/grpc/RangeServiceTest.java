@@ -18,35 +18,35 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CollectedRange;
-import org.tallyring.proto.internal.v1.Criterion;
-import org.tallyring.proto.internal.v1.Growth;
+import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.Interval;
 import org.tallyring.proto.internal.v1.KeptFrom;
+import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.QueryCountsRequest;
 import org.tallyring.proto.internal.v1.QueryCountsResponse;
-import org.tallyring.proto.internal.v1.QueryRankRequest;
-import org.tallyring.proto.internal.v1.QueryRankingPageRequest;
 import org.tallyring.proto.internal.v1.QuerySeriesRequest;
-import org.tallyring.proto.internal.v1.QueryTopKRequest;
-import org.tallyring.proto.internal.v1.QueryTopKResponse;
-import org.tallyring.proto.internal.v1.RangePage;
-import org.tallyring.proto.internal.v1.RangePosition;
 import org.tallyring.proto.internal.v1.RangeRanking;
 import org.tallyring.proto.internal.v1.RangeRevision;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceBlockingStub;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceFutureStub;
 import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc.ScanServiceBlockingStub;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.MetricDefinition;
-import org.tallyring.proto.v1.MetricFilter;
 import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
@@ -62,11 +62,13 @@ final class RangeServiceTest {
 
   private ShardCluster cluster;
   private RangeServiceBlockingStub ranges;
+  private ScanServiceBlockingStub scans;
 
   @BeforeEach
   void recordSome() {
     cluster = new ShardCluster(grpc);
     ranges = RangeServiceGrpc.newBlockingStub(cluster.channel(FIRST));
+    scans = ScanServiceGrpc.newBlockingStub(cluster.channel(FIRST));
     RecordRequest.Builder request = RecordRequest.newBuilder();
     for (int n = 0; n < 3; n++) {
       request.addIncrements(
@@ -78,12 +80,27 @@ final class RangeServiceTest {
 
   private static final Interval ALL = Interval.newBuilder().setBucket(Window.WINDOW_ALL).build();
 
-  private static QueryTopKRequest.Builder topK(int k) {
-    return QueryTopKRequest.newBuilder()
-        .setNamespace("default")
-        .setMetric("clicks")
-        .setInterval(ALL)
-        .setK(k);
+  /** Ranks the keys of all time by the first metric, and includes the others. */
+  private static ScanRequest.Builder topK(int k, String... metrics) {
+    ScanRequest.Builder request = ScanRequest.newBuilder().setNamespace("default");
+    request.getRowsBuilder().setK(k);
+    ScanPlan.Builder plan = request.getPlanBuilder().setRankKeys(true).setOutputs(metrics.length);
+    plan.getPeriodBuilder().addAdded(ALL);
+    for (String metric : metrics) {
+      plan.addColumnsBuilder().setMetric(metric);
+    }
+    return request;
+  }
+
+  /** Looks up the first key of range 0, as the first round of a rank query does. */
+  private static ScanRequest lookup(String metric) {
+    ScanRequest.Builder request = topK(1, metric);
+    request.getPlanBuilder().addKeys(key(0));
+    return request.addRanges(0).build();
+  }
+
+  private static List<KeyRow> rows(ScanResponse response) {
+    return response.getGroups(0).getRowsList();
   }
 
   @Test
@@ -126,7 +143,7 @@ final class RangeServiceTest {
         .extracting(CollectedRange::getVersion)
         .extracting(RangeVersion::getRangeId, RangeVersion::getEpoch)
         .contains(tuple(0, epoch));
-    assertThat(ranges.queryTopK(topK(10).build()).getVersionsList())
+    assertThat(scans.scan(topK(10, "clicks").build()).getRangesList())
         .extracting(RangeVersion::getRangeId, RangeVersion::getEpoch)
         .contains(tuple(0, epoch));
   }
@@ -242,18 +259,14 @@ final class RangeServiceTest {
   }
 
   @Test
-  void returnsEachRangesRankingInDescendingOrder() {
-    QueryTopKResponse response = ranges.queryTopK(topK(2).build());
-    assertThat(response.getVersionsList())
+  void mergesTheRankingsOfItsRangesInDescendingOrder() {
+    ScanResponse response = scans.scan(topK(2, "clicks").build());
+    assertThat(response.getRangesList())
         .extracting(RangeVersion::getRangeId, RangeVersion::getEpoch)
         .containsExactlyInAnyOrder(tuple(0, 1L), tuple(1, 1L));
-    RangeRanking ranking =
-        response.getRankingsList().stream()
-            .filter(each -> each.getRangeId() == 0)
-            .findFirst()
-            .orElseThrow();
-    assertThat(ranking.getKeys()).isEqualTo(key("default", 0, 2).concat(key("default", 0, 1)));
-    assertThat(ranking.getCountsList()).containsExactly(12L, 11L);
+    assertThat(rows(response))
+        .extracting(KeyRow::getKey, KeyRow::getValue)
+        .containsExactly(tuple(key("default", 0, 2), 12L), tuple(key("default", 0, 1), 11L));
   }
 
   @Test
@@ -274,22 +287,20 @@ final class RangeServiceTest {
 
   @Test
   void rejectsInvalidQueries() {
-    for (int k : new int[] {0, -1, 1001}) {
-      refusal(
-          Code.INVALID_ARGUMENT,
-          ErrorReason.ERROR_REASON_BAD_K,
-          () -> ranges.queryTopK(topK(k).build()));
-    }
+    refusal(
+        Code.INVALID_ARGUMENT,
+        ErrorReason.ERROR_REASON_BAD_PARAMETER,
+        () -> scans.scan(topK(1).build()));
+    ScanRequest.Builder unknownBucket = topK(1, "clicks");
+    unknownBucket.getPlanBuilder().getPeriodBuilder().getAddedBuilder(0).setBucketValue(99);
     refusal(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_WINDOW,
-        () ->
-            ranges.queryTopK(
-                topK(1).setInterval(Interval.newBuilder().setBucketValue(99)).build()));
+        () -> scans.scan(unknownBucket.build()));
     refusal(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
-        () -> ranges.queryTopK(topK(1).setMetric("absent").build()));
+        () -> scans.scan(topK(1, "absent").build()));
     refusal(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_SIZE,
@@ -298,132 +309,68 @@ final class RangeServiceTest {
 
   @Test
   void servesLaterPagesFromTheOriginalShardAfterAMove() {
-    QueryRankingPageRequest first =
-        QueryRankingPageRequest.newBuilder()
-            .setNamespace("default")
-            .setMetric("clicks")
-            .setInterval(ALL)
-            .setSize(1)
-            .setReading(17)
-            .build();
-    RangePage best = page(ranges, first, 0);
-    assertThat(best.getRows().getCountsList()).containsExactly(12L);
-    QueryRankingPageRequest next =
-        first.toBuilder()
-            .setAfterKey(best.getRows().getKeys())
-            .setAfterCount(best.getRows().getCounts(0))
-            .setSize(5)
-            .build();
+    ScanResponse first = scans.scan(topK(1, "clicks").setReading(17).addRanges(0).build());
+    assertThat(rows(first)).extracting(KeyRow::getValue).containsExactly(12L);
+    ScanRequest.Builder next = topK(5, "clicks").setReading(17).setPinned(true).addRanges(0);
+    next.getRowsBuilder().setAfter(rows(first).get(0));
 
     cluster.assign(0, ShardCluster.SECOND);
-    RangeServiceBlockingStub second =
-        RangeServiceGrpc.newBlockingStub(cluster.channel(ShardCluster.SECOND));
     record("clicks");
 
-    RangePage rest = page(ranges, next, 0);
-    assertThat(rest.getView()).isEqualTo(best.getView());
-    assertThat(rest.getRows().getCountsList()).as("as it was").containsExactly(11L, 10L);
-    assertThat(page(second, next, 0).getExpired()).as("the new owner never had it").isTrue();
-    assertThat(page(ranges, next.toBuilder().setReading(18).build(), 1).getExpired()).isTrue();
-  }
-
-  private static RangePage page(
-      RangeServiceBlockingStub shard, QueryRankingPageRequest request, int rangeId) {
-    return shard.queryRankingPage(request).getPagesList().stream()
-        .filter(page -> page.getView().getRangeId() == rangeId)
-        .findFirst()
-        .orElseThrow();
+    ScanResponse rest = scans.scan(next.build());
+    assertThat(rest.getRangesList()).isEqualTo(first.getRangesList());
+    assertThat(rows(rest)).extracting(KeyRow::getValue).containsExactly(11L, 10L);
+    ScanServiceBlockingStub newOwner =
+        ScanServiceGrpc.newBlockingStub(cluster.channel(ShardCluster.SECOND));
+    assertThat(newOwner.scan(next.build()).getRangesList()).isEmpty();
+    assertThat(scans.scan(next.setReading(18).clearRanges().build()).getRangesList()).isEmpty();
   }
 
   @Test
-  void ranksPagesAndCriteriaReportCountQuality() {
+  void lookupsPagesAndIncludedMetricsReportCountQuality() {
     define(
         MetricDefinition.newBuilder().setName("clicks"),
         MetricDefinition.newBuilder().setName("guesses").setMorris(Morris.getDefaultInstance()));
     record("guesses", "clicks");
     double error = new MorrisScale(MorrisScale.DEFAULT_BASE).standardError();
-    QueryRankRequest rank =
-        QueryRankRequest.newBuilder()
-            .setNamespace("default")
-            .setMetric("guesses")
-            .setInterval(ALL)
-            .setKey(key(0))
-            .build();
 
-    RangePosition position = ranges.queryRank(rank).getPositions(0);
-
-    assertThat(position.getCount()).isEqualTo(1);
-    assertThat(position.getQuality().getStandardError()).isEqualTo(error);
-    assertThat(ranges.queryRank(rank.toBuilder().setMetric("clicks").build()).getPositions(0))
-        .satisfies(exact -> assertThat(exact.hasQuality()).isFalse());
+    assertThat(rows(scans.scan(lookup("guesses"))))
+        .extracting(KeyRow::getValue)
+        .containsExactly(1L);
+    assertThat(scans.scan(lookup("clicks")).getQuality())
+        .isEqualTo(CountQuality.getDefaultInstance());
     assertThat(
-            ranges
-                .queryRankingPage(
-                    QueryRankingPageRequest.newBuilder()
-                        .setNamespace("default")
-                        .setMetric("guesses")
-                        .setInterval(ALL)
-                        .setSize(5)
-                        .build())
-                .getPagesList())
-        .filteredOn(page -> page.getTotal() > 0)
-        .isNotEmpty()
-        .allSatisfy(page -> assertThat(page.getQuality().getStandardError()).isEqualTo(error));
-    assertThat(
-            ranges
-                .queryTopK(
-                    topK(5).setCriterion(Criterion.newBuilder().addInclude("guesses")).build())
-                .getRankingsList())
-        .filteredOn(ranking -> ranking.getRangeId() == 0)
-        .allSatisfy(
-            ranking -> assertThat(ranking.getQuality().getStandardError()).isEqualTo(error));
+            List.of(
+                lookup("guesses"),
+                topK(5, "guesses").setReading(17).build(),
+                topK(5, "clicks", "guesses").build()))
+        .extracting(request -> scans.scan(request).getQuality().getStandardError())
+        .containsOnly(error);
   }
 
   @Test
-  void rejectsFullRankingQueriesOnHeavyHitters() {
+  void rejectsAConditionOnHeavyHittersButIncludesTheirCounts() {
     define(
         MetricDefinition.newBuilder().setName("clicks"),
         MetricDefinition.newBuilder()
             .setName("hot")
             .setHeavyHitters(HeavyHitters.getDefaultInstance()));
     record("hot", "clicks");
-    ThrowingCallable[] questions = {
-      () ->
-          ranges.queryRank(
-              QueryRankRequest.newBuilder()
-                  .setNamespace("default")
-                  .setMetric("hot")
-                  .setInterval(ALL)
-                  .setKey(key(0))
-                  .build()),
-      () ->
-          ranges.queryRankingPage(
-              QueryRankingPageRequest.newBuilder()
-                  .setNamespace("default")
-                  .setMetric("hot")
-                  .setInterval(ALL)
-                  .setSize(5)
-                  .build()),
-      () ->
-          ranges.queryTopK(
-              topK(1)
-                  .setCriterion(
-                      Criterion.newBuilder()
-                          .addWhere(
-                              MetricFilter.newBuilder()
-                                  .setMetric("hot")
-                                  .setComparison(MetricFilter.Comparison.COMPARISON_BELOW)
-                                  .setValue(1)))
-                  .build())
-    };
-    for (ThrowingCallable question : questions) {
-      refusal(Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_STRATEGY, question);
-    }
-    RangeRanking beside =
-        ranges
-            .queryTopK(topK(1).setCriterion(Criterion.newBuilder().addInclude("hot")).build())
-            .getRankings(0);
-    assertThat(beside.getBesideList()).hasSize(beside.getCountsCount());
+    ScanRequest.Builder request = topK(5, "clicks", "hot");
+    assertThat(rows(scans.scan(request.build())))
+        .filteredOn(row -> row.getCounts(1) == 1)
+        .extracting(KeyRow::getKey)
+        .containsExactly(key(0));
+
+    request
+        .getPlanBuilder()
+        .addConditionsBuilder()
+        .setColumn(1)
+        .setFilter(FilterText.parse("hot<1").get(0));
+    refusal(
+        Code.FAILED_PRECONDITION,
+        ErrorReason.ERROR_REASON_BAD_STRATEGY,
+        () -> scans.scan(request.build()));
   }
 
   @Test
@@ -434,20 +381,16 @@ final class RangeServiceTest {
             .setName("recent")
             .setSlidingWindow(SlidingWindow.newBuilder().setHorizonMillis(60_000)));
     record("recent", "clicks");
-    QueryTopKRequest.Builder day =
-        topK(1)
-            .setInterval(
-                Interval.newBuilder()
-                    .setBucket(Window.WINDOW_DAY)
-                    .setStartMillis(WindowLevel.DAY.start(ShardCluster.NOW))
-                    .setEndMillis(WindowLevel.DAY.end(WindowLevel.DAY.start(ShardCluster.NOW))));
-    assertThat(ranges.queryTopK(day.build()).getNotKeptList()).isEmpty();
+    long start = WindowLevel.DAY.start(ShardCluster.NOW);
+    ScanRequest.Builder day = topK(1, "clicks");
+    day.getPlanBuilder().setPeriod(period(Window.WINDOW_DAY, start, WindowLevel.DAY.end(start)));
+    assertThat(scans.scan(day.build()).getNotKeptList()).isEmpty();
 
-    QueryTopKResponse mixed =
-        ranges.queryTopK(day.setCriterion(Criterion.newBuilder().addInclude("recent")).build());
+    day.getPlanBuilder().setOutputs(2).addColumnsBuilder().setMetric("recent");
+    ScanResponse mixed = scans.scan(day.build());
 
     assertThat(mixed.getNotKeptList()).extracting(KeptFrom::getRangeId).contains(0);
-    assertThat(mixed.getRankingsList()).extracting(RangeRanking::getRangeId).doesNotContain(0);
+    assertThat(mixed.getRangesList()).extracting(RangeVersion::getRangeId).doesNotContain(0);
   }
 
   @Test
@@ -458,36 +401,31 @@ final class RangeServiceTest {
             .setSlidingWindow(SlidingWindow.newBuilder().setHorizonMillis(2_400_000)));
     record("recent");
     long hour = WindowLevel.HOUR.start(ShardCluster.NOW);
-    Interval.Builder minutes =
-        Interval.newBuilder()
-            .setBucket(Window.WINDOW_MINUTE)
-            .setStartMillis(hour - 3_600_000)
-            .setEndMillis(hour);
+    ScanRequest.Builder growth = topK(1, "recent", "recent");
+    ScanPlan.Builder plan =
+        growth.getPlanBuilder().setPeriod(period(Window.WINDOW_HOUR, hour, hour + 3_600_000));
+    plan.getColumnsBuilder(1).setBaseline(period(Window.WINDOW_MINUTE, hour - 3_600_000, hour));
+    plan.getScoringBuilder()
+        .addColumns(0)
+        .addColumns(1)
+        .setBaselineMillis(3_600_000)
+        .setElapsedMillis(1_800_000);
 
-    QueryTopKResponse response =
-        ranges.queryTopK(
-            topK(1)
-                .setMetric("recent")
-                .setInterval(
-                    Interval.newBuilder()
-                        .setBucket(Window.WINDOW_HOUR)
-                        .setStartMillis(hour)
-                        .setEndMillis(hour + 3_600_000))
-                .setCriterion(
-                    Criterion.newBuilder()
-                        .setGrowth(
-                            Growth.newBuilder()
-                                .setBaseline(minutes)
-                                .setElapsedMillis(1_800_000)
-                                .setMinCount(1)))
-                .build());
-
-    assertThat(response.getNotKeptList())
+    assertThat(scans.scan(growth.build()).getNotKeptList())
         .filteredOn(kept -> kept.getRangeId() == 0)
         .extracting(KeptFrom::getBucket, KeptFrom::getKeptFromMillis)
         .contains(
             tuple(Window.WINDOW_MINUTE, ShardCluster.NOW - 2_400_000 - 300_000),
             tuple(Window.WINDOW_HOUR, hour));
+  }
+
+  private static Period.Builder period(Window bucket, long startMillis, long endMillis) {
+    return Period.newBuilder()
+        .addAdded(
+            Interval.newBuilder()
+                .setBucket(bucket)
+                .setStartMillis(startMillis)
+                .setEndMillis(endMillis));
   }
 
   private void define(MetricDefinition.Builder... metrics) {
@@ -522,7 +460,7 @@ final class RangeServiceTest {
 
     cluster.connection(FIRST).proveSession();
 
-    assertThat(ranges.queryTopK(topK(1).build()).getRankingsList()).isNotEmpty();
+    assertThat(rows(scans.scan(topK(1, "clicks").build()))).isNotEmpty();
   }
 
   /** Simulates a process pause during a read, in which another owner may have counted more. */
@@ -536,7 +474,7 @@ final class RangeServiceTest {
     List<Future<?>> answers =
         List.of(
             calls.collectTopK(CollectTopKRequest.getDefaultInstance()),
-            calls.queryTopK(topK(1).build()));
+            ScanServiceGrpc.newFutureStub(cluster.channel(FIRST)).scan(topK(1, "clicks").build()));
     cluster.connection(FIRST).outliveLease();
     untilTheLeaseHasEnded.countDown();
 
@@ -549,9 +487,7 @@ final class RangeServiceTest {
     List<ThrowingCallable> reads =
         List.of(
             () -> ranges.collectTopK(CollectTopKRequest.getDefaultInstance()),
-            () -> ranges.queryTopK(topK(1).build()),
-            () -> ranges.queryRank(QueryRankRequest.getDefaultInstance()),
-            () -> ranges.queryRankingPage(QueryRankingPageRequest.getDefaultInstance()),
+            () -> scans.scan(topK(1, "clicks").build()),
             () -> ranges.queryCounts(QueryCountsRequest.getDefaultInstance()),
             () -> ranges.querySeries(QuerySeriesRequest.getDefaultInstance()));
     for (ThrowingCallable read : reads) {

@@ -39,7 +39,6 @@ import org.tallyring.shardserver.engine.query.ScanReads;
 import org.tallyring.shardserver.engine.state.CountsVersion;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.ownership.OwnedRange;
-import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
@@ -92,25 +91,10 @@ public final class RangeScans implements AutoCloseable {
   public CompletableFuture<ScanResponse> merged(
       NamespaceDefinition namespace, ScanRequest request, BooleanSupplier cancelled) {
     ScanMerge merge = new ScanMerge(request);
-    return forEach(namespace, request, cancelled, merge::add).thenApply(done -> merge.result());
-  }
-
-  /** Passes each selected range's result to the consumer, one at a time. */
-  CompletableFuture<Void> forEach(
-      NamespaceDefinition namespace,
-      ScanRequest request,
-      BooleanSupplier cancelled,
-      Consumer<ScanResponse> results) {
     return CompletableFuture.supplyAsync(
-            () -> new Run(namespace, request, cancelled, results), pool)
-        .thenCompose(Run::start);
-  }
-
-  /** The ranges that this shard serves. */
-  Stream<RangeVersion> served() {
-    return ranges.all().stream()
-        .filter(range -> range.state() == RangeState.SERVING)
-        .map(RangeScans::version);
+            () -> new Run(namespace, request, cancelled, merge::add), pool)
+        .thenCompose(Run::start)
+        .thenApply(done -> merge.result());
   }
 
   private static RangeVersion version(OwnedRange range) {
@@ -118,10 +102,6 @@ public final class RangeScans implements AutoCloseable {
         .setRangeId(range.rangeId())
         .setEpoch(range.readEpoch())
         .build();
-  }
-
-  int rangeOf(NamespaceDefinition namespace, ByteString key) {
-    return table.rangeOf(new KeyHash(namespace.getName()).hash(key.toByteArray()));
   }
 
   /** Frees the rankings that no query has used for a minute. */
@@ -290,7 +270,8 @@ public final class RangeScans implements AutoCloseable {
     }
 
     private Predicate<ByteString> inRange(int rangeId) {
-      return key -> rangeOf(namespace, key) == rangeId;
+      KeyHash hash = new KeyHash(namespace.getName());
+      return key -> table.rangeOf(hash.hash(key.toByteArray())) == rangeId;
     }
 
     private void checkpoint() {
