@@ -3,8 +3,6 @@ package org.tallyring.proto.call;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.BinaryOperator;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -44,53 +42,24 @@ public final class WholeAnswers {
    */
   public <T> CompletableFuture<T> ask(
       Supplier<CompletableFuture<T>> query, Predicate<T> isComplete) {
-    return ask(query, (earlier, newest) -> newest, isComplete);
+    return attempt(query, isComplete, System.nanoTime(), 0);
   }
 
-  /**
-   * Merges the responses of successive attempts until the result is complete or the retries run
-   * out. While ranges move one after another, no single response may cover them all.
-   *
-   * @param query makes one attempt
-   * @param merge combines the result so far with the newest response
-   * @param isComplete tests whether a result needs no retry
-   */
-  public <T> CompletableFuture<T> ask(
-      Supplier<CompletableFuture<T>> query, BinaryOperator<T> merge, Predicate<T> isComplete) {
-    long startNanos = System.nanoTime();
-    BooleanSupplier hasTimeLeft = () -> System.nanoTime() - startNanos < RETRY_TIMEOUT_NANOS;
+  private <T> CompletableFuture<T> attempt(
+      Supplier<CompletableFuture<T>> query, Predicate<T> isComplete, long startNanos, int retries) {
     return query
         .get()
         .thenCompose(
-            response ->
-                complete(
-                    response, query, merge, isComplete, hasTimeLeft, FIRST_DELAY, MAX_RETRIES));
-  }
-
-  private <T> CompletableFuture<T> complete(
-      T response,
-      Supplier<CompletableFuture<T>> query,
-      BinaryOperator<T> merge,
-      Predicate<T> isComplete,
-      BooleanSupplier hasTimeLeft,
-      Duration delay,
-      int retriesLeft) {
-    if (retriesLeft == 0 || isComplete.test(response) || !hasTimeLeft.getAsBoolean()) {
-      return CompletableFuture.completedFuture(response);
-    }
-    CompletableFuture<Void> later = new CompletableFuture<>();
-    schedule.accept(() -> later.complete(null), delay);
-    return later
-        .thenCompose(ignored -> query.get())
-        .thenCompose(
-            newest ->
-                complete(
-                    merge.apply(response, newest),
-                    query,
-                    merge,
-                    isComplete,
-                    hasTimeLeft,
-                    delay.multipliedBy(2),
-                    retriesLeft - 1));
+            response -> {
+              if (retries == MAX_RETRIES
+                  || isComplete.test(response)
+                  || System.nanoTime() - startNanos >= RETRY_TIMEOUT_NANOS) {
+                return CompletableFuture.completedFuture(response);
+              }
+              CompletableFuture<Void> later = new CompletableFuture<>();
+              schedule.accept(() -> later.complete(null), FIRST_DELAY.multipliedBy(1L << retries));
+              return later.thenCompose(
+                  ignored -> attempt(query, isComplete, startNanos, retries + 1));
+            });
   }
 }

@@ -5,7 +5,6 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
-import org.tallyring.proto.call.WholeAnswers;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.AddLabelResponse;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceImplBase;
@@ -132,7 +131,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
       SnapshotCalls snapshots,
       RegisteredBookies bookies,
       ReadGuard guard,
-      WholeAnswers movingRangeRetries) {
+      ShardFanOut fanOut) {
     this.watch = watch;
     this.guard = guard;
     this.namespaces = namespaces;
@@ -148,8 +147,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
     this.snapshots = snapshots;
     this.bookies = bookies;
     this.uses = new NamespaceUsageReader(shardId, watch, namespaces, ranges, peers);
-    this.stats =
-        new MetricStatsReader(shardId, watch, namespaces, ranges, peers, movingRangeRetries);
+    this.stats = new MetricStatsReader(fanOut, namespaces);
   }
 
   @Override

@@ -2,24 +2,19 @@ package org.tallyring.shardserver.grpc;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
-import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.WholeAnswers;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.KeptFrom;
 import org.tallyring.proto.internal.v1.QueryCountsRequest;
 import org.tallyring.proto.internal.v1.QueryCountsResponse;
 import org.tallyring.proto.internal.v1.RangeRevision;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -31,10 +26,8 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Selections;
 import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
-import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
@@ -44,11 +37,7 @@ import org.tallyring.topology.window.TimeSelection;
 /** Serves GetCounts from the local ranges and from the owners of the other ranges. */
 final class CountsReader {
 
-  private static final Logger log = LoggerFactory.getLogger(CountsReader.class);
-
   private static final int MAX_KEYS = 10_000;
-  private static final long PEER_SECONDS = 5;
-  private static final Duration INCOMPLETE_DELAY = Duration.ofMillis(200);
 
   /**
    * Maximum rounds of bucket selection. The second round uses the retention reported by ranges that
@@ -57,29 +46,17 @@ final class CountsReader {
    */
   private static final int MAX_ROUNDS = 3;
 
-  private final RangeReads reads;
-  private final RangeOwners owners;
-  private final PeerChannels peers;
+  private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
   private final InstantSource clock;
-  private final WholeAnswers movingRangeRetries;
 
   CountsReader(
-      RangeReads reads,
-      RangeOwners owners,
-      PeerChannels peers,
-      NamespaceDirectory namespaces,
-      ReadGuard guard,
-      InstantSource clock,
-      WholeAnswers movingRangeRetries) {
-    this.reads = reads;
-    this.owners = owners;
-    this.peers = peers;
+      ShardFanOut fanOut, NamespaceDirectory namespaces, ReadGuard guard, InstantSource clock) {
+    this.fanOut = fanOut;
     this.namespaces = namespaces;
     this.guard = guard;
     this.clock = clock;
-    this.movingRangeRetries = movingRangeRetries;
   }
 
   CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
@@ -92,7 +69,7 @@ final class CountsReader {
         .thenCompose(
             namespace -> {
               Map<Integer, List<ByteString>> keys =
-                  reads.byRange(namespace.getName(), request.getKeysList());
+                  fanOut.byRange(namespace, request.getKeysList());
               return counts(
                   request, selection, namespace, keys, now, KeptBuckets.EVERYTHING, MAX_ROUNDS);
             })
@@ -133,10 +110,10 @@ final class CountsReader {
                         .setAsOfTime(ProtoTimes.timestamp(now))
                         .setRangesTotal(keys.size())
                         .setScale(Namespaces.scale(namespace, request.getMetric()));
-                return CompletableFuture.completedFuture(answer(request, label, found));
+                return CompletableFuture.completedFuture(response(request, label, found));
               }
               if (rounds == 1) {
-                throw incomplete(found.getRangesCount(), keys.size());
+                throw ShardFanOut.incomplete(found.getRangesCount(), keys.size());
               }
               KeptBuckets everywhere = kept.and(Intervals.fromProto(found.getNotKeptList()));
               return counts(request, selection, namespace, keys, now, everywhere, rounds - 1);
@@ -148,102 +125,87 @@ final class CountsReader {
       Interval interval,
       NamespaceDefinition namespace,
       Map<Integer, List<ByteString>> keys) {
-    AtomicBoolean peerFailed = new AtomicBoolean();
-    return movingRangeRetries.ask(
-        () -> queryOnce(metric, interval, namespace, keys, peerFailed),
-        (earlier, newest) -> earlier.toBuilder().mergeFrom(newest).build(),
-        found -> peerFailed.get() || found.getNotKeptCount() > 0 || answered(found) == keys.size());
+    return fanOut
+        .read(
+            keys.keySet(),
+            new ShardFanOut.Read<>(
+                rangeReader(namespace, metric, interval, keys),
+                RangeServiceGrpc.getQueryCountsMethod(),
+                ranges ->
+                    QueryCountsRequest.newBuilder()
+                        .setNamespace(namespace.getName())
+                        .setMetric(metric)
+                        .setInterval(Intervals.toProto(interval))
+                        .addAllKeys(ranges.stream().map(keys::get).flatMap(List::stream).toList())
+                        .build(),
+                (response, served) ->
+                    Stream.concat(
+                            response.getRangesList().stream().map(RangeRevision::getRangeId),
+                            response.getNotKeptList().stream().map(KeptFrom::getRangeId))
+                        .toList()))
+        .thenApply(CountsReader::merge);
   }
 
-  /** Counts the distinct ranges that responded; a range may appear twice. */
-  private static long answered(QueryCountsResponse found) {
-    return found.getRangesList().stream().map(RangeRevision::getRangeId).distinct().count();
+  /** Serves a peer. Omits the keys whose ranges this shard does not serve. */
+  CompletableFuture<QueryCountsResponse> local(
+      NamespaceDefinition namespace, QueryCountsRequest request) {
+    Interval interval = Intervals.fromProto(request.getInterval(), Namespaces.calendar(namespace));
+    Map<Integer, List<ByteString>> keys = fanOut.byRange(namespace, request.getKeysList());
+    return fanOut
+        .local(keys.keySet(), rangeReader(namespace, request.getMetric(), interval, keys))
+        .thenApply(CountsReader::merge);
   }
 
-  private CompletableFuture<QueryCountsResponse> queryOnce(
+  /** A range that does not retain the interval reports its retention instead of counts. */
+  private static BiFunction<Integer, RangeEngine, QueryCountsResponse> rangeReader(
+      NamespaceDefinition namespace,
       String metric,
       Interval interval,
-      NamespaceDefinition namespace,
-      Map<Integer, List<ByteString>> keys,
-      AtomicBoolean peerFailed) {
-    List<CompletableFuture<QueryCountsResponse>> parts = new ArrayList<>();
-    parts.add(reads.counts(namespace, metric, interval, keys));
-    for (Map.Entry<Member, List<ByteString>> peer : byPeer(keys).entrySet()) {
-      parts.add(
-          ask(
-              peer.getKey(),
-              QueryCountsRequest.newBuilder()
-                  .setNamespace(namespace.getName())
-                  .setMetric(metric)
-                  .setInterval(Intervals.toProto(interval))
-                  .addAllKeys(peer.getValue())
-                  .build(),
-              peerFailed));
-    }
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-        .thenApply(
-            all -> {
-              QueryCountsResponse.Builder sum = QueryCountsResponse.newBuilder();
-              parts.forEach(part -> sum.mergeFrom(part.join()));
-              return sum.build();
-            });
+      Map<Integer, List<ByteString>> keys) {
+    long uid = namespace.getUid();
+    return (rangeId, engine) -> {
+      QueryCountsResponse.Builder part = QueryCountsResponse.newBuilder();
+      KeptBuckets kept = engine.reads().kept(uid, metric, interval);
+      if (!kept.keeps(interval)) {
+        return part.addAllNotKept(Intervals.toProto(rangeId, kept)).build();
+      }
+      for (ByteString key : keys.getOrDefault(rangeId, List.of())) {
+        long count = engine.reads().count(uid, metric, interval, key.toByteArray());
+        part.addCountsBuilder().setKey(key).setCount(count);
+      }
+      RangeRevision.Builder range = part.addRangesBuilder().setRangeId(rangeId);
+      range.setRevision(engine.reads().revision(uid, metric, interval));
+      QualityMessages.write(engine.reads().quality(uid, metric, interval), range::setQuality);
+      return part.build();
+    };
   }
 
-  private Map<Member, List<ByteString>> byPeer(Map<Integer, List<ByteString>> keys) {
-    Map<Member, List<ByteString>> result = new HashMap<>();
-    keys.forEach(
-        (rangeId, list) -> {
-          Optional<Member> peer = owners.peerServing(rangeId);
-          peer.ifPresent(
-              owner -> result.computeIfAbsent(owner, id -> new ArrayList<>()).addAll(list));
-        });
-    return result;
+  private static QueryCountsResponse merge(ShardFanOut.Result<QueryCountsResponse> found) {
+    QueryCountsResponse.Builder merged = QueryCountsResponse.newBuilder();
+    found.responses().forEach(merged::mergeFrom);
+    return merged.build();
   }
 
-  /** If the peer fails to respond, its ranges are omitted from the result. */
-  private CompletableFuture<QueryCountsResponse> ask(
-      Member peer, QueryCountsRequest request, AtomicBoolean peerFailed) {
-    return Calls.toFuture(
-            peers
-                .ranges(peer.getAddress())
-                .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
-                .queryCounts(request))
-        .exceptionally(
-            failure -> {
-              log.warn(
-                  "{} at {}: cannot read counts ({})",
-                  peer.getId(),
-                  peer.getAddress(),
-                  failure.getMessage());
-              peerFailed.set(true);
-              return QueryCountsResponse.getDefaultInstance();
-            });
-  }
-
-  private static GetCountsResponse answer(
+  private static GetCountsResponse response(
       GetCountsRequest request, AnswerLabel.Builder label, QueryCountsResponse found) {
-    Map<Integer, Long> revisions = new HashMap<>();
-    for (RangeRevision range : found.getRangesList()) {
-      revisions.put(range.getRangeId(), range.getRevision());
+    List<RangeRevision> ranges = found.getRangesList();
+    if (request.getRequireComplete() && ranges.size() < label.getRangesTotal()) {
+      throw ShardFanOut.incomplete(ranges.size(), label.getRangesTotal());
     }
-    if (request.getRequireComplete() && revisions.size() < label.getRangesTotal()) {
-      throw incomplete(revisions.size(), label.getRangesTotal());
-    }
-    if (revisions.isEmpty()) {
+    if (ranges.isEmpty()) {
       throw DirectLookups.noOwner();
     }
     Map<ByteString, Long> counts = new HashMap<>();
     for (KeyCount count : found.getCountsList()) {
       counts.put(count.getKey(), count.getCount());
     }
-    QualityMessages.label(
-        label, found.getRangesList().stream().map(RangeRevision::getQuality).toList());
+    QualityMessages.label(label, ranges.stream().map(RangeRevision::getQuality).toList());
     GetCountsResponse.Builder response =
         GetCountsResponse.newBuilder()
             .setLabel(
                 label
-                    .setRangesIncluded(revisions.size())
-                    .setRevision(revisions.values().stream().mapToLong(Long::longValue).sum()));
+                    .setRangesIncluded(ranges.size())
+                    .setRevision(ranges.stream().mapToLong(RangeRevision::getRevision).sum()));
     for (ByteString key : request.getKeysList()) {
       Long count = counts.get(key);
       if (count != null) {
@@ -251,14 +213,6 @@ final class CountsReader {
       }
     }
     return response.build();
-  }
-
-  static RuntimeException incomplete(int answered, int total) {
-    return Errors.retryable(
-        Code.UNAVAILABLE,
-        ErrorReason.ERROR_REASON_INCOMPLETE,
-        "only " + answered + " of " + total + " ranges responded. Retry",
-        INCOMPLETE_DELAY);
   }
 
   static void checkKeys(List<ByteString> keys) {

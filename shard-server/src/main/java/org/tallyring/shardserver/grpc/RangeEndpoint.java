@@ -1,11 +1,8 @@
 package org.tallyring.shardserver.grpc;
 
-import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,9 +35,7 @@ import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.internal.v1.WatchRangeEventsRequest;
 import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
-import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.window.Intervals;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
@@ -54,13 +49,13 @@ import org.tallyring.shardserver.grpc.scan.RangeScans;
 import org.tallyring.shardserver.grpc.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.topology.window.Interval;
 
 /** Serves RangeService: requests from aggregators and other shards for the local ranges. */
 final class RangeEndpoint extends RangeServiceImplBase {
 
   private final ShardRanges ranges;
-  private final RangeReads reads;
+  private final CountsReader counts;
+  private final SeriesReader series;
   private final RangeRankings rankings;
   private final RangeScans scans;
 
@@ -76,7 +71,8 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   RangeEndpoint(
       ShardRanges ranges,
-      RangeReads reads,
+      CountsReader counts,
+      SeriesReader series,
       RangeRankings rankings,
       RangeScans scans,
       BatchRouter router,
@@ -87,7 +83,8 @@ final class RangeEndpoint extends RangeServiceImplBase {
       InstantSource clock,
       Executor executor) {
     this.ranges = ranges;
-    this.reads = reads;
+    this.counts = counts;
+    this.series = series;
     this.rankings = rankings;
     this.scans = scans;
 
@@ -170,12 +167,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
         request.getNamespace(),
         request.getMetric(),
         call,
-        namespace -> {
-          Map<Integer, List<ByteString>> keys =
-              reads.byRange(namespace.getName(), request.getKeysList());
-          return reads.counts(
-              namespace, request.getMetric(), interval(request.getInterval(), namespace), keys);
-        });
+        namespace -> counts.local(namespace, request));
   }
 
   @Override
@@ -186,18 +178,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
         request.getNamespace(),
         request.getMetric(),
         call,
-        namespace ->
-            reads.series(
-                reads.rangeOf(namespace.getName(), request.getKey()),
-                namespace,
-                request.getMetric(),
-                interval(request.getInterval(), namespace),
-                request.getKey()));
-  }
-
-  private static Interval interval(
-      org.tallyring.proto.internal.v1.Interval message, NamespaceDefinition namespace) {
-    return Intervals.fromProto(message, Namespaces.calendar(namespace));
+        namespace -> series.local(namespace, request));
   }
 
   @Override

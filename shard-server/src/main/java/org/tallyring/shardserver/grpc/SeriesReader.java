@@ -1,19 +1,16 @@
 package org.tallyring.shardserver.grpc;
 
-import io.grpc.Status;
+import com.google.protobuf.ByteString;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.WholeAnswers;
+import java.util.function.BiFunction;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.QuerySeriesRequest;
 import org.tallyring.proto.internal.v1.QuerySeriesResponse;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -25,42 +22,25 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SeriesPoint;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Selections;
+import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.topology.window.Interval;
 
 /** Serves GetSeries from the key's range, locally or through its owner. */
 final class SeriesReader {
 
-  private static final Logger log = LoggerFactory.getLogger(SeriesReader.class);
-
-  private static final long PEER_SECONDS = 5;
-
-  private final RangeReads reads;
-  private final RangeOwners owners;
-  private final PeerChannels peers;
+  private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
   private final InstantSource clock;
-  private final WholeAnswers movingRangeRetries;
 
   SeriesReader(
-      RangeReads reads,
-      RangeOwners owners,
-      PeerChannels peers,
-      NamespaceDirectory namespaces,
-      ReadGuard guard,
-      InstantSource clock,
-      WholeAnswers movingRangeRetries) {
-    this.reads = reads;
-    this.owners = owners;
-    this.peers = peers;
+      ShardFanOut fanOut, NamespaceDirectory namespaces, ReadGuard guard, InstantSource clock) {
+    this.fanOut = fanOut;
     this.namespaces = namespaces;
     this.guard = guard;
     this.clock = clock;
-    this.movingRangeRetries = movingRangeRetries;
   }
 
   CompletableFuture<GetSeriesResponse> series(GetSeriesRequest request) {
@@ -74,87 +54,98 @@ final class SeriesReader {
               Interval period =
                   Selections.period(
                       request, NamespaceDirectory.bucketWidth(namespace, request.getMetric()), now);
-              int rangeId = reads.rangeOf(namespace.getName(), request.getKey());
-              QuerySeriesRequest query =
-                  QuerySeriesRequest.newBuilder()
-                      .setNamespace(namespace.getName())
-                      .setMetric(request.getMetric())
-                      .setInterval(Intervals.toProto(period))
-                      .setKey(request.getKey())
-                      .build();
               CompletableFuture<GetSeriesResponse.Builder> present =
-                  read(rangeId, namespace, period, query)
+                  read(namespace, request, period)
                       .thenApply(
-                          found -> {
-                            if (!found.getServed()) {
-                              throw RangeOwners.unavailable(rangeId);
-                            }
-                            return answer(namespace, request.getMetric(), period, found, now);
-                          });
+                          found ->
+                              response(
+                                  namespace,
+                                  request.getMetric(),
+                                  period,
+                                  found.orElseThrow(
+                                      () ->
+                                          RangeOwners.unavailable(
+                                              rangeOf(namespace, request.getKey()))),
+                                  now));
               if (request.getCompare() == CompareWith.COMPARE_WITH_UNSPECIFIED) {
                 return present.thenApply(GetSeriesResponse.Builder::build);
               }
               Interval before = Selections.earlier(request.getCompare(), period);
               return present.thenCombine(
-                  read(
-                          rangeId,
-                          namespace,
-                          before,
-                          query.toBuilder().setInterval(Intervals.toProto(before)).build())
-                      .exceptionally(SeriesReader::emptyIfExpired),
-                  (answer, then) ->
-                      compared(
-                              answer,
-                              Selections.places(request.getCompare(), period, before),
-                              before.size(),
-                              then)
-                          .build());
+                  read(namespace, request, before).exceptionally(SeriesReader::emptyIfExpired),
+                  (response, earlier) -> {
+                    int[] indexes = Selections.places(request.getCompare(), period, before);
+                    earlier.ifPresent(found -> compare(response, indexes, before.size(), found));
+                    return response.build();
+                  });
             })
         .thenApply(guard::checked);
   }
 
-  private CompletableFuture<QuerySeriesResponse> read(
-      int rangeId, NamespaceDefinition namespace, Interval period, QuerySeriesRequest query) {
-    AtomicBoolean peerFailed = new AtomicBoolean();
-    return movingRangeRetries.ask(
-        () ->
-            owners
-                .peerServing(rangeId)
-                .map(peer -> ask(peer, query, peerFailed))
-                .orElseGet(
-                    () ->
-                        reads.series(
-                            rangeId, namespace, query.getMetric(), period, query.getKey())),
-        found -> found.getServed() || peerFailed.get());
+  /** Empty if no shard serves the key's range. */
+  private CompletableFuture<Optional<QuerySeriesResponse>> read(
+      NamespaceDefinition namespace, GetSeriesRequest request, Interval period) {
+    QuerySeriesRequest query =
+        QuerySeriesRequest.newBuilder()
+            .setNamespace(namespace.getName())
+            .setMetric(request.getMetric())
+            .setInterval(Intervals.toProto(period))
+            .setKey(request.getKey())
+            .build();
+    return fanOut
+        .read(
+            List.of(rangeOf(namespace, query.getKey())),
+            new ShardFanOut.Read<>(
+                rangeReader(namespace, query, period),
+                RangeServiceGrpc.getQuerySeriesMethod(),
+                ranges -> query,
+                (response, served) -> response.getServed() ? served : List.of()))
+        .thenApply(found -> found.responses().stream().findFirst());
   }
 
-  /** Propagates NOT_FOUND. Any other failure of the peer is treated as an unserved range. */
-  private CompletableFuture<QuerySeriesResponse> ask(
-      Member peer, QuerySeriesRequest query, AtomicBoolean peerFailed) {
-    return Calls.toFuture(
-            peers
-                .ranges(peer.getAddress())
-                .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
-                .querySeries(query))
-        .exceptionallyCompose(
-            failure -> {
-              if (Status.fromThrowable(failure).getCode() == Status.Code.NOT_FOUND) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              log.warn(
-                  "{} at {}: cannot read the series ({})",
-                  peer.getId(),
-                  peer.getAddress(),
-                  failure.toString());
-              peerFailed.set(true);
-              return CompletableFuture.completedFuture(QuerySeriesResponse.getDefaultInstance());
-            });
+  /** Serves a peer. {@code served} is unset if this shard does not serve the key's range. */
+  CompletableFuture<QuerySeriesResponse> local(
+      NamespaceDefinition namespace, QuerySeriesRequest query) {
+    Interval period = Intervals.fromProto(query.getInterval(), Namespaces.calendar(namespace));
+    return fanOut
+        .local(List.of(rangeOf(namespace, query.getKey())), rangeReader(namespace, query, period))
+        .thenApply(
+            found ->
+                found.responses().stream()
+                    .findFirst()
+                    .orElse(QuerySeriesResponse.getDefaultInstance()));
+  }
+
+  private int rangeOf(NamespaceDefinition namespace, ByteString key) {
+    return fanOut.byRange(namespace, List.of(key)).keySet().iterator().next();
+  }
+
+  /**
+   * Reads the retained buckets of the period, and fails with WINDOW_NOT_RETAINED if there are none.
+   */
+  private static BiFunction<Integer, RangeEngine, QuerySeriesResponse> rangeReader(
+      NamespaceDefinition namespace, QuerySeriesRequest query, Interval period) {
+    long uid = namespace.getUid();
+    String metric = query.getMetric();
+    return (rangeId, engine) -> {
+      Interval kept = Selections.kept(period, engine.reads().kept(uid, metric, period));
+      QuerySeriesResponse.Builder series =
+          QuerySeriesResponse.newBuilder()
+              .setServed(true)
+              .setStartMillis(kept.startMillis())
+              .setRevision(engine.reads().revision(uid, metric, kept));
+      QualityMessages.write(engine.reads().quality(uid, metric, kept), series::setQuality);
+      for (long count : engine.reads().series(uid, metric, kept, query.getKey().toByteArray())) {
+        series.addCounts(count);
+      }
+      return series.build();
+    };
   }
 
   /** Maps an expired comparison period to an empty series. */
-  private static QuerySeriesResponse emptyIfExpired(Throwable failure) {
+  private static Optional<QuerySeriesResponse> emptyIfExpired(Throwable failure) {
     if (Errors.reasonOf(Errors.unwrap(failure)) == ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED) {
-      return QuerySeriesResponse.getDefaultInstance();
+      return Optional.empty();
     }
     throw new CompletionException(Errors.unwrap(failure));
   }
@@ -162,25 +153,27 @@ final class SeriesReader {
   /**
    * Adds the comparison period's count to each point.
    *
-   * @param places the index of the earlier bucket for each current one, see {@link
+   * @param indexes the index of the earlier bucket for each current one, see {@link
    *     Selections#places}
-   * @param earlier the number of earlier buckets
+   * @param earlierSize the number of earlier buckets
    */
-  private static GetSeriesResponse.Builder compared(
-      GetSeriesResponse.Builder answer, int[] places, int earlier, QuerySeriesResponse then) {
+  private static void compare(
+      GetSeriesResponse.Builder response,
+      int[] indexes,
+      int earlierSize,
+      QuerySeriesResponse earlier) {
     // Either series may start later than requested if its first buckets have expired.
-    int skipped = places.length - answer.getPointsCount();
-    int skippedEarlier = earlier - then.getCountsCount();
-    for (int i = 0; i < answer.getPointsCount(); i++) {
-      int index = places[skipped + i] - skippedEarlier;
-      if (index >= 0 && index < then.getCountsCount()) {
-        answer.getPointsBuilder(i).setComparedCount(then.getCounts(index));
+    int skipped = indexes.length - response.getPointsCount();
+    int skippedEarlier = earlierSize - earlier.getCountsCount();
+    for (int i = 0; i < response.getPointsCount(); i++) {
+      int index = indexes[skipped + i] - skippedEarlier;
+      if (index >= 0 && index < earlier.getCountsCount()) {
+        response.getPointsBuilder(i).setComparedCount(earlier.getCounts(index));
       }
     }
-    return answer;
   }
 
-  private static GetSeriesResponse.Builder answer(
+  private static GetSeriesResponse.Builder response(
       NamespaceDefinition namespace,
       String metric,
       Interval period,

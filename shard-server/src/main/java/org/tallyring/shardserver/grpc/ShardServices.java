@@ -107,10 +107,13 @@ final class ShardServices implements AutoCloseable {
         new NamespaceDirectory(coordination.watch(), coordination.namespaces());
     RangeOwners owners = new RangeOwners(shardId, coordination.watch());
     ReadGuard guard = new ReadGuard(coordination::provenState);
-    RangeReads reads = new RangeReads(table, ranges);
+
     WholeAnswers movingRangeRetries =
         new WholeAnswers(
             (task, delay) -> scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS));
+    ShardFanOut fanOut = new ShardFanOut(table, ranges, owners, peers, movingRangeRetries);
+    CountsReader counts = new CountsReader(fanOut, namespaces, guard, clock);
+    SeriesReader series = new SeriesReader(fanOut, namespaces, guard, clock);
     router =
         new BatchRouter(
             table.rangeCount(), ranges, owners, new Forwarding(peers, scheduler), namespaces);
@@ -133,7 +136,8 @@ final class ShardServices implements AutoCloseable {
     rangeEndpoint =
         new RangeEndpoint(
             ranges,
-            reads,
+            counts,
+            series,
             new RangeRankings(shardId, ranges, clock),
             scans,
             router,
@@ -158,12 +162,9 @@ final class ShardServices implements AutoCloseable {
                 new CounterEndpoint(
                     new RowRecorder(table, router, namespaces, clock, scheduler),
                     router,
-                    new CountsReader(
-                        reads, owners, peers, namespaces, guard, clock, movingRangeRetries),
-                    new SeriesReader(
-                        reads, owners, peers, namespaces, guard, clock, movingRangeRetries),
-                    new SourcePositionsReader(
-                        shardId, coordination.watch(), namespaces, ranges, peers, guard),
+                    counts,
+                    series,
+                    new SourcePositionsReader(fanOut, namespaces, guard),
                     executor)),
             rangeEndpoint,
             new ScanEndpoint(scans, namespaces, guard),
@@ -190,7 +191,7 @@ final class ShardServices implements AutoCloseable {
                     snapshotCalls),
                 bookies,
                 guard,
-                movingRangeRetries),
+                fanOut),
             topology);
     new QuotaPoller(shardId, coordination.watch(), ranges.quotas(), peers).start(scheduler);
     health.setStatus(PeerChannels.healthName(shardId), ServingStatus.SERVING);

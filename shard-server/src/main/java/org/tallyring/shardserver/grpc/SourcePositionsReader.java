@@ -1,57 +1,27 @@
 package org.tallyring.shardserver.grpc;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status.Code;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
-import org.tallyring.shardserver.ownership.OwnedRange;
-import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.name.KeyRules;
 
 /** Reads the counted positions of a source from the local ranges and all peers. */
 final class SourcePositionsReader {
 
-  private static final Logger log = LoggerFactory.getLogger(SourcePositionsReader.class);
-
-  private static final long PEER_SECONDS = 5;
-  private static final Duration INCOMPLETE_DELAY = Duration.ofMillis(200);
-
-  private final String shardId;
-  private final ClusterWatch watch;
+  private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
-  private final ShardRanges ranges;
-  private final PeerChannels peers;
   private final ReadGuard guard;
 
-  SourcePositionsReader(
-      String shardId,
-      ClusterWatch watch,
-      NamespaceDirectory namespaces,
-      ShardRanges ranges,
-      PeerChannels peers,
-      ReadGuard guard) {
-    this.shardId = shardId;
-    this.watch = watch;
+  SourcePositionsReader(ShardFanOut fanOut, NamespaceDirectory namespaces, ReadGuard guard) {
+    this.fanOut = fanOut;
     this.namespaces = namespaces;
-    this.ranges = ranges;
-    this.peers = peers;
     this.guard = guard;
   }
 
@@ -74,86 +44,37 @@ final class SourcePositionsReader {
 
   private CompletableFuture<GetSourcePositionsResponse> positions(
       GetSourcePositionsRequest request, NamespaceDefinition namespace) {
-    List<CompletableFuture<GetSourcePositionsResponse>> parts = new ArrayList<>();
-    for (OwnedRange range : ranges.all()) {
-      parts.add(
-          range
-              .<GetSourcePositionsResponse>read(
-                  engine -> positions(engine, namespace, request.getSource()))
-              .thenApply(SourcePositionsReader::orNone));
-    }
-    if (!request.getLocalOnly()) {
-      watch.view().members().values().stream()
-          .filter(member -> !member.getId().equals(shardId))
-          .forEach(member -> parts.add(remote(member, namespace.getName(), request.getSource())));
-    }
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+    long uid = namespace.getUid();
+    ShardFanOut.Read<GetSourcePositionsRequest, GetSourcePositionsResponse> read =
+        new ShardFanOut.Read<>(
+            (rangeId, engine) ->
+                GetSourcePositionsResponse.newBuilder()
+                    .addAllPositions(engine.reads().sourcePositions(uid, request.getSource()))
+                    .build(),
+            CounterServiceGrpc.getGetSourcePositionsMethod(),
+            ranges ->
+                request.toBuilder().setNamespace(namespace.getName()).setLocalOnly(true).build(),
+            // Positions from a namespace that a restore has replaced would be too high.
+            (part, served) ->
+                part.getNamespaceUid() == uid
+                    ? ShardFanOut.reported(part.getRangeIdsList(), part.getRangesIncluded(), served)
+                    : List.of());
+    List<Integer> all = fanOut.allRanges();
+    return (request.getLocalOnly() ? fanOut.local(all, read.local()) : fanOut.read(all, read))
         .thenApply(
-            all -> {
-              GetSourcePositionsResponse.Builder found = GetSourcePositionsResponse.newBuilder();
-              found.setNamespaceUid(namespace.getUid());
-              // Assigned times and history files were both introduced with storage format 3.
-              found.setReadsAssignedTimes(
-                  watch.view().members().values().stream().allMatch(Member::getReadsHistoryFiles));
-              int included = 0;
-              for (CompletableFuture<GetSourcePositionsResponse> part : parts) {
-                // Positions from a namespace that a restore has replaced would be too high.
-                if (isOf(namespace, part.join())) {
-                  found.addAllPositions(part.join().getPositionsList());
-                  included += part.join().getRangesIncluded();
-                }
+            found -> {
+              GetSourcePositionsResponse.Builder response =
+                  GetSourcePositionsResponse.newBuilder()
+                      .setNamespaceUid(uid)
+                      .setReadsAssignedTimes(true)
+                      .setRangesIncluded(found.ranges().size());
+              if (request.getLocalOnly()) {
+                response.addAllRangeIds(found.ranges());
+              } else if (found.ranges().size() < all.size()) {
+                throw ShardFanOut.incomplete(found.ranges().size(), all.size());
               }
-              int total = watch.view().config().getRangeCount();
-              if (!request.getLocalOnly() && included < total) {
-                throw Errors.retryable(
-                    Code.UNAVAILABLE,
-                    ErrorReason.ERROR_REASON_INCOMPLETE,
-                    "only " + included + " of " + total + " ranges responded. Retry",
-                    INCOMPLETE_DELAY);
-              }
-              return found.setRangesIncluded(included).build();
-            });
-  }
-
-  /** Whether the positions belong to this namespace. Earlier releases send no uid. */
-  private static boolean isOf(NamespaceDefinition namespace, GetSourcePositionsResponse part) {
-    return part.getNamespaceUid() == 0 || part.getNamespaceUid() == namespace.getUid();
-  }
-
-  /** A range that is not serving contributes an empty response. */
-  private static GetSourcePositionsResponse orNone(@Nullable GetSourcePositionsResponse read) {
-    return read == null ? GetSourcePositionsResponse.getDefaultInstance() : read;
-  }
-
-  private static GetSourcePositionsResponse positions(
-      RangeEngine engine, NamespaceDefinition namespace, String source) {
-    return GetSourcePositionsResponse.newBuilder()
-        .setRangesIncluded(1)
-        .addAllPositions(engine.reads().sourcePositions(namespace.getUid(), source))
-        .build();
-  }
-
-  /** A peer that fails, or whose release does not store positions, contributes no ranges. */
-  private CompletableFuture<GetSourcePositionsResponse> remote(
-      Member member, String namespace, String source) {
-    return Calls.toFuture(
-            peers
-                .counters(member.getAddress())
-                .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
-                .getSourcePositions(
-                    GetSourcePositionsRequest.newBuilder()
-                        .setNamespace(namespace)
-                        .setSource(source)
-                        .setLocalOnly(true)
-                        .build()))
-        .exceptionally(
-            failure -> {
-              log.warn(
-                  "{} at {}: cannot read source positions ({})",
-                  member.getId(),
-                  member.getAddress(),
-                  failure.toString());
-              return GetSourcePositionsResponse.getDefaultInstance();
+              found.responses().forEach(part -> response.addAllPositions(part.getPositionsList()));
+              return response.build();
             });
   }
 }

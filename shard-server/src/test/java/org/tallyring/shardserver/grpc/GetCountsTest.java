@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 import static org.tallyring.shardserver.grpc.Refusals.refusal;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.NOW;
@@ -11,8 +12,12 @@ import static org.tallyring.shardserver.grpc.ShardCluster.key;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
+import io.grpc.Channel;
 import io.grpc.Status.Code;
+import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
@@ -33,6 +38,8 @@ import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.GetSeriesResponse;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
+import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.RecordRequest;
@@ -40,12 +47,15 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.SessionState;
+import org.tallyring.shardserver.grpc.peer.Calls;
 
 final class GetCountsTest {
 
   private static final ByteString NEVER_SEEN = key("default", 0, 9);
   private static final long HOUR_START = NOW - 30 * 60_000;
   private static final long HOUR = 3_600_000;
+  private static final GetSourcePositionsRequest POSITIONS =
+      GetSourcePositionsRequest.newBuilder().setSource("access.log").build();
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
 
@@ -161,6 +171,78 @@ final class GetCountsTest {
 
     assertThat(series.get().getLabel().getRangesIncluded()).isEqualTo(1);
     assertThat(stats.get().getRangesIncluded()).isEqualTo(4);
+  }
+
+  /** Range 0 is read at both of its owners, which must not make up for the unowned range. */
+  @Test
+  void aRangeThatMovesDuringAReadCountsOnce() throws Exception {
+    CompletableFuture<Void> moved = new CompletableFuture<>();
+    proxySecond(moved, /* withRangeIds= */ true);
+    Future<GetSourcePositionsResponse> positions =
+        CounterServiceGrpc.newFutureStub(cluster.channel(FIRST)).getSourcePositions(POSITIONS);
+    Future<GetMetricStatsResponse> stats =
+        AdminServiceGrpc.newFutureStub(cluster.channel(FIRST))
+            .getMetricStats(GetMetricStatsRequest.getDefaultInstance());
+
+    cluster.assign(0, SECOND);
+    moved.complete(null);
+
+    GetMetricStatsResponse sum = stats.get();
+    assertSoftly(
+        softly -> {
+          softly.assertThat(sum.getRangesIncluded()).isEqualTo(3);
+          softly.assertThat(sum.getMetrics(0).getHits()).isEqualTo(6);
+          softly.assertThatThrownBy(positions::get).hasMessageContaining("only 3 of 4 ranges");
+        });
+  }
+
+  @Test
+  void acceptsAPeerThatReportsOnlyTheNumberOfItsRanges() {
+    cluster.assign(UNOWNED, SECOND);
+    proxySecond(CompletableFuture.completedFuture(null), /* withRangeIds= */ false);
+
+    assertThat(counters.getSourcePositions(POSITIONS).getRangesIncluded()).isEqualTo(4);
+    GetMetricStatsResponse sum =
+        AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
+            .getMetricStats(GetMetricStatsRequest.getDefaultInstance());
+    assertThat(sum.getRangesIncluded()).isEqualTo(4);
+    assertThat(sum.getMetrics(0).getHits()).isEqualTo(6);
+  }
+
+  /** Puts a proxy before the second shard that holds calls until {@code released} completes. */
+  private void proxySecond(CompletableFuture<Void> released, boolean withRangeIds) {
+    Channel second = cluster.channel(SECOND);
+    cluster.unplug(SECOND);
+    BindableService positions =
+        new CounterServiceGrpc.CounterServiceImplBase() {
+          @Override
+          public void getSourcePositions(
+              GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> call) {
+            Calls.answer(
+                call,
+                released
+                    .thenApply(
+                        ignored ->
+                            CounterServiceGrpc.newBlockingStub(second).getSourcePositions(request))
+                    .thenApply(
+                        found -> withRangeIds ? found : found.toBuilder().clearRangeIds().build()));
+          }
+        };
+    BindableService stats =
+        new AdminServiceGrpc.AdminServiceImplBase() {
+          @Override
+          public void getMetricStats(
+              GetMetricStatsRequest request, StreamObserver<GetMetricStatsResponse> call) {
+            Calls.answer(
+                call,
+                released
+                    .thenApply(
+                        ignored -> AdminServiceGrpc.newBlockingStub(second).getMetricStats(request))
+                    .thenApply(
+                        found -> withRangeIds ? found : found.toBuilder().clearRangeIds().build()));
+          }
+        };
+    grpc.serve(cluster.address(SECOND), server -> server.addService(positions).addService(stats));
   }
 
   @Test

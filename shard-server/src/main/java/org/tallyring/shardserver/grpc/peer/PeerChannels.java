@@ -18,8 +18,6 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceFutureStub;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
-import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceFutureStub;
 
 /**
  * Caches channels to other shards by address, created on first use. Thread-safe.
@@ -77,10 +75,6 @@ public final class PeerChannels implements AutoCloseable {
     return RangeServiceGrpc.newStub(channel(address));
   }
 
-  public CounterServiceFutureStub counters(String address) {
-    return CounterServiceGrpc.newFutureStub(channel(address));
-  }
-
   public AdminServiceFutureStub admin(String address) {
     return AdminServiceGrpc.newFutureStub(channel(address));
   }
@@ -109,7 +103,7 @@ public final class PeerChannels implements AutoCloseable {
     }
   }
 
-  private ManagedChannel channel(String address) {
+  public ManagedChannel channel(String address) {
     return channels.compute(
         address,
         (same, known) -> {
