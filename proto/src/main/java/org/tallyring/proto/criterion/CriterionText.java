@@ -2,12 +2,12 @@ package org.tallyring.proto.criterion;
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.MetricFilter;
 import org.tallyring.proto.v1.MetricFilter.Comparison;
 import org.tallyring.proto.v1.QueryRequest;
@@ -15,8 +15,8 @@ import org.tallyring.proto.v1.Ratio;
 import org.tallyring.proto.v1.ScoreTerm;
 
 /**
- * Parses conditions ({@code purchases>=10,views<1000}) and scores ({@code 0.1*views+1*clicks}) for
- * REST and the command line, and formats scores.
+ * Parses and formats scores ({@code 0.1*views+1*clicks}), and converts {@linkplain FilterText
+ * filters} to the conditions of TopKService.
  *
  * <p>Terms are joined by {@code +} only, because a metric name may contain a minus; a negative
  * weight is written {@code 1*views+-2*returns}. The server checks that the metrics exist and limits
@@ -30,11 +30,9 @@ public final class CriterionText {
   /** The maximum number of decimal places of a weight. */
   public static final int SCALE = 6;
 
-  private static final Pattern FILTER =
-      Pattern.compile("([a-z0-9][a-z0-9_-]*)(>=|<=|>|<|=)(-?[0-9]{1,19})");
-  private static final Pattern CONDITION = Pattern.compile("^[a-z0-9][a-z0-9_-]*(>=|<=|>|<|=)");
-  private static final Pattern LABEL =
-      Pattern.compile("([a-z0-9][a-z0-9_-]*)=(.+)", Pattern.DOTALL);
+  private static final String CONDITION_RULE =
+      "a metric, one of >= <= > < =, and a 64-bit integer; or a label, = and a value";
+  private static final String LABEL_RULE = "a label, = and a value, such as country=DE";
 
   /** A canonical integer. With a leading zero, the value is a string. */
   private static final Pattern COUNT = Pattern.compile("0|-?[1-9][0-9]{0,18}");
@@ -52,11 +50,6 @@ public final class CriterionText {
     return parts(text, ',');
   }
 
-  /** Parses comma-separated conditions on counts. */
-  public static List<MetricFilter> filters(String text) {
-    return parts(text, ',').stream().map(CriterionText::filter).toList();
-  }
-
   /**
    * Parses conditions on counts and on labels ({@code country=DE}). A comma belongs to the value
    * unless another condition follows it.
@@ -67,12 +60,12 @@ public final class CriterionText {
   public static Conditions conditions(String text) {
     List<MetricFilter> filters = new ArrayList<>();
     Map<String, String> labels = new LinkedHashMap<>();
-    for (String part : conditionParts(text)) {
-      Matcher label = LABEL.matcher(part);
-      if (!label.matches() || COUNT.matcher(label.group(2)).matches()) {
-        filters.add(filter(part));
+    for (Filter filter : FilterText.parseBasic(text, CONDITION_RULE)) {
+      if (FilterText.isOrdering(filter.getOperator())
+          || COUNT.matcher(filter.getValues(0)).matches()) {
+        filters.add(condition(filter));
       } else {
-        add(labels, label.group(1), label.group(2));
+        add(labels, filter.getName(), filter.getValues(0));
       }
     }
     return new Conditions(filters, labels);
@@ -81,13 +74,11 @@ public final class CriterionText {
   /** Parses conditions on labels only, and returns the values by label name. */
   public static Map<String, String> labels(String text) {
     Map<String, String> labels = new LinkedHashMap<>();
-    for (String part : conditionParts(text)) {
-      Matcher label = LABEL.matcher(part);
-      if (!label.matches()) {
-        throw new IllegalArgumentException(
-            "where: " + part + " (expected: a label, = and a value, such as country=DE)");
+    for (Filter filter : FilterText.parseBasic(text, LABEL_RULE)) {
+      if (FilterText.isOrdering(filter.getOperator())) {
+        throw FilterText.malformed(FilterText.format(filter), LABEL_RULE);
       }
-      add(labels, label.group(1), label.group(2));
+      add(labels, filter.getName(), filter.getValues(0));
     }
     return labels;
   }
@@ -111,18 +102,6 @@ public final class CriterionText {
     if (labels.put(label, value) != null) {
       throw new IllegalArgumentException("where: " + label + " twice (expected: each label once)");
     }
-  }
-
-  private static List<String> conditionParts(String text) {
-    List<String> parts = new ArrayList<>();
-    for (String part : parts(text, ',')) {
-      if (parts.isEmpty() || CONDITION.matcher(part).find()) {
-        parts.add(part);
-      } else {
-        parts.set(parts.size() - 1, parts.get(parts.size() - 1) + "," + part);
-      }
-    }
-    return parts;
   }
 
   /**
@@ -154,39 +133,26 @@ public final class CriterionText {
   }
 
   private static List<String> parts(String text, char separator) {
-    List<String> parts = new ArrayList<>();
-    Arrays.stream(text.split(Pattern.quote(String.valueOf(separator)), -1)).forEach(parts::add);
-    return parts;
+    return List.of(text.split(Pattern.quote(String.valueOf(separator)), -1));
   }
 
-  private static MetricFilter filter(String text) {
-    Matcher matcher = FILTER.matcher(text);
-    if (matcher.matches()) {
-      try {
-        return MetricFilter.newBuilder()
-            .setMetric(matcher.group(1))
-            .setComparison(comparison(matcher.group(2)))
-            .setValue(Long.parseLong(matcher.group(3)))
-            .build();
-      } catch (NumberFormatException tooLarge) {
-        // Reported below.
-      }
-    }
-    throw new IllegalArgumentException(
-        "where: "
-            + text
-            + " (expected: a metric, one of >= <= > < =, and a 64-bit integer; or a label,"
-            + " = and a value)");
-  }
-
-  private static Comparison comparison(String sign) {
-    return switch (sign) {
-      case ">=" -> Comparison.COMPARISON_AT_LEAST;
-      case "<=" -> Comparison.COMPARISON_AT_MOST;
-      case ">" -> Comparison.COMPARISON_ABOVE;
-      case "<" -> Comparison.COMPARISON_BELOW;
-      default -> Comparison.COMPARISON_EQUAL;
-    };
+  private static MetricFilter condition(Filter filter) {
+    long value =
+        FilterText.integer(filter.getValues(0))
+            .orElseThrow(() -> FilterText.malformed(FilterText.format(filter), CONDITION_RULE));
+    Comparison comparison =
+        switch (filter.getOperator()) {
+          case OPERATOR_AT_LEAST -> Comparison.COMPARISON_AT_LEAST;
+          case OPERATOR_AT_MOST -> Comparison.COMPARISON_AT_MOST;
+          case OPERATOR_ABOVE -> Comparison.COMPARISON_ABOVE;
+          case OPERATOR_BELOW -> Comparison.COMPARISON_BELOW;
+          default -> Comparison.COMPARISON_EQUAL;
+        };
+    return MetricFilter.newBuilder()
+        .setMetric(filter.getName())
+        .setComparison(comparison)
+        .setValue(value)
+        .build();
   }
 
   private static ScoreTerm term(String text) {

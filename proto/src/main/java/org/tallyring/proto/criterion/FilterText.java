@@ -22,7 +22,11 @@ public final class FilterText {
   /** Before the name of a metric, it selects the count in the compared time. */
   public static final String COMPARED = "compared.";
 
-  private static final String NAME = "((?:" + Pattern.quote(COMPARED) + ")?[a-z0-9][a-z0-9_-]*)";
+  private static final String PLAIN_NAME = "[a-z0-9][a-z0-9_-]*";
+  private static final String NAME = "((?:" + Pattern.quote(COMPARED) + ")?" + PLAIN_NAME + ")";
+
+  private static final String EXPECTED =
+      "a label filter such as country=DE, country!=DE or country in (DE,FR); or a metric, one of >= <= > < = !=, and a 64-bit integer";
 
   private static final Map<String, Filter.Operator> SIGNS =
       Map.of(
@@ -43,6 +47,7 @@ public final class FilterText {
   private static final String LIST_START = " ++((?i:not) ++)?(?i:in) *+\\(";
   private static final Pattern START =
       Pattern.compile(NAME + "(?:" + SIGN + "|" + LIST_START + ")");
+  private static final Pattern BASIC_START = Pattern.compile(PLAIN_NAME + "[<>=]");
   private static final Pattern COMPARISON = Pattern.compile(NAME + SIGN + "(.+)", Pattern.DOTALL);
   private static final Pattern LIST = Pattern.compile(NAME + LIST_START);
   private static final Pattern ELEMENT =
@@ -57,29 +62,51 @@ public final class FilterText {
    * @throws IllegalArgumentException if a filter is malformed
    */
   public static List<Filter> parse(String text) {
+    return parse(text, START, EXPECTED);
+  }
+
+  /**
+   * Parses the filters that TopKService can express: no {@code !=}, no lists and no compared time.
+   * After a comma, these are part of the preceding value.
+   *
+   * @param expected the rule that an error states
+   */
+  static List<Filter> parseBasic(String text, String expected) {
+    if (!BASIC_START.matcher(text).lookingAt()) {
+      throw malformed(text, expected);
+    }
+    return parse(text, BASIC_START, expected);
+  }
+
+  private static List<Filter> parse(String text, Pattern next, String expected) {
     List<Filter> filters = new ArrayList<>();
     int start = 0;
     do {
       Matcher list = LIST.matcher(text).region(start, text.length());
-      start = 1 + (list.lookingAt() ? list(text, list, filters) : comparison(text, start, filters));
+      start =
+          1
+              + (list.lookingAt()
+                  ? list(text, list, filters)
+                  : comparison(text, start, next, expected, filters));
     } while (start <= text.length());
     return filters;
   }
 
   /** Adds the filter that starts at an index, and returns where it ends. */
-  private static int comparison(String text, int start, List<Filter> filters) {
+  private static int comparison(
+      String text, int start, Pattern next, String expected, List<Filter> filters) {
     int end = text.indexOf(',', start);
-    while (end >= 0 && !START.matcher(text).region(end + 1, text.length()).lookingAt()) {
+    while (end >= 0 && !next.matcher(text).region(end + 1, text.length()).lookingAt()) {
       end = text.indexOf(',', end + 1);
     }
     String filter = text.substring(start, end < 0 ? text.length() : end);
     Matcher parts = COMPARISON.matcher(filter);
     if (!parts.matches()) {
-      throw malformed(filter);
+      throw malformed(filter, expected);
     }
     Filter.Operator operator = Objects.requireNonNull(SIGNS.get(parts.group(2)));
     if (isOrdering(operator) && !isNumber(parts.group(3))) {
-      throw malformed(filter);
+      throw malformed(filter, expected);
     }
     filters.add(
         Filter.newBuilder()
@@ -112,7 +139,7 @@ public final class FilterText {
         return element.end();
       }
     }
-    throw malformed(text.substring(head.start()));
+    throw malformed(text.substring(head.start()), EXPECTED);
   }
 
   /** Formats a filter in the syntax of {@link #parse}. */
@@ -193,10 +220,7 @@ public final class FilterText {
             .toList();
   }
 
-  private static IllegalArgumentException malformed(String filter) {
-    return new IllegalArgumentException(
-        "where: "
-            + filter
-            + " (expected: a label filter such as country=DE, country!=DE or country in (DE,FR); or a metric, one of >= <= > < = !=, and a 64-bit integer)");
+  static IllegalArgumentException malformed(String filter, String expected) {
+    return new IllegalArgumentException("where: " + filter + " (expected: " + expected + ")");
   }
 }

@@ -16,7 +16,7 @@ final class CriterionTextTest {
 
   @Test
   void parsesEveryComparisonOperator() {
-    assertThat(CriterionText.filters("a>=10,b<=-3,c>0,a-b<7,2_c=9223372036854775807"))
+    assertThat(CriterionText.conditions("a>=10,b<=-3,c>0,a-b<7,2_c=9223372036854775807").filters())
         .isEqualTo(
             List.of(
                 filter("a", Comparison.COMPARISON_AT_LEAST, 10),
@@ -35,13 +35,19 @@ final class CriterionTextTest {
     assertThat(conditions.labels())
         .isEqualTo(Map.of("country", "Korea, Republic of", "device", "phone", "postcode", "01067"));
     assertThat(conditions.filters())
-        .as("who knows the metric knows what size is")
+        .as("only the definition of the metric shows that size is a label")
         .isEqualTo(
             List.of(
                 filter("purchases", Comparison.COMPARISON_AT_LEAST, 10),
                 filter("size", Comparison.COMPARISON_EQUAL, 9)));
     assertThat(CriterionText.labels("size=9,mail=a=b"))
         .isEqualTo(Map.of("size", "9", "mail", "a=b"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {">1", "=1", "x,b!=c", "x,b in (c", "x,compared.b>1", "x,", "1.5"})
+  void aLabelValueMayContainFilterSyntax(String value) {
+    assertThat(CriterionText.conditions("a=" + value).labels()).isEqualTo(Map.of("a", value));
   }
 
   @ParameterizedTest
@@ -79,8 +85,9 @@ final class CriterionTextTest {
         "a",
         "a>",
         ">=1",
-        "a=>1",
-        "a==1",
+        "a in (1)",
+        "compared.a>1",
+        "a=9223372036854775808",
         "a!=1",
         "a>1.5",
         "a>1x",
@@ -93,7 +100,7 @@ final class CriterionTextTest {
       })
   void rejectsAMalformedCondition(String text) {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> CriterionText.filters(text))
+        .isThrownBy(() -> CriterionText.conditions(text))
         .withMessageStartingWith("where: ")
         .withMessageContaining(" (expected: ");
   }
