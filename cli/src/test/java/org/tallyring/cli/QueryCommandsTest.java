@@ -2,6 +2,7 @@ package org.tallyring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
@@ -165,8 +166,6 @@ final class QueryCommandsTest {
         total { count: 7 } total_count: 7
         """);
 
-    assertThat(run("count a b --window week --output tsv").out()).isEqualTo("a\t7\nb\t7\n");
-    assertThat(cluster.queries().last().getKeys(0).toStringUtf8()).isEqualTo("b");
     assertThat(run("count a b --where country=DE --output tsv").out()).isEqualTo("7\n7\n");
     assertThat(run("count a b --where country=DE --output csv").out())
         .isEqualTo("key,count\na,7\nb,7\n");
@@ -179,6 +178,19 @@ final class QueryCommandsTest {
                 .out())
         .isEqualTo("a\t7\nb\t7\n");
     assertThat(run("count a --at 2012-07-04").err()).contains("at has no effect");
+  }
+
+  @Test
+  void countsTheKeysOfAWeekInOneQuery() {
+    cluster.queries().respond("total { rows { key: 'b' count: 7 } rows { key: 'a' count: -2 } }");
+
+    assertThat(run("count a c b a --window week --output tsv").out())
+        .isEqualTo("a\t-2\nc\t0\nb\t7\na\t-2\n");
+    QueryRequest query = cluster.queries().last();
+    assertThat(query.getKeysList())
+        .map(ByteString::toStringUtf8)
+        .containsExactly("a", "c", "b", "a");
+    assertThat(query.getRequireComplete()).as("a missing range would show as 0").isTrue();
   }
 
   @Test

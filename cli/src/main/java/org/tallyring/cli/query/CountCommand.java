@@ -5,9 +5,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EncodingOption;
 import org.tallyring.cli.option.NameChecks;
@@ -18,12 +20,13 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.files.InputFile;
 import org.tallyring.files.KeyFile;
 import org.tallyring.files.Rejections;
+import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
-import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.text.QueryForm;
@@ -47,8 +50,8 @@ import picocli.CommandLine.Parameters;
     })
 public final class CountCommand extends QueryCommand {
 
-  /** Keys per request; the API allows 10,000. */
-  private static final int BATCH = 5_000;
+  /** Keys per lookup; the API allows 10,000. */
+  private static final int LOOKUP_KEYS = 5_000;
 
   /** A placeholder for the keys while the options are validated. */
   private static final ByteString ANY_KEY = ByteString.copyFromUtf8("key");
@@ -86,72 +89,24 @@ public final class CountCommand extends QueryCommand {
 
   @Override
   int run(ServerConnection connection, QueryRequest request) {
-    if (!DirectLookups.isPlain(request.toBuilder().clearKeys())) {
-      // Released combinations of --by and --where have no key column.
-      boolean keyed =
-          file != null
-              || !DirectLookups.isPlain(request.toBuilder().clearKeys().clearBy().clearWhere());
-      ResultPrinter printer = new ResultPrinter(console, format);
-      int exitCode =
-          forEachKey(
-              key -> {
-                QueryRequest ofKey = withKey(request, key);
-                printer.printPart(ofKey, query(connection, ofKey), keyed);
-              });
-      printer.finish();
-      return printer.exitCode() == ExitCode.DONE ? exitCode : printer.exitCode();
-    }
-    CountPrinter printer = CountPrinter.of(format, console.out(), request);
-    Optional<GetCountsRequest> lookup = DirectLookups.counts(request);
-    return lookup.isPresent()
-        ? printBatches(connection, lookup.get(), printer)
-        : printEach(connection, request, printer);
-  }
-
-  private static QueryRequest withKey(QueryRequest request, ByteString key) {
-    return (request.getKeysCount() > 0
-            ? request.toBuilder().setKeys(0, key)
-            : request.toBuilder().setRankOf(key))
-        .build();
-  }
-
-  private int printBatches(
-      ServerConnection connection, GetCountsRequest lookup, CountPrinter printer) {
-    Batches batches = new Batches(connection, lookup, printer);
-    int exitCode = forEachKey(batches::add);
-    batches.send();
-    printer.finish();
-    RequestChecks.ignoredAt(lookup.getWindow()).ifPresent(console::note);
-    if (batches.missing > 0) {
-      console.note(
-          batches.missing
-              + " keys are omitted because their ranges have no owner; check `tally"
-              + " ranges`, then retry");
-      return ExitCode.FAILED;
-    }
-    return exitCode;
-  }
-
-  /** Prints plain counts of a time that has no direct lookup, in the same layout. */
-  private int printEach(ServerConnection connection, QueryRequest request, CountPrinter printer) {
-    Set<String> notes = new LinkedHashSet<>();
+    Output output =
+        DirectLookups.isPlain(request.toBuilder().clearKeys())
+            ? new Rows(connection, request)
+            : new Reports(connection, request);
+    List<ByteString> batch = new ArrayList<>();
     int exitCode =
         forEachKey(
             key -> {
-              QueryResponse response = query(connection, withKey(request, key));
-              notes.addAll(response.getNotesList());
-              printer.print(
-                  GetCountsResponse.newBuilder()
-                      .setLabel(response.getLabel())
-                      .addCounts(
-                          KeyCount.newBuilder()
-                              .setKey(key)
-                              .setCount(response.getTotal().getCount()))
-                      .build());
+              batch.add(key);
+              if (batch.size() == output.batchSize()) {
+                output.print(batch);
+                batch.clear();
+              }
             });
-    printer.finish();
-    notes.forEach(console::note);
-    return exitCode;
+    if (!batch.isEmpty()) {
+      output.print(batch);
+    }
+    return output.finish() ? exitCode : ExitCode.FAILED;
   }
 
   /** Passes each valid key to an action, and returns the exit code of reading them. */
@@ -174,37 +129,126 @@ public final class CountCommand extends QueryCommand {
     return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
   }
 
-  /** Looks keys up in batches and prints their counts. */
-  private static final class Batches {
+  /** Queries and prints the keys, with one call per batch. */
+  private interface Output {
+    int batchSize();
+
+    void print(List<ByteString> batch);
+
+    /** Completes the output, and returns whether it includes all ranges. */
+    boolean finish();
+  }
+
+  /**
+   * Prints a report per key. Each has its own metadata and unknown count, which a response for
+   * several keys lacks.
+   */
+  private final class Reports implements Output {
     private final ServerConnection connection;
-    private final GetCountsRequest.Builder batch;
+    private final QueryRequest request;
+    private final ResultPrinter printer = new ResultPrinter(console, format);
+
+    Reports(ServerConnection connection, QueryRequest request) {
+      this.connection = connection;
+      this.request = request;
+    }
+
+    @Override
+    public int batchSize() {
+      return 1;
+    }
+
+    @Override
+    public void print(List<ByteString> batch) {
+      QueryRequest.Builder ofKey = request.toBuilder();
+      QueryRequest query =
+          (request.getKeysCount() > 0
+                  ? ofKey.setKeys(0, batch.get(0))
+                  : ofKey.setRankOf(batch.get(0)))
+              .build();
+      // Released combinations of --by and --where have no key column.
+      boolean keyed =
+          file != null
+              || !DirectLookups.isPlain(request.toBuilder().clearKeys().clearBy().clearWhere());
+      printer.printPart(query, query(connection, query), keyed);
+    }
+
+    @Override
+    public boolean finish() {
+      printer.finish();
+      return printer.exitCode() == ExitCode.DONE;
+    }
+  }
+
+  /** Prints one row per key. */
+  private final class Rows implements Output {
+    private final ServerConnection connection;
+    private final QueryRequest request;
+    private final Optional<GetCountsRequest> lookup;
     private final CountPrinter printer;
+    private final Set<String> notes = new LinkedHashSet<>();
     private long missing;
 
-    Batches(ServerConnection connection, GetCountsRequest lookup, CountPrinter printer) {
+    Rows(ServerConnection connection, QueryRequest request) {
       this.connection = connection;
-      this.batch = lookup.toBuilder().clearKeys();
-      this.printer = printer;
+      this.request = request;
+      lookup = DirectLookups.counts(request);
+      printer = CountPrinter.of(format, console.out(), request);
+      RequestChecks.ignoredAt(request.getWindow()).ifPresent(notes::add);
     }
 
-    void add(ByteString key) {
-      if (batch.addKeys(key).getKeysCount() == BATCH) {
-        send();
-      }
+    @Override
+    public int batchSize() {
+      return lookup.isPresent() ? LOOKUP_KEYS : Limits.RANKED_KEYS;
     }
 
-    void send() {
-      if (batch.getKeysCount() == 0) {
-        return;
-      }
-      GetCountsRequest request = batch.build();
+    @Override
+    public void print(List<ByteString> batch) {
       GetCountsResponse response =
-          connection.call(
-              CounterServiceGrpc.newBlockingStub(connection.channel()),
-              stub -> stub.getCounts(request));
-      missing += request.getKeysCount() - response.getCountsCount();
+          lookup.map(template -> lookUp(template, batch)).orElseGet(() -> scan(batch));
+      missing += batch.size() - response.getCountsCount();
       printer.print(response);
-      batch.clearKeys();
+    }
+
+    private GetCountsResponse lookUp(GetCountsRequest template, List<ByteString> batch) {
+      return connection.call(
+          CounterServiceGrpc.newBlockingStub(connection.channel()),
+          stub -> stub.getCounts(template.toBuilder().clearKeys().addAllKeys(batch).build()));
+    }
+
+    /** A ranking omits counts of 0. It must be complete, so that no other key is absent. */
+    private GetCountsResponse scan(List<ByteString> batch) {
+      QueryResponse ranking =
+          query(
+              connection,
+              request.toBuilder()
+                  .clearKeys()
+                  .addAllKeys(batch)
+                  .setRankKeys(true)
+                  .setK(batch.size())
+                  .setRequireComplete(true)
+                  .build());
+      notes.addAll(ranking.getNotesList());
+      Map<ByteString, Long> counts =
+          ranking.getTotal().getRowsList().stream()
+              .collect(Collectors.toMap(QueryRow::getKey, QueryRow::getCount));
+      GetCountsResponse.Builder response =
+          GetCountsResponse.newBuilder().setLabel(ranking.getLabel());
+      batch.forEach(
+          key -> response.addCountsBuilder().setKey(key).setCount(counts.getOrDefault(key, 0L)));
+      return response.build();
+    }
+
+    @Override
+    public boolean finish() {
+      printer.finish();
+      notes.forEach(console::note);
+      if (missing > 0) {
+        console.note(
+            missing
+                + " keys are omitted because their ranges have no owner; check `tally ranges`, then retry");
+      }
+      return missing == 0;
     }
   }
 }

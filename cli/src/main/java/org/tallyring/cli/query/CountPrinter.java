@@ -5,11 +5,13 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.MetadataFormatter;
 import org.tallyring.cli.output.TextTable;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.KeyCount;
@@ -18,9 +20,14 @@ import org.tallyring.query.text.ResultTable;
 
 /**
  * Prints the counts of several responses as one result. Reports the metadata of the worst response:
- * the one with the most missing ranges, or else the oldest.
+ * the one with the most missing ranges, or else the oldest, with the largest error bounds of any.
  */
 abstract class CountPrinter {
+
+  private static final Comparator<AnswerLabel> WORST_FIRST =
+      Comparator.comparingInt(
+              (AnswerLabel label) -> label.getRangesIncluded() - label.getRangesTotal())
+          .thenComparingLong(label -> ProtoTimes.millis(label.getAsOfTime()));
 
   private @Nullable AnswerLabel worst;
 
@@ -37,20 +44,19 @@ abstract class CountPrinter {
   final void print(GetCountsResponse response) {
     AnswerLabel label = response.getLabel();
     AnswerLabel before = worst;
-    if (before == null || isWorse(label, before)) {
-      worst = label;
-    }
+    worst = before == null ? label : worse(label, before);
     for (KeyCount count : response.getCountsList()) {
       print(count.getKey().toStringUtf8(), Decimals.of(count.getCount(), label.getScale()));
     }
   }
 
-  private static boolean isWorse(AnswerLabel label, AnswerLabel other) {
-    int missing = label.getRangesTotal() - label.getRangesIncluded();
-    int otherMissing = other.getRangesTotal() - other.getRangesIncluded();
-    return missing != otherMissing
-        ? missing > otherMissing
-        : label.getAsOfTime().getSeconds() < other.getAsOfTime().getSeconds();
+  private static AnswerLabel worse(AnswerLabel label, AnswerLabel other) {
+    return (WORST_FIRST.compare(label, other) < 0 ? label : other)
+        .toBuilder()
+            .setExact(label.getExact() && other.getExact())
+            .setMaxError(Math.max(label.getMaxError(), other.getMaxError()))
+            .setStandardError(Math.max(label.getStandardError(), other.getStandardError()))
+            .build();
   }
 
   /** Completes the output. */
