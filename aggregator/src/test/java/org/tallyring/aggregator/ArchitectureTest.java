@@ -78,7 +78,7 @@ final class ArchitectureTest {
   void queryLogicDoesNotDependOnTheTransport() {
     noClasses()
         .that()
-        .resideInAnyPackage("..collect..", "..merge..", "..cache..", "..answer..")
+        .resideInAnyPackage("..collect..", "..merge..", "..cache..", "..aggregator.query..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("com.linecorp..", "..aggregator.grpc..", "..aggregator.web..")

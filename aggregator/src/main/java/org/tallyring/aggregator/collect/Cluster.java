@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 public interface Cluster {
 
   /** Returns the latest topology, or {@link TopologySnapshot#UNKNOWN} if none has arrived. */
-  TopologySnapshot picture();
+  TopologySnapshot topology();
 
   /**
    * Passes the current topology, if known, and every later one to the listener, serially. The

@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.call.WholeAnswers;
+import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeVersion;
@@ -57,13 +57,13 @@ public final class ClusterScans {
   private final Cluster cluster;
   private final ShardCalls calls;
   private final EventLoop loop;
-  private final WholeAnswers movingRangeRetries;
+  private final MovingRangeRetries movingRangeRetries;
 
   public ClusterScans(Cluster cluster, ShardCalls calls, EventLoop loop) {
     this.cluster = cluster;
     this.calls = calls;
     this.loop = loop;
-    this.movingRangeRetries = new WholeAnswers(loop::schedule);
+    this.movingRangeRetries = new MovingRangeRetries(loop::schedule);
   }
 
   /**
@@ -77,7 +77,7 @@ public final class ClusterScans {
   public CompletableFuture<Result> run(ScanRequest request, CompletableFuture<?> abandoned) {
     ScatterGather scan = new ScatterGather(request, abandoned);
     return movingRangeRetries
-        .ask(() -> scan.round(MAX_RESTARTS), done -> done)
+        .run(() -> scan.round(MAX_RESTARTS), done -> done)
         .thenApply(done -> scan.result());
   }
 
@@ -97,7 +97,7 @@ public final class ClusterScans {
       this.request = request;
       this.abandoned = abandoned;
       this.reading = request.getReading();
-      minEpochs = new long[cluster.picture().rangeCount()];
+      minEpochs = new long[cluster.topology().rangeCount()];
       request.getRangesList().forEach(wanted::set);
       if (wanted.isEmpty()) {
         wanted.set(0, minEpochs.length);
@@ -116,7 +116,7 @@ public final class ClusterScans {
       ScanRequest sent = next.build();
       Queue<Throwable> disconnected = new ConcurrentLinkedQueue<>();
       List<CompletableFuture<ScanResponse>> responses =
-          cluster.picture().addresses().entrySet().stream()
+          cluster.topology().addresses().entrySet().stream()
               .map(
                   shard ->
                       callWithRetry(shard.getValue(), sent)
@@ -144,7 +144,7 @@ public final class ClusterScans {
     }
 
     private void updateMinEpochs() {
-      TopologySnapshot topology = cluster.picture();
+      TopologySnapshot topology = cluster.topology();
       Arrays.setAll(minEpochs, range -> Math.max(minEpochs[range], topology.epoch(range)));
     }
 

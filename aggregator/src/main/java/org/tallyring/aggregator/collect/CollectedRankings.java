@@ -213,7 +213,7 @@ public final class CollectedRankings {
   }
 
   /** Returns the last observed topology. */
-  public TopologySnapshot picture() {
+  public TopologySnapshot topology() {
     return topology;
   }
 

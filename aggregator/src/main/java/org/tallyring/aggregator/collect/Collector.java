@@ -111,7 +111,7 @@ public final class Collector implements AutoCloseable {
     if (closed) {
       return;
     }
-    Map<String, String> addresses = collected.picture().addresses();
+    Map<String, String> addresses = collected.topology().addresses();
     if (addresses.keySet().stream().allMatch(this::hasCallInFlight)) {
       return;
     }

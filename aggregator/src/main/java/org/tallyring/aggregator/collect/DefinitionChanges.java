@@ -34,7 +34,7 @@ public final class DefinitionChanges {
       Function<R, NamespaceDefinition> stored,
       Duration timeout) {
     return calls
-        .toAny(method, request, timeout, ShardCalls.Repeat.SAFE)
+        .toAny(method, request, timeout, ShardCalls.Retry.SAFE)
         .whenComplete(
             (response, failure) -> {
               if (failure == null) {
@@ -51,15 +51,14 @@ public final class DefinitionChanges {
       Function<R, NamespaceDefinition> stored,
       Duration timeout) {
     return dryRun
-        ? calls.toAny(method, request, timeout, ShardCalls.Repeat.SAFE)
+        ? calls.toAny(method, request, timeout, ShardCalls.Retry.SAFE)
         : change(method, request, stored, timeout);
   }
 
   public CompletableFuture<DeleteNamespaceResponse> delete(
       DeleteNamespaceRequest request, Duration timeout) {
     return calls
-        .toAny(
-            AdminServiceGrpc.getDeleteNamespaceMethod(), request, timeout, ShardCalls.Repeat.SAFE)
+        .toAny(AdminServiceGrpc.getDeleteNamespaceMethod(), request, timeout, ShardCalls.Retry.SAFE)
         // Also after a failure, because the deletion may have been applied.
         .whenComplete((response, failure) -> namespaces.remove(request.getName()));
   }

@@ -111,7 +111,7 @@ public final class NamespaceDirectory implements AutoCloseable {
             AdminServiceGrpc.getGetNamespaceMethod(),
             GetNamespaceRequest.newBuilder().setName(name).build(),
             TIMEOUT,
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(
             response -> {
               put(response.getNamespace());
@@ -168,7 +168,7 @@ public final class NamespaceDirectory implements AutoCloseable {
             AdminServiceGrpc.getListNamespacesMethod(),
             ListNamespacesRequest.getDefaultInstance(),
             TIMEOUT,
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenAccept(this::replace)
         .whenComplete(
             (done, failure) -> {

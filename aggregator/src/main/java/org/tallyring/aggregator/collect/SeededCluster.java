@@ -38,7 +38,7 @@ public final class SeededCluster implements Cluster, AutoCloseable {
   }
 
   @Override
-  public TopologySnapshot picture() {
+  public TopologySnapshot topology() {
     return snapshot;
   }
 

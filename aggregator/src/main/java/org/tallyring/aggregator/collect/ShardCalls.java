@@ -58,7 +58,7 @@ public final class ShardCalls {
   }
 
   /** Whether a call may be retried on another shard. */
-  public enum Repeat {
+  public enum Retry {
     /** The call is read-only or idempotent. */
     SAFE,
     /** A retry could count twice, so only a call that was never sent is retried. */
@@ -107,12 +107,12 @@ public final class ShardCalls {
   }
 
   /**
-   * Like {@link #toAny(MethodDescriptor, Object, Duration, Repeat, String)}, with no preferred
+   * Like {@link #toAny(MethodDescriptor, Object, Duration, Retry, String)}, with no preferred
    * shard.
    */
   public <Q, R> CompletableFuture<R> toAny(
-      MethodDescriptor<Q, R> method, Q request, Duration timeout, Repeat repeat) {
-    return toAny(method, request, timeout, repeat, null);
+      MethodDescriptor<Q, R> method, Q request, Duration timeout, Retry retry) {
+    return toAny(method, request, timeout, retry, null);
   }
 
   /**
@@ -125,7 +125,7 @@ public final class ShardCalls {
       MethodDescriptor<Q, R> method,
       Q request,
       Duration timeout,
-      Repeat repeat,
+      Retry retry,
       @Nullable String preferred) {
     List<String> addresses = rotatedAddresses();
     if (preferred != null && addresses.remove(preferred)) {
@@ -139,7 +139,7 @@ public final class ShardCalls {
         new Attempts<>(
             address ->
                 to(address, method, request, Duration.ofNanos(deadlineNanos - System.nanoTime())),
-            repeat,
+            retry,
             addresses);
     attempts.next();
     return attempts.result;
@@ -157,7 +157,7 @@ public final class ShardCalls {
     Attempts<R> attempts =
         new Attempts<>(
             address -> call(address, method, request, CallOptions.DEFAULT),
-            Repeat.UNSAFE,
+            Retry.UNSAFE,
             addresses);
     attempts.next();
     return attempts.result;
@@ -190,7 +190,7 @@ public final class ShardCalls {
   }
 
   private List<String> rotatedAddresses() {
-    List<String> addresses = new ArrayList<>(cluster.picture().addresses().values());
+    List<String> addresses = new ArrayList<>(cluster.topology().addresses().values());
     Collections.sort(addresses);
     if (!addresses.isEmpty()) {
       Collections.rotate(addresses, -Math.floorMod(nextIndex.getAndIncrement(), addresses.size()));
@@ -220,14 +220,14 @@ public final class ShardCalls {
   private static final class Attempts<R> {
 
     private final Function<String, CompletableFuture<R>> call;
-    private final Repeat repeat;
+    private final Retry retry;
     private final Iterator<String> addresses;
     private volatile @Nullable Throwable lastRejection;
     final CompletableFuture<R> result = new CompletableFuture<>();
 
-    Attempts(Function<String, CompletableFuture<R>> call, Repeat repeat, List<String> addresses) {
+    Attempts(Function<String, CompletableFuture<R>> call, Retry retry, List<String> addresses) {
       this.call = call;
-      this.repeat = repeat;
+      this.retry = retry;
       this.addresses = addresses.iterator();
     }
 
@@ -255,7 +255,7 @@ public final class ShardCalls {
     }
 
     private boolean isRetryable(CompletableFuture<R> attempt, Throwable failure) {
-      return wasNeverSent(attempt) || repeat == Repeat.SAFE && isShardUnavailable(failure);
+      return wasNeverSent(attempt) || retry == Retry.SAFE && isShardUnavailable(failure);
     }
 
     private static boolean wasNeverSent(CompletableFuture<?> attempt) {
@@ -266,9 +266,7 @@ public final class ShardCalls {
      * Chooses the error to report. An earlier rejection is more useful than a connection failure.
      */
     private Throwable errorToReport(CompletableFuture<R> attempt, Throwable last) {
-      if (repeat == Repeat.UNSAFE
-          && attempt instanceof CallFuture<R> future
-          && future.isInDoubt()) {
+      if (retry == Retry.UNSAFE && attempt instanceof CallFuture<R> future && future.isInDoubt()) {
         return Errors.of(
             Status.Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_IN_DOUBT,

@@ -9,10 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.AddLabelResponse;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -406,6 +406,6 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
   }
 
   private <Q, R> CompletableFuture<R> forward(MethodDescriptor<Q, R> method, Q request) {
-    return calls.toAny(method, request, UnaryReply.timeout(), ShardCalls.Repeat.SAFE);
+    return calls.toAny(method, request, UnaryReply.timeout(), ShardCalls.Retry.SAFE);
   }
 }

@@ -7,7 +7,7 @@ import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
@@ -42,7 +42,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
             CounterServiceGrpc.getRecordMethod(),
             request,
             UnaryReply.timeout(),
-            request.getRequestId().isEmpty() ? Repeat.UNSAFE : Repeat.SAFE,
+            request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE,
             request.getIncrementsCount() == 1
                 ? ownerAddress(request.getNamespace(), request.getIncrements(0).getKey())
                 : null),
@@ -51,7 +51,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
 
   private @Nullable String ownerAddress(String namespace, ByteString key) {
     return cluster
-        .picture()
+        .topology()
         .ownerAddress(namespace.isEmpty() ? Namespaces.DEFAULT : namespace, key.toByteArray());
   }
 
@@ -62,7 +62,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
             CounterServiceGrpc.getGetCountsMethod(),
             request,
             UnaryReply.timeout(),
-            Repeat.SAFE,
+            Retry.SAFE,
             request.getKeysCount() == 1
                 ? ownerAddress(request.getNamespace(), request.getKeys(0))
                 : null),
@@ -76,7 +76,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
             CounterServiceGrpc.getGetSeriesMethod(),
             request,
             UnaryReply.timeout(),
-            Repeat.SAFE,
+            Retry.SAFE,
             ownerAddress(request.getNamespace(), request.getKey())),
         observer);
   }
@@ -90,7 +90,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
             // This flag would restrict the result to the ranges of an arbitrary shard.
             request.toBuilder().clearLocalOnly().build(),
             UnaryReply.timeout(),
-            Repeat.SAFE,
+            Retry.SAFE,
             null),
         observer);
   }

@@ -2,8 +2,8 @@ package org.tallyring.aggregator.grpc;
 
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
-import org.tallyring.aggregator.answer.Queries;
-import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.aggregator.query.Queries;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.aggregator.answer.Queries;
-import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.aggregator.query.Queries;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
@@ -76,11 +76,11 @@ final class ResultWatch<R> implements QueryWatches.Watcher {
 
   private void begin(QueryResponse first) {
     watches.begin(request, this);
-    answered(first);
+    onResult(first);
   }
 
   @Override
-  public synchronized void answered(QueryResponse response) {
+  public synchronized void onResult(QueryResponse response) {
     if (ended || subscriber.isCancelled()) {
       watches.end(request, this);
       return;

@@ -25,7 +25,7 @@ public final class TopologyService extends TopologyServiceGrpc.TopologyServiceIm
   @Override
   public void getTopology(
       GetTopologyRequest request, StreamObserver<GetTopologyResponse> observer) {
-    TopologySnapshot snapshot = cluster.picture();
+    TopologySnapshot snapshot = cluster.topology();
     if (!snapshot.isKnown()) {
       observer.onError(ShardCalls.noShard());
       return;

@@ -9,10 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
-import org.tallyring.aggregator.answer.Queries;
-import org.tallyring.aggregator.answer.QueryMetrics;
-import org.tallyring.aggregator.answer.QueryWatches;
-import org.tallyring.aggregator.cache.AnswerCache;
+import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
@@ -29,6 +26,9 @@ import org.tallyring.aggregator.grpc.OpenStreams;
 import org.tallyring.aggregator.grpc.QueryService;
 import org.tallyring.aggregator.grpc.TopKService;
 import org.tallyring.aggregator.grpc.TopologyService;
+import org.tallyring.aggregator.query.Queries;
+import org.tallyring.aggregator.query.QueryMetrics;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.aggregator.web.RestServices;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
@@ -92,7 +92,7 @@ public final class AggregatorServices implements AutoCloseable {
             rankings,
             calls,
             new ClusterScans(cluster, calls, loop),
-            new AnswerCache(System::nanoTime, config.metrics()),
+            new ScanCache(System::nanoTime, config.metrics()),
             new QueryMetrics(config.metrics()));
     watches = new QueryWatches(queries, loop);
   }

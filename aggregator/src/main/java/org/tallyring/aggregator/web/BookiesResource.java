@@ -33,7 +33,7 @@ final class BookiesResource {
             AdminServiceGrpc.getListBookiesMethod(),
             ListBookiesRequest.getDefaultInstance(),
             NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -59,7 +59,7 @@ final class BookiesResource {
             AdminServiceGrpc.getRemoveBookieMethod(),
             RemoveBookieRequest.newBuilder().setBookieId(bookie).build(),
             NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(
             response ->
                 parameters

@@ -39,7 +39,7 @@ final class ClusterResource {
   @Get("/v1/cluster")
   public HttpResponse cluster(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    TopologySnapshot snapshot = cluster.picture();
+    TopologySnapshot snapshot = cluster.topology();
     if (!snapshot.isKnown()) {
       throw ShardCalls.noShard();
     }
@@ -83,7 +83,7 @@ final class ClusterResource {
             AdminServiceGrpc.getListRangesMethod(),
             ListRangesRequest.getDefaultInstance(),
             Duration.ofMillis(context.requestTimeoutMillis()),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(response -> parameters.reply().with(document(response)));
   }
 
@@ -132,7 +132,7 @@ final class ClusterResource {
     // Outdated ranges count too: without ZooKeeper no other aggregator has newer data.
     boolean serving = !coverage.isEmpty();
     ObjectNode document = Json.object();
-    TopologySnapshot topology = cluster.picture();
+    TopologySnapshot topology = cluster.topology();
     long unwritable = topology.unwritableRanges();
     // Without ZooKeeper, shards cannot report an outage.
     boolean degraded =

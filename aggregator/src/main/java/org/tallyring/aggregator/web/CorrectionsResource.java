@@ -71,7 +71,7 @@ final class CorrectionsResource {
             AdminServiceGrpc.getDeleteKeysMethod(),
             request.setDryRun(parameters.flag(DRY_RUN)).build(),
             NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(
             deleted -> {
               ObjectNode document =

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -141,7 +141,7 @@ final class EventsResource {
         CounterServiceGrpc.getRecordMethod(),
         request,
         Duration.ofMillis(context.requestTimeoutMillis()),
-        request.getRequestId().isEmpty() ? Repeat.UNSAFE : Repeat.SAFE);
+        request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE);
   }
 
   private RecordResponse meterRejections(RecordResponse response) {

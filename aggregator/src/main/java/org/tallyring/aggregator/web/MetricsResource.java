@@ -127,7 +127,7 @@ final class MetricsResource {
         AdminServiceGrpc.getGetMetricStatsMethod(),
         GetMetricStatsRequest.newBuilder().setNamespace(namespace).build(),
         NamespacesResource.timeout(context),
-        ShardCalls.Repeat.SAFE);
+        ShardCalls.Retry.SAFE);
   }
 
   private static void write(ObjectNode document, MetricStats stats) {

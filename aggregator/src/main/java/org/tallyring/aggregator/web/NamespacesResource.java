@@ -14,10 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.Role;
-import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.aggregator.collect.ShardCalls.Retry;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.CreateNamespaceResponse;
@@ -51,7 +51,7 @@ final class NamespacesResource {
             AdminServiceGrpc.getListNamespacesMethod(),
             ListNamespacesRequest.getDefaultInstance(),
             timeout(context),
-            Repeat.SAFE)
+            Retry.SAFE)
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -73,7 +73,7 @@ final class NamespacesResource {
             AdminServiceGrpc.getGetNamespaceMethod(),
             GetNamespaceRequest.newBuilder().setName(namespace).build(),
             timeout(context),
-            Repeat.SAFE)
+            Retry.SAFE)
         .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters, context));
   }
 
@@ -89,7 +89,7 @@ final class NamespacesResource {
             AdminServiceGrpc.getGetNamespaceUseMethod(),
             GetNamespaceUseRequest.newBuilder().setNamespace(name).build(),
             timeout(context),
-            Repeat.SAFE)
+            Retry.SAFE)
         .thenApply(
             used -> {
               DefinitionDocument.writeUsage(document, namespace, watches.added(name, used));

@@ -42,7 +42,7 @@ final class PlacementResource {
   @Get("/v1/shards")
   public HttpResponse shards(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    TopologySnapshot snapshot = cluster.picture();
+    TopologySnapshot snapshot = cluster.topology();
     if (!snapshot.isKnown()) {
       throw ShardCalls.noShard();
     }
@@ -84,7 +84,7 @@ final class PlacementResource {
             AdminServiceGrpc.getDrainShardMethod(),
             DrainShardRequest.newBuilder().setShardId(shard).build(),
             NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(
             response ->
                 parameters
@@ -143,6 +143,6 @@ final class PlacementResource {
         AdminServiceGrpc.getRebalanceMethod(),
         RebalanceRequest.newBuilder().setDryRun(dryRun).build(),
         NamespacesResource.timeout(context),
-        ShardCalls.Repeat.SAFE);
+        ShardCalls.Retry.SAFE);
   }
 }

@@ -9,14 +9,14 @@ import java.util.Set;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
-import org.tallyring.aggregator.answer.Queries;
-import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.OpenStreams;
+import org.tallyring.aggregator.query.Queries;
+import org.tallyring.aggregator.query.QueryWatches;
 
 /** Registers the HTTP services other than gRPC. */
 public final class RestServices {

@@ -47,7 +47,7 @@ final class SnapshotsResource {
             AdminServiceGrpc.getListSnapshotsMethod(),
             ListSnapshotsRequest.getDefaultInstance(),
             NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(
             response -> {
               ObjectNode document = Json.object();
@@ -126,7 +126,7 @@ final class SnapshotsResource {
                 .setName(SnapshotAccess.deletableBy(RestAuthorizer.callerOf(context), name))
                 .build(),
             NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));
   }
 

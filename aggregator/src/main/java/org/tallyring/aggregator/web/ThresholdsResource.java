@@ -67,7 +67,7 @@ final class ThresholdsResource {
             AdminServiceGrpc.getGetNamespaceMethod(),
             GetNamespaceRequest.newBuilder().setName(namespace).build(),
             NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(response -> rules(parameters, response.getNamespace()));
   }
 

@@ -6,7 +6,7 @@ import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.QueryResponse;
 
 /**
@@ -49,7 +49,7 @@ final class TopKStream implements QueryWatches.Watcher {
   }
 
   @Override
-  public synchronized void answered(QueryResponse result) {
+  public synchronized void onResult(QueryResponse result) {
     if (inFlight) {
       return;
     }

@@ -13,8 +13,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.answer.Queries;
-import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.aggregator.query.Queries;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.QueryForm;
@@ -88,7 +88,7 @@ final class TopKStreamResource {
     var unused =
         response.whenComplete().whenComplete((done, failure) -> watches.end(request, stream));
     response.write(STREAM);
-    stream.answered(first);
+    stream.onResult(first);
     lifetime.limit(context, response::close);
     return response;
   }

@@ -47,7 +47,7 @@ final class WebhooksResource {
             AdminServiceGrpc.getListWebhooksMethod(),
             ListWebhooksRequest.newBuilder().setNamespace(namespace).build(),
             NamespacesResource.timeout(context),
-            ShardCalls.Repeat.SAFE)
+            ShardCalls.Retry.SAFE)
         .thenApply(
             response -> {
               ObjectNode document = Json.object();

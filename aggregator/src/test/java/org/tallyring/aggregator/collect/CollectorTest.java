@@ -389,11 +389,11 @@ final class CollectorTest {
     rankings.read(ALL);
     shards.count(ALL, "key-0", 1);
     loop.turn(Collector.PERIOD);
-    assertThat(rankings.isCurrent(ALL)).as("asked for in the round before").isTrue();
+    assertThat(rankings.isCurrent(ALL)).as("queried in the round before").isTrue();
 
     shards.count(ALL, "key-0", 1);
     loop.turn(Collector.PERIOD);
-    assertThat(rankings.isCurrent(ALL)).as("asked for two rounds ago").isFalse();
+    assertThat(rankings.isCurrent(ALL)).as("queried two rounds ago").isFalse();
     assertThat(rankings.read(ALL).topK().ranking().count(0)).isEqualTo(102);
   }
 
@@ -452,7 +452,7 @@ final class CollectorTest {
 
   private void addInProcessShard(String shardId, InProcessShard shard) {
     collector.addInProcessShard(
-        requireNonNull(collected.picture().addresses().get(shardId)), shard);
+        requireNonNull(collected.topology().addresses().get(shardId)), shard);
   }
 
   @Test

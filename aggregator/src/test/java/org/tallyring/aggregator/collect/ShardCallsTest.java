@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
@@ -59,7 +59,7 @@ final class ShardCallsTest {
         EventLoop loop = NetworkLoop.start("shard-calls-test");
         SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
       shards.join("shard-2", address);
-      await().atMost(TIMEOUT).until(() -> cluster.picture().addresses().size() == 2);
+      await().atMost(TIMEOUT).until(() -> cluster.topology().addresses().size() == 2);
       counters.server.complete(server);
 
       assertThat(
@@ -68,7 +68,7 @@ final class ShardCallsTest {
                       CounterServiceGrpc.getRecordMethod(),
                       RecordRequest.getDefaultInstance(),
                       TIMEOUT,
-                      Repeat.UNSAFE,
+                      Retry.UNSAFE,
                       address))
           .failsWithin(TIMEOUT)
           .withThrowableThat()
@@ -91,7 +91,7 @@ final class ShardCallsTest {
       servers.stop("shard-2");
       try (SeededCluster cluster =
           new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
-        await().atMost(TIMEOUT).until(() -> cluster.picture().addresses().size() == 2);
+        await().atMost(TIMEOUT).until(() -> cluster.topology().addresses().size() == 2);
         ShardCalls calls = new ShardCalls(cluster);
         RecordRequest click =
             RecordRequest.newBuilder()
@@ -101,7 +101,7 @@ final class ShardCallsTest {
         // With round-robin, two of these calls would start at the stopped shard.
         for (int call = 0; call < 4; call++) {
           assertThat(
-                  calls.toAny(CounterServiceGrpc.getRecordMethod(), click, TIMEOUT, Repeat.UNSAFE))
+                  calls.toAny(CounterServiceGrpc.getRecordMethod(), click, TIMEOUT, Retry.UNSAFE))
               .succeedsWithin(TIMEOUT);
         }
         assertThat(shards.recorded()).hasSize(4);
@@ -129,10 +129,7 @@ final class ShardCallsTest {
                 () ->
                     assertThat(
                             calls.toAny(
-                                CounterServiceGrpc.getRecordMethod(),
-                                click,
-                                TIMEOUT,
-                                Repeat.UNSAFE))
+                                CounterServiceGrpc.getRecordMethod(), click, TIMEOUT, Retry.UNSAFE))
                         .failsWithin(TIMEOUT)
                         .withThrowableThat()
                         .withMessageContaining(

@@ -22,7 +22,7 @@ public final class FakeCluster implements Cluster, AutoCloseable {
   private final Map<String, Server> servers = new HashMap<>();
   private final Map<String, ManagedChannel> channels = new HashMap<>();
   private final List<Consumer<TopologySnapshot>> listeners = new ArrayList<>();
-  private TopologySnapshot picture = TopologySnapshot.UNKNOWN;
+  private TopologySnapshot snapshot = TopologySnapshot.UNKNOWN;
   private int doubts;
 
   /** Starts the given shards and publishes the topology. */
@@ -57,8 +57,8 @@ public final class FakeCluster implements Cluster, AutoCloseable {
 
   /** Publishes the current topology to the listeners. */
   public void publish() {
-    picture = TopologySnapshot.of(shards.topology());
-    listeners.forEach(listener -> listener.accept(picture));
+    snapshot = TopologySnapshot.of(shards.topology());
+    listeners.forEach(listener -> listener.accept(snapshot));
   }
 
   /** Returns how often the topology snapshot was reported as possibly stale. */
@@ -67,14 +67,14 @@ public final class FakeCluster implements Cluster, AutoCloseable {
   }
 
   @Override
-  public TopologySnapshot picture() {
-    return picture;
+  public TopologySnapshot topology() {
+    return snapshot;
   }
 
   @Override
   public Watch watch(Consumer<TopologySnapshot> listener) {
     listeners.add(listener);
-    listener.accept(picture);
+    listener.accept(snapshot);
     return () -> listeners.remove(listener);
   }
 

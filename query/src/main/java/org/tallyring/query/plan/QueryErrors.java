@@ -51,7 +51,7 @@ public final class QueryErrors {
         Map.of("keptFromMillis", Long.toString(from)));
   }
 
-  /** A query that a metric's strategy cannot answer. */
+  /** A query that a metric's strategy does not support. */
   static StatusRuntimeException strategy(MetricDefinition metric, String problem) {
     return Errors.of(
         Status.Code.FAILED_PRECONDITION,

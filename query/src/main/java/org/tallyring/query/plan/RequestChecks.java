@@ -144,16 +144,16 @@ public final class RequestChecks {
         || filter.getOperator() == Filter.Operator.UNRECOGNIZED) {
       throw QueryErrors.invalid("where", filter.getName(), "one of >= <= > < = != in");
     }
-    int most = FilterText.isOrdering(filter.getOperator()) ? 1 : MAX_VALUES;
-    if (filter.getValuesCount() < 1 || filter.getValuesCount() > most) {
+    int max = FilterText.isOrdering(filter.getOperator()) ? 1 : MAX_VALUES;
+    if (filter.getValuesCount() < 1 || filter.getValuesCount() > max) {
       throw QueryErrors.invalid(
-          "where", filter.getValuesCount() + " values for " + filter.getName(), "1.." + most);
+          "where", filter.getValuesCount() + " values for " + filter.getName(), "1.." + max);
     }
   }
 
-  private static void checkSize(String name, int size, int most) {
-    if (size > most) {
-      throw QueryErrors.invalid(name, size, "at most " + most);
+  private static void checkSize(String name, int size, int max) {
+    if (size > max) {
+      throw QueryErrors.invalid(name, size, "at most " + max);
     }
   }
 

@@ -147,18 +147,18 @@ final class SeriesPlanner {
     if (retained == null) {
       return null;
     }
-    int[] places = Selections.places(request.getCompare(), whole, before);
+    int[] indexes = Selections.places(request.getCompare(), whole, before);
     long[] presentStarts = starts(whole);
     long[] earlierStarts = starts(before);
     ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(retained));
     for (Interval step : steps) {
-      int place = places[Arrays.binarySearch(presentStarts, step.startMillis())];
+      int index = indexes[Arrays.binarySearch(presentStarts, step.startMillis())];
       boolean exists =
-          place >= 0
-              && place < earlierStarts.length
-              && earlierStarts[place] >= retained.startMillis();
+          index >= 0
+              && index < earlierStarts.length
+              && earlierStarts[index] >= retained.startMillis();
       scan.addSlices(
-          exists ? time.period(step(earlierStarts[place])) : Period.getDefaultInstance());
+          exists ? time.period(step(earlierStarts[index])) : Period.getDefaultInstance());
     }
     return TimedScan.of(scan, time.span(retained)).withSteps(request.getStep(), List.of());
   }

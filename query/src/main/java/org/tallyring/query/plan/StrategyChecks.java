@@ -10,7 +10,7 @@ import org.tallyring.proto.internal.v1.ScanPlanOrBuilder;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.QueryRequest;
 
-/** Rejects queries that the strategy of a metric cannot answer. */
+/** Rejects queries that the strategy of a metric does not support. */
 final class StrategyChecks {
 
   private StrategyChecks() {}

@@ -73,9 +73,9 @@ final class ActivityRows {
     if (uncertain.isEmpty()) {
       return response;
     }
-    long most = uncertain.stream().mapToLong(QueryRow::getUncertain).max().orElseThrow();
+    long maxUncertain = uncertain.stream().mapToLong(QueryRow::getUncertain).max().orElseThrow();
     AnswerLabel.Builder label = response.getLabelBuilder();
-    label.setExact(false).setMaxError(LongMath.saturatedAdd(label.getMaxError(), most));
+    label.setExact(false).setMaxError(LongMath.saturatedAdd(label.getMaxError(), maxUncertain));
     return response.addNotes(
         uncertain.stream()
             .map(step -> step.getUncertain() + " of " + step.getCount() + " at " + step.getValue())

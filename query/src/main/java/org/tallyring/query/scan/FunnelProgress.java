@@ -21,9 +21,9 @@ final class FunnelProgress {
   private final byte[][] counts;
 
   /** By slot, the steps taken under the best order and under the worst. */
-  private final byte[] most;
+  private final byte[] maxSteps;
 
-  private final byte[] fewest;
+  private final byte[] minSteps;
 
   /** By step, the keys that reached it under the best order and under the worst. */
   private final long[] possible;
@@ -36,8 +36,8 @@ final class FunnelProgress {
   FunnelProgress(List<ScanColumn> steps, int keys) {
     columnOf = steps.stream().mapToInt(steps::indexOf).toArray();
     counts = new byte[steps.size()][keys];
-    most = new byte[keys];
-    fewest = new byte[keys];
+    maxSteps = new byte[keys];
+    minSteps = new byte[keys];
     possible = new long[steps.size()];
     certain = new long[steps.size()];
   }
@@ -62,16 +62,16 @@ final class FunnelProgress {
   private void advance(int slot) {
     int steps = columnOf.length;
     // In the worst order, the column of the next step comes last, and no other column is used.
-    if (fewest[slot] < steps) {
-      int column = columnOf[fewest[slot]];
-      int end = Math.min(steps, fewest[slot] + counts[column][slot]);
-      while (fewest[slot] < end && columnOf[fewest[slot]] == column) {
-        certain[fewest[slot]++]++;
+    if (minSteps[slot] < steps) {
+      int column = columnOf[minSteps[slot]];
+      int end = Math.min(steps, minSteps[slot] + counts[column][slot]);
+      while (minSteps[slot] < end && columnOf[minSteps[slot]] == column) {
+        certain[minSteps[slot]++]++;
       }
     }
-    while (most[slot] < steps && counts[columnOf[most[slot]]][slot] > 0) {
-      counts[columnOf[most[slot]]][slot]--;
-      possible[most[slot]++]++;
+    while (maxSteps[slot] < steps && counts[columnOf[maxSteps[slot]]][slot] > 0) {
+      counts[columnOf[maxSteps[slot]]][slot]--;
+      possible[maxSteps[slot]++]++;
     }
     for (byte[] bySlot : counts) {
       bySlot[slot] = 0;

@@ -171,19 +171,19 @@ final class KeyRanking {
           .toList();
     }
     Comparator<Integer> nearestFirst = (row, other) -> direction * compare(row, other);
-    PriorityQueue<Integer> best = new PriorityQueue<>(nearestFirst.reversed());
+    PriorityQueue<Integer> heap = new PriorityQueue<>(nearestFirst.reversed());
     int farthest = -1;
     for (int row = 0; row < size(); row++) {
       if ((farthest < 0 || direction * compare(row, farthest) < 0)
           && (pivot == null || direction * pivot.compare(row) > 0)) {
-        best.add(row);
-        if (best.size() > limit) {
-          best.remove();
+        heap.add(row);
+        if (heap.size() > limit) {
+          heap.remove();
         }
-        farthest = best.size() == limit ? best.element() : -1;
+        farthest = heap.size() == limit ? heap.element() : -1;
       }
     }
-    return best.stream().sorted(nearestFirst).map(this::row).toList();
+    return heap.stream().sorted(nearestFirst).map(this::row).toList();
   }
 
   private KeyRow row(int row) {

@@ -17,7 +17,7 @@ public final class EmptyResult {
 
   private EmptyResult() {}
 
-  /** The filters that ask for label values, if nothing was counted with them. */
+  /** The filters on label values, if nothing was counted with them. */
   public static Optional<List<Filter>> labelFilters(QueryRequest request, QueryResponse response) {
     if (request.getWhereCount() == 0
         || !response.hasTotalCount()

@@ -153,7 +153,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void createNamespace(
       CreateNamespaceRequest request, StreamObserver<CreateNamespaceResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         editor
             .create(request.getNamespace())
@@ -173,7 +173,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
 
   @Override
   public void getNamespace(GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         namespaces
             .find(request.getName(), List.of())
@@ -183,7 +183,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void deleteNamespace(
       DeleteNamespaceRequest request, StreamObserver<DeleteNamespaceResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         editor
             .delete(request.getName())
@@ -193,7 +193,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void updateNamespace(
       UpdateNamespaceRequest request, StreamObserver<UpdateNamespaceResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         edit(
                 request.getNamespace(),
@@ -206,19 +206,19 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void deleteKeys(DeleteKeysRequest request, StreamObserver<DeleteKeysResponse> call) {
     guard.check();
-    Calls.answer(call, corrections.deleteKeys(request));
+    Calls.respond(call, corrections.deleteKeys(request));
   }
 
   @Override
   public void resetUndoneSource(
       ResetUndoneSourceRequest request, StreamObserver<ResetUndoneSourceResponse> call) {
     guard.check();
-    Calls.answer(call, corrections.reset(request));
+    Calls.respond(call, corrections.reset(request));
   }
 
   @Override
   public void deleteMetric(DeleteMetricRequest request, StreamObserver<DeleteMetricResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         edit(
                 request.getNamespace(),
@@ -229,7 +229,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
 
   @Override
   public void addLabel(AddLabelRequest request, StreamObserver<AddLabelResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         edit(
                 request.getNamespace(),
@@ -247,7 +247,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void setNamespaceLimits(
       SetNamespaceLimitsRequest request, StreamObserver<SetNamespaceLimitsResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         editor
             .setLimits(request.getNamespace(), request.getLimits(), request.getRemovedList())
@@ -258,12 +258,12 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void getNamespaceUse(
       GetNamespaceUseRequest request, StreamObserver<GetNamespaceUseResponse> call) {
-    Calls.answer(call, uses.of(request.getNamespace()));
+    Calls.respond(call, uses.of(request.getNamespace()));
   }
 
   @Override
   public void createMetric(CreateMetricRequest request, StreamObserver<CreateMetricResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         editor
             .addMetric(request.getNamespace(), request.getMetric())
@@ -272,7 +272,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
 
   @Override
   public void swapMetric(SwapMetricRequest request, StreamObserver<SwapMetricResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         editor
             .swapMetric(request.getNamespace(), request.getMetric())
@@ -281,29 +281,29 @@ final class AdminEndpoint extends AdminServiceImplBase {
 
   @Override
   public void setWebhook(SetWebhookRequest request, StreamObserver<SetWebhookResponse> call) {
-    Calls.answer(call, webhooks.set(request));
+    Calls.respond(call, webhooks.set(request));
   }
 
   @Override
   public void deleteWebhook(
       DeleteWebhookRequest request, StreamObserver<DeleteWebhookResponse> call) {
-    Calls.answer(call, webhooks.delete(request.getNamespace(), request.getName()));
+    Calls.respond(call, webhooks.delete(request.getNamespace(), request.getName()));
   }
 
   @Override
   public void listWebhooks(ListWebhooksRequest request, StreamObserver<ListWebhooksResponse> call) {
-    Calls.answer(call, webhooks.list(request.getNamespace()));
+    Calls.respond(call, webhooks.list(request.getNamespace()));
   }
 
   @Override
   public void getMetricStats(
       GetMetricStatsRequest request, StreamObserver<GetMetricStatsResponse> call) {
-    Calls.answer(call, stats.stats(request));
+    Calls.respond(call, stats.stats(request));
   }
 
   @Override
   public void setThreshold(SetThresholdRequest request, StreamObserver<SetThresholdResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         editor
             .setRule(request.getNamespace(), request.getRule())
@@ -313,7 +313,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void deleteThreshold(
       DeleteThresholdRequest request, StreamObserver<DeleteThresholdResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         editor
             .deleteRule(request.getNamespace(), request.getName())
@@ -380,7 +380,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
 
   @Override
   public void listRanges(ListRangesRequest request, StreamObserver<ListRangesResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         listing
             .list(request.getLocalOnly())
@@ -390,29 +390,29 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void drainShard(DrainShardRequest request, StreamObserver<DrainShardResponse> call) {
     guard.check();
-    Calls.answer(call, placement.drain(request));
+    Calls.respond(call, placement.drain(request));
   }
 
   @Override
   public void listBookies(ListBookiesRequest request, StreamObserver<ListBookiesResponse> call) {
     guard.check();
-    Calls.answer(
+    Calls.respond(
         call,
-        Calls.reaching(bookies.list())
+        Calls.mapStoreFailure(bookies.list())
             .thenApply(all -> ListBookiesResponse.newBuilder().addAllBookies(all).build()));
   }
 
   @Override
   public void removeBookie(RemoveBookieRequest request, StreamObserver<RemoveBookieResponse> call) {
     guard.check();
-    Calls.answer(
+    Calls.respond(
         call,
-        Calls.reaching(bookies.remove(request.getBookieId()))
+        Calls.mapStoreFailure(bookies.remove(request.getBookieId()))
             .thenApply(left -> RemoveBookieResponse.newBuilder().setLedgersLeft(left).build()));
   }
 
   @Override
   public void rebalance(RebalanceRequest request, StreamObserver<RebalanceResponse> call) {
-    Calls.answer(call, placement.rebalance(request));
+    Calls.respond(call, placement.rebalance(request));
   }
 }

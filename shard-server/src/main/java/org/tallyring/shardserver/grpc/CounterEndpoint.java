@@ -64,9 +64,9 @@ final class CounterEndpoint extends CounterServiceImplBase {
     Deadline deadline = given == null ? Deadline.after(1, TimeUnit.DAYS) : given;
     if (request.getIncrementsCount() <= MAX_INLINE_INCREMENTS) {
       Loop.together(
-          request.getSerializedSize(), () -> Calls.answer(call, rows.record(request, deadline)));
+          request.getSerializedSize(), () -> Calls.respond(call, rows.record(request, deadline)));
     } else {
-      Calls.answer(
+      Calls.respond(
           call,
           CompletableFuture.supplyAsync(() -> rows.record(request, deadline), executor)
               .thenCompose(Function.identity()));
@@ -80,17 +80,17 @@ final class CounterEndpoint extends CounterServiceImplBase {
 
   @Override
   public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> call) {
-    Calls.answer(call, counts.counts(request));
+    Calls.respond(call, counts.counts(request));
   }
 
   @Override
   public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> call) {
-    Calls.answer(call, series.series(request));
+    Calls.respond(call, series.series(request));
   }
 
   @Override
   public void getSourcePositions(
       GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> call) {
-    Calls.answer(call, positions.positions(request));
+    Calls.respond(call, positions.positions(request));
   }
 }

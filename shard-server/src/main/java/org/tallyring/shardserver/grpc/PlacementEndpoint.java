@@ -50,7 +50,7 @@ final class PlacementEndpoint {
   }
 
   CompletableFuture<DrainShardResponse> drain(DrainShardRequest request) {
-    return Calls.reaching(drains.add(request.getShardId()))
+    return Calls.mapStoreFailure(drains.add(request.getShardId()))
         .thenApply(left -> DrainShardResponse.newBuilder().setRangesLeft(left).build());
   }
 

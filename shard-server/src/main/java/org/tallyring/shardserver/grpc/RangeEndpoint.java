@@ -99,7 +99,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void collectTopK(CollectTopKRequest request, StreamObserver<CollectTopKResponse> call) {
-    Calls.answer(call, collectTopK(request));
+    Calls.respond(call, collectTopK(request));
   }
 
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
@@ -116,36 +116,36 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void tellUse(TellUseRequest request, StreamObserver<TellUseResponse> call) {
-    Calls.answer(call, NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
+    Calls.respond(call, NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
   }
 
   @Override
   public void cutNamespace(CutNamespaceRequest request, StreamObserver<CutNamespaceResponse> call) {
-    Calls.answer(call, snapshots.cut(request));
+    Calls.respond(call, snapshots.cut(request));
   }
 
   @Override
   public void stageNamespace(
       StageNamespaceRequest request, StreamObserver<StageNamespaceResponse> call) {
-    Calls.answer(call, snapshots.stage(request));
+    Calls.respond(call, snapshots.stage(request));
   }
 
   @Override
   public void settleNamespace(
       SettleNamespaceRequest request, StreamObserver<SettleNamespaceResponse> call) {
-    Calls.answer(call, snapshots.settle(request));
+    Calls.respond(call, snapshots.settle(request));
   }
 
   @Override
   public void deleteRangeKeys(
       DeleteRangeKeysRequest request, StreamObserver<DeleteRangeKeysResponse> call) {
-    Calls.answer(call, corrections.delete(request));
+    Calls.respond(call, corrections.delete(request));
   }
 
   @Override
   public void resetRangeSource(
       ResetRangeSourceRequest request, StreamObserver<ResetRangeSourceResponse> call) {
-    Calls.answer(call, corrections.reset(request));
+    Calls.respond(call, corrections.reset(request));
   }
 
   /** Resolves the metric's namespace, runs the query and sends its result. */
@@ -154,7 +154,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       String metric,
       StreamObserver<R> call,
       Function<NamespaceDefinition, CompletableFuture<R>> query) {
-    Calls.answer(
+    Calls.respond(
         call,
         namespaces.findWithMetric(namespace, metric).thenCompose(query).thenApply(guard::checked));
   }
@@ -202,7 +202,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void handOffRange(HandOffRangeRequest request, StreamObserver<HandOffRangeResponse> call) {
-    HandOffCalls.answer(ranges, request, call);
+    HandOffCalls.respond(ranges, request, call);
   }
 
   @Override

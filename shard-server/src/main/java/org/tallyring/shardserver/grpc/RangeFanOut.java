@@ -22,15 +22,15 @@ final class RangeFanOut {
       BiConsumer<OwnedRange, A> collector,
       Supplier<R> result) {
     List<OwnedRange> queried = List.copyOf(ranges);
-    List<CompletableFuture<@Nullable A>> answers = new ArrayList<>();
-    queried.forEach(range -> answers.add(query.apply(range)));
-    return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+    List<CompletableFuture<@Nullable A>> responses = new ArrayList<>();
+    queried.forEach(range -> responses.add(query.apply(range)));
+    return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
               for (int i = 0; i < queried.size(); i++) {
-                A answer = answers.get(i).join();
-                if (answer != null) {
-                  collector.accept(queried.get(i), answer);
+                A response = responses.get(i).join();
+                if (response != null) {
+                  collector.accept(queried.get(i), response);
                 }
               }
               return result.get();

@@ -94,8 +94,8 @@ public final class RangeListing implements LoadSource {
         .thenApply(
             all -> {
               List<RangeStatus> statuses = new ArrayList<>();
-              for (CompletableFuture<@Nullable RangeStatus> answer : pending) {
-                RangeStatus status = answer.join();
+              for (CompletableFuture<@Nullable RangeStatus> future : pending) {
+                RangeStatus status = future.join();
                 if (status != null) {
                   statuses.add(status);
                 }

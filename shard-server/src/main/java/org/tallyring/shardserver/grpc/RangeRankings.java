@@ -53,9 +53,11 @@ final class RangeRankings {
     }
     Duration timeout = Duration.ofMillis(Integer.toUnsignedLong(request.getPatienceMillis()));
     // Subscribe before reading, or a change in between would be missed.
-    long latest = ranges.news().latest();
-    CompletableFuture<Boolean> news =
-        ranges.news().next(timeout.compareTo(MAX_POLL_TIMEOUT) > 0 ? MAX_POLL_TIMEOUT : timeout);
+    long latest = ranges.notifier().latest();
+    CompletableFuture<Boolean> notified =
+        ranges
+            .notifier()
+            .next(timeout.compareTo(MAX_POLL_TIMEOUT) > 0 ? MAX_POLL_TIMEOUT : timeout);
     IdleResponse before = idleResponse;
     return (before != null && before.latest() == latest && before.request().equals(request)
             ? CompletableFuture.completedFuture(before.response())
@@ -63,12 +65,12 @@ final class RangeRankings {
         .thenCompose(
             response -> {
               if (isUpToDate(request, response)) {
-                return news.thenCompose(
+                return notified.thenCompose(
                     changed -> {
                       // Read the clock first, so that no change before this timestamp is missed.
                       long now = clock.millis();
                       if (changed
-                          || ranges.news().latest() != latest
+                          || ranges.notifier().latest() != latest
                           || !isOfSameMinute(response, now)) {
                         idleResponse = null;
                         return collectNow(request);
@@ -77,7 +79,7 @@ final class RangeRankings {
                       return CompletableFuture.completedFuture(asOf(now, response));
                     });
               }
-              news.complete(false);
+              notified.complete(false);
               return CompletableFuture.completedFuture(response);
             });
   }

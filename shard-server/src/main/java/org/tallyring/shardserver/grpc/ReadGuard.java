@@ -25,9 +25,9 @@ final class ReadGuard {
   }
 
   /** Returns the result, or throws if the session is no longer known to be alive. */
-  <T> T checked(T answer) {
+  <T> T checked(T result) {
     check();
-    return answer;
+    return result;
   }
 
   void check() {

@@ -35,7 +35,7 @@ final class ScanEndpoint extends ScanServiceGrpc.ScanServiceImplBase {
           "plan: empty (expected: a column and a period)");
     }
     Context context = Context.current();
-    Calls.answer(
+    Calls.respond(
         call,
         namespaces
             .findWithMetric(request.getNamespace(), request.getPlan().getColumns(0).getMetric())

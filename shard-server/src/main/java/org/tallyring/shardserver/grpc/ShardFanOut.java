@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.WholeAnswers;
+import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
@@ -100,14 +100,14 @@ final class ShardFanOut {
   private final ShardRanges ranges;
   private final RangeOwners owners;
   private final PeerChannels peers;
-  private final WholeAnswers retries;
+  private final MovingRangeRetries retries;
 
   ShardFanOut(
       RangeTable table,
       ShardRanges ranges,
       RangeOwners owners,
       PeerChannels peers,
-      WholeAnswers retries) {
+      MovingRangeRetries retries) {
     this.table = table;
     this.ranges = ranges;
     this.owners = owners;
@@ -140,7 +140,7 @@ final class ShardFanOut {
   /** Reads the ranges wherever they are served. Omits those that have no responding owner. */
   <Q, R> CompletableFuture<Result<R>> read(Collection<Integer> rangeIds, Read<Q, R> read) {
     Run<Q, R> run = new Run<>(rangeIds, read);
-    return retries.ask(
+    return retries.run(
         run::attempt, result -> run.peerFailed || result.ranges.containsAll(rangeIds));
   }
 

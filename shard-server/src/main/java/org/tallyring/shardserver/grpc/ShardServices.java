@@ -20,7 +20,7 @@ import org.tallyring.access.AuthInterceptor;
 import org.tallyring.access.CallLimitInterceptor;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.proto.call.WholeAnswers;
+import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.shardserver.controller.Drains;
@@ -70,7 +70,7 @@ final class ShardServices implements AutoCloseable {
 
   private final List<BindableService> services;
 
-  private final AuthInterceptor gate;
+  private final AuthInterceptor auth;
 
   private final CallLimitInterceptor limit;
 
@@ -101,15 +101,15 @@ final class ShardServices implements AutoCloseable {
       ServerSecurity security,
       InFlightCalls calls) {
     this.shardId = shardId;
-    gate = new AuthInterceptor(security.gate());
+    auth = new AuthInterceptor(security.gate());
     limit = new CallLimitInterceptor(calls);
     NamespaceDirectory namespaces =
         new NamespaceDirectory(coordination.watch(), coordination.namespaces());
     RangeOwners owners = new RangeOwners(shardId, coordination.watch());
     ReadGuard guard = new ReadGuard(coordination::provenState);
 
-    WholeAnswers movingRangeRetries =
-        new WholeAnswers(
+    MovingRangeRetries movingRangeRetries =
+        new MovingRangeRetries(
             (task, delay) -> scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS));
     ShardFanOut fanOut = new ShardFanOut(table, ranges, owners, peers, movingRangeRetries);
     CountsReader counts = new CountsReader(fanOut, namespaces, guard, clock);
@@ -217,7 +217,7 @@ final class ShardServices implements AutoCloseable {
     builder
         .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
         .intercept(limit)
-        .intercept(gate)
+        .intercept(auth)
         .intercept(new ErrorInterceptor())
         .addService(health.getHealthService())
         .addService(ProtoReflectionServiceV1.newInstance());

@@ -425,7 +425,7 @@ public final class ShardRanges {
   }
 
   /** Signals changes in this shard's ranges. */
-  public ChangeNotifier news() {
+  public ChangeNotifier notifier() {
     return news;
   }
 

@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
 
@@ -96,11 +96,11 @@ final class AdminTest {
   void failsFastWithoutZooKeeper() {
     cluster.connection(FIRST).outliveLease();
 
-    refusal(
+    assertRejected(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NO_SESSION,
         () -> admin.listBookies(ListBookiesRequest.getDefaultInstance()));
-    refusal(
+    assertRejected(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NO_SESSION,
         () -> admin.drainShard(DrainShardRequest.newBuilder().setShardId(SECOND).build()));
@@ -115,7 +115,7 @@ final class AdminTest {
     // The cluster view does not include it yet.
     assertThat(get("shop")).isEqualTo(first);
 
-    refusal(
+    assertRejected(
         Code.ALREADY_EXISTS,
         ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
         () -> create(SHOP.toBuilder().setLatenessMillis(5).build()));
@@ -167,14 +167,16 @@ final class AdminTest {
     create(SHOP);
     delete("shop");
     for (String absent : List.of("shop", "never")) {
-      refusal(Code.NOT_FOUND, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND, () -> delete(absent));
-      refusal(Code.NOT_FOUND, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND, () -> get(absent));
-      refusal(
+      assertRejected(
+          Code.NOT_FOUND, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND, () -> delete(absent));
+      assertRejected(
+          Code.NOT_FOUND, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND, () -> get(absent));
+      assertRejected(
           Code.NOT_FOUND,
           ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND,
           () -> addMetric(absent, "sales"));
     }
-    refusal(
+    assertRejected(
         Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_NAMESPACE_PROTECTED,
         () -> delete("default"));
@@ -183,15 +185,15 @@ final class AdminTest {
 
   @Test
   void rejectsInvalidDefinitions() {
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_NAME,
         () -> create(NamespaceDefinition.getDefaultInstance()));
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_NAME,
         () -> create(SHOP.toBuilder().addMetrics(SHOP.getMetrics(0)).build()));
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
         () -> create(SHOP.toBuilder().setLatenessMillis(-1).build()));
@@ -199,12 +201,13 @@ final class AdminTest {
     for (int i = 0; i < 64; i++) {
       many.addMetrics(MetricDefinition.newBuilder().setName("metric-" + i));
     }
-    refusal(Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_SIZE, () -> create(many.build()));
-    refusal(
+    assertRejected(
+        Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_SIZE, () -> create(many.build()));
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_NAME,
         () -> addMetric("shop", "Bad Metric"));
-    refusal(Code.NOT_FOUND, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND, () -> get("shop"));
+    assertRejected(Code.NOT_FOUND, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND, () -> get("shop"));
   }
 
   private static MetricDefinition tenSeconds() {
@@ -243,7 +246,8 @@ final class AdminTest {
             () ->
                 admin.deleteSnapshot(
                     DeleteSnapshotRequest.newBuilder().setName("monday").build()))) {
-      Throwable failure = refusal(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, call::run);
+      Throwable failure =
+          assertRejected(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, call::run);
       assertThat(failure).hasMessageNotContaining("out of touch");
     }
   }
@@ -297,12 +301,15 @@ final class AdminTest {
 
   @Test
   void rejectsDrainingAnUnknownOrTheLastShard() {
-    refusal(Code.NOT_FOUND, ErrorReason.ERROR_REASON_SHARD_NOT_FOUND, () -> drain("shard-9"));
-    refusal(Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_NAME, () -> drain("no such/shard"));
+    assertRejected(
+        Code.NOT_FOUND, ErrorReason.ERROR_REASON_SHARD_NOT_FOUND, () -> drain("shard-9"));
+    assertRejected(
+        Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_NAME, () -> drain("no such/shard"));
     assertThat(cluster.coordination.assignment().value().getDrainsList()).isEmpty();
     drain(FIRST);
     cluster.tell();
-    refusal(Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_LAST_SHARD, () -> drain(SECOND));
+    assertRejected(
+        Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_LAST_SHARD, () -> drain(SECOND));
     assertThat(cluster.coordination.assignment().value().getDrainsList()).hasSize(1);
   }
 
@@ -320,7 +327,7 @@ final class AdminTest {
 
   @Test
   void forwardsRebalanceToTheController() {
-    refusal(
+    assertRejected(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,
         () -> admin.rebalance(RebalanceRequest.getDefaultInstance()));
@@ -344,7 +351,7 @@ final class AdminTest {
         .containsExactly("newer", "older");
     cluster.elect(SECOND);
     cluster.unplug(SECOND);
-    refusal(
+    assertRejected(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,
         () -> admin.rebalance(RebalanceRequest.getDefaultInstance()));

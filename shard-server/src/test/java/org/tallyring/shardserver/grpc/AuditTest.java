@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.NOW;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
@@ -150,8 +150,8 @@ final class AuditTest {
 
   @Test
   void rejectsUnknownRanges() {
-    refusal(Code.NOT_FOUND, ErrorReason.ERROR_REASON_RANGE_NOT_FOUND, () -> verify(4));
-    refusal(
+    assertRejected(Code.NOT_FOUND, ErrorReason.ERROR_REASON_RANGE_NOT_FOUND, () -> verify(4));
+    assertRejected(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_RANGE_NOT_FOUND,
         () -> log(ReadLogRequest.newBuilder().setRangeId(-1)));
@@ -201,7 +201,7 @@ final class AuditTest {
     assertThat(log(from(0, 1, 1).setLimit(1))).allMatch(each -> each.getOwner().equals(FIRST));
     assertThat(log(from(0, 1, 13))).isEmpty();
     assertThat(log(from(0, 9, 0))).isEmpty();
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_PARAMETER, () -> log(from(0, 1, -1)));
   }
 
@@ -238,7 +238,7 @@ final class AuditTest {
               changed.getSegmentsBuilder(0).setNumber(2);
               return changed.build();
             });
-    refusal(
+    assertRejected(
         Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_JOURNAL_NOT_KEPT,
         () -> log(ReadLogRequest.newBuilder().setRangeId(0).setCounted(true)));
@@ -255,7 +255,7 @@ final class AuditTest {
 
   @Test
   void rejectsReadingAnUnservedRange() {
-    refusal(
+    assertRejected(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
         () -> log(ReadLogRequest.newBuilder().setRangeId(UNOWNED)));

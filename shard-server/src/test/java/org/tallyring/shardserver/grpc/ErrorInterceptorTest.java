@@ -2,8 +2,8 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.tallyring.shardserver.grpc.Refusals.expect;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
+import static org.tallyring.shardserver.grpc.RpcAssertions.expect;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -56,7 +56,7 @@ final class ErrorInterceptorTest {
 
     @Override
     public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> call) {
-      Calls.answer(call, CompletableFuture.failedFuture(failure));
+      Calls.respond(call, CompletableFuture.failedFuture(failure));
     }
 
     @Override
@@ -90,53 +90,53 @@ final class ErrorInterceptorTest {
   }
 
   private Throwable endOfStream(RecordStreamRequest... requests) throws Exception {
-    StreamRecorder<RecordStreamResponse> answers = StreamRecorder.create();
+    StreamRecorder<RecordStreamResponse> responses = StreamRecorder.create();
     StreamObserver<RecordStreamRequest> stream =
-        CounterServiceGrpc.newStub(channel).recordStream(answers);
+        CounterServiceGrpc.newStub(channel).recordStream(responses);
     for (RecordStreamRequest request : requests) {
       stream.onNext(request);
     }
-    assertThat(answers.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
-    return answers.getError();
+    assertThat(responses.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    return responses.getError();
   }
 
-  private static void expectDefect(Throwable answer) {
-    expect(Code.INTERNAL, ErrorReason.ERROR_REASON_INTERNAL, answer);
-    assertThat(answer).hasMessageNotContaining("secret");
-    assertThat(Status.trailersFromThrowable(answer).toString()).doesNotContain("secret");
+  private static void assertInternalError(Throwable error) {
+    expect(Code.INTERNAL, ErrorReason.ERROR_REASON_INTERNAL, error);
+    assertThat(error).hasMessageNotContaining("secret");
+    assertThat(Status.trailersFromThrowable(error).toString()).doesNotContain("secret");
   }
 
   @Test
   void mapsUnexpectedExceptionsToInternalWithTheirMessage() throws Exception {
-    expectDefect(
-        refusal(
+    assertInternalError(
+        assertRejected(
             Code.INTERNAL,
             ErrorReason.ERROR_REASON_INTERNAL,
             () ->
                 CounterServiceGrpc.newBlockingStub(channel)
                     .record(RecordRequest.getDefaultInstance())));
-    expectDefect(
-        refusal(
+    assertInternalError(
+        assertRejected(
             Code.INTERNAL,
             ErrorReason.ERROR_REASON_INTERNAL,
             () ->
                 CounterServiceGrpc.newBlockingStub(channel)
                     .getCounts(GetCountsRequest.getDefaultInstance())));
-    expectDefect(endOfStream(RecordStreamRequest.getDefaultInstance()));
+    assertInternalError(endOfStream(RecordStreamRequest.getDefaultInstance()));
     failAtStart = true;
-    expectDefect(endOfStream());
+    assertInternalError(endOfStream());
   }
 
   @Test
   void deliversNoMessagesAfterAHandlerFails() throws Exception {
     RecordStreamRequest request = RecordStreamRequest.getDefaultInstance();
-    StreamRecorder<RecordStreamResponse> answers = StreamRecorder.create();
+    StreamRecorder<RecordStreamResponse> responses = StreamRecorder.create();
     StreamObserver<RecordStreamRequest> stream =
-        CounterServiceGrpc.newStub(channel).recordStream(answers);
+        CounterServiceGrpc.newStub(channel).recordStream(responses);
     stream.onNext(request);
     stream.onNext(request);
 
-    assertThat(answers.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(responses.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
     assertThat(messages).isEqualTo(1);
   }
 
@@ -145,8 +145,8 @@ final class ErrorInterceptorTest {
     failure = Errors.invalid(ErrorReason.ERROR_REASON_BAD_K, "k", "k: 0 (expected: 1..1000)");
     for (int i = 0; i < 2; i++) {
       boolean thrown = i == 0;
-      Throwable answer =
-          refusal(
+      Throwable error =
+          assertRejected(
               Code.INVALID_ARGUMENT,
               ErrorReason.ERROR_REASON_BAD_K,
               () -> {
@@ -158,7 +158,7 @@ final class ErrorInterceptorTest {
                       .getCounts(GetCountsRequest.getDefaultInstance());
                 }
               });
-      assertThat(answer).hasMessageContaining("k: 0 (expected: 1..1000)");
+      assertThat(error).hasMessageContaining("k: 0 (expected: 1..1000)");
     }
   }
 
@@ -189,7 +189,7 @@ final class ErrorInterceptorTest {
   @Test
   void rejectsAMessageOver4MiBBeforeTheHandler() throws Exception {
     ByteString large = ByteString.copyFrom(new byte[ErrorInterceptor.MAX_MESSAGE_BYTES + 1]);
-    refusal(
+    assertRejected(
         Code.RESOURCE_EXHAUSTED,
         ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
         () ->

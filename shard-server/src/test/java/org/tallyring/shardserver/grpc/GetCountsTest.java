@@ -3,7 +3,7 @@ package org.tallyring.shardserver.grpc;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.NOW;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
@@ -218,7 +218,7 @@ final class GetCountsTest {
           @Override
           public void getSourcePositions(
               GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> call) {
-            Calls.answer(
+            Calls.respond(
                 call,
                 released
                     .thenApply(
@@ -233,7 +233,7 @@ final class GetCountsTest {
           @Override
           public void getMetricStats(
               GetMetricStatsRequest request, StreamObserver<GetMetricStatsResponse> call) {
-            Calls.answer(
+            Calls.respond(
                 call,
                 released
                     .thenApply(
@@ -254,7 +254,7 @@ final class GetCountsTest {
     assertThat(response.getLabel().getRangesIncluded()).isEqualTo(2);
 
     Throwable failure =
-        refusal(
+        assertRejected(
             Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_INCOMPLETE,
             () -> counters.getCounts(request.setRequireComplete(true).build()));
@@ -263,13 +263,13 @@ final class GetCountsTest {
 
   @Test
   void aResultWithoutAnyRangeIsAnError() {
-    refusal(
+    assertRejected(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
         () -> counters.getCounts(request(Window.WINDOW_ALL, key(UNOWNED)).build()));
 
     IntStream.range(0, UNOWNED).forEach(cluster::abandon);
-    refusal(
+    assertRejected(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_INCOMPLETE,
         () ->
@@ -304,7 +304,7 @@ final class GetCountsTest {
     for (Runnable end : ends) {
       end.run();
       Throwable failure =
-          refusal(
+          assertRejected(
               Code.UNAVAILABLE,
               ErrorReason.ERROR_REASON_NO_SESSION,
               () -> counters.getCounts(request(Window.WINDOW_ALL, key(0)).build()));
@@ -322,7 +322,7 @@ final class GetCountsTest {
         .range(FIRST, 0)
         .read(engine -> Uninterruptibles.awaitUninterruptibly(untilTheLeaseHasEnded, 20, SECONDS));
     CounterServiceFutureStub calls = CounterServiceGrpc.newFutureStub(cluster.channel(FIRST));
-    List<Future<?>> answers =
+    List<Future<?>> responses =
         List.of(
             calls.getCounts(request(Window.WINDOW_ALL, key(0)).build()),
             calls.getSeries(
@@ -336,32 +336,33 @@ final class GetCountsTest {
     cluster.connection(FIRST).outliveLease();
     untilTheLeaseHasEnded.countDown();
 
-    for (Future<?> answer : answers) {
-      refusal(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, () -> answer.get(20, SECONDS));
+    for (Future<?> response : responses) {
+      assertRejected(
+          Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, () -> response.get(20, SECONDS));
     }
   }
 
   @Test
   void rejectsInvalidRequests() {
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_SIZE,
         () -> counters.getCounts(request(Window.WINDOW_ALL).build()));
     Throwable badKey =
-        refusal(
+        assertRejected(
             Code.INVALID_ARGUMENT,
             ErrorReason.ERROR_REASON_BAD_KEY,
             () -> counters.getCounts(request(Window.WINDOW_ALL, key(0), ByteString.EMPTY).build()));
     assertThat(badKey).hasMessageContaining("keys[1]");
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_WINDOW,
         () -> counters.getCounts(request(Window.WINDOW_UNSPECIFIED, key(0)).build()));
-    refusal(
+    assertRejected(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
         () -> counters.getCounts(request(Window.WINDOW_ALL, key(0)).setMetric("absent").build()));
-    refusal(
+    assertRejected(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND,
         () ->

@@ -2,7 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.key;
 
@@ -121,7 +121,7 @@ final class NamespaceLimitsTest {
                 .watchEvents(request, StreamRecorder.create()));
     await().until(() -> use().getWatchers() == 1);
 
-    refusal(
+    assertRejected(
         Code.RESOURCE_EXHAUSTED,
         ErrorReason.ERROR_REASON_NAMESPACE_BUSY,
         () -> admin.watchEvents(request).next());
@@ -133,21 +133,21 @@ final class NamespaceLimitsTest {
   void rejectsInvalidLimits() {
     for (long wrong : List.of(0L, -1L, Long.MAX_VALUE)) {
       assertThat(
-              refusal(
+              assertRejected(
                   Code.INVALID_ARGUMENT,
                   ErrorReason.ERROR_REASON_BAD_PARAMETER,
                   () -> limit(NamespaceLimits.newBuilder().setMaxKeys(wrong))))
           .hasMessageContaining("max_keys: " + wrong + " (expected: 1..");
     }
     assertThat(
-            refusal(
+            assertRejected(
                 Code.INVALID_ARGUMENT,
                 ErrorReason.ERROR_REASON_BAD_PARAMETER,
                 () ->
                     admin.setNamespaceLimits(
                         SetNamespaceLimitsRequest.newBuilder().addRemoved("max_speed").build())))
         .hasMessageContaining("removed: max_speed (expected: max_rate, max_keys, ");
-    refusal(
+    assertRejected(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND,
         () ->

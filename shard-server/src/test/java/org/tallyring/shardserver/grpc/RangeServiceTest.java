@@ -4,7 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.key;
 
@@ -132,11 +132,11 @@ final class RangeServiceTest {
         RecordRequest.newBuilder()
             .addIncrements(Increment.newBuilder().setKey(key(0)).setMetric("clicks"))
             .build();
-    refusal(
+    assertRejected(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_IN_DOUBT,
         () -> CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(lost));
-    await("the next tenure, which has no epoch yet")
+    await("the next ownership term, which has no epoch yet")
         .until(() -> cluster.range(FIRST, 0).epoch() == 0);
 
     assertThat(ranges.collectTopK(CollectTopKRequest.getDefaultInstance()).getRangesList())
@@ -159,15 +159,15 @@ final class RangeServiceTest {
 
   @Test
   void longPollReturnsOnAChange() throws Exception {
-    CollectTopKRequest.Builder patient = CollectTopKRequest.newBuilder().setPatienceMillis(10_000);
-    CollectTopKResponse first = ranges.collectTopK(patient.build());
+    CollectTopKRequest.Builder longPoll = CollectTopKRequest.newBuilder().setPatienceMillis(10_000);
+    CollectTopKResponse first = ranges.collectTopK(longPoll.build());
     assertThat(rankings(first)).as("nothing is known, so there is no waiting").isNotEmpty();
-    first.getRangesList().forEach(range -> patient.addKnown(range.getVersion()));
-    RangeServiceFutureStub asker = RangeServiceGrpc.newFutureStub(cluster.channel(FIRST));
+    first.getRangesList().forEach(range -> longPoll.addKnown(range.getVersion()));
+    RangeServiceFutureStub async = RangeServiceGrpc.newFutureStub(cluster.channel(FIRST));
     // A recent write may still trigger a notification, so one poll may return early.
-    asker.collectTopK(patient.build()).get(5, SECONDS);
-    Future<CollectTopKResponse> answer = asker.collectTopK(patient.build());
-    assertThat(answer.isDone()).isFalse();
+    async.collectTopK(longPoll.build()).get(5, SECONDS);
+    Future<CollectTopKResponse> response = async.collectTopK(longPoll.build());
+    assertThat(response.isDone()).isFalse();
 
     CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST))
         .record(
@@ -176,18 +176,18 @@ final class RangeServiceTest {
                     Increment.newBuilder().setKey(key("default", 0, 1)).setMetric("clicks"))
                 .build());
 
-    assertThat(answer.get(5, SECONDS).getRangesCount()).isEqualTo(2);
+    assertThat(response.get(5, SECONDS).getRangesCount()).isEqualTo(2);
   }
 
   @Test
   void longPollSeesChangesAfterAnIdlePeriod() {
-    CollectTopKRequest.Builder patient = CollectTopKRequest.newBuilder().setPatienceMillis(300);
+    CollectTopKRequest.Builder longPoll = CollectTopKRequest.newBuilder().setPatienceMillis(300);
     ranges
-        .collectTopK(patient.build())
+        .collectTopK(longPoll.build())
         .getRangesList()
-        .forEach(range -> patient.addKnown(range.getVersion()));
-    for (int question = 0; question < 3; question++) {
-      assertThat(rankings(ranges.collectTopK(patient.build()))).isEmpty();
+        .forEach(range -> longPoll.addKnown(range.getVersion()));
+    for (int poll = 0; poll < 3; poll++) {
+      assertThat(rankings(ranges.collectTopK(longPoll.build()))).isEmpty();
     }
 
     CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST))
@@ -203,21 +203,23 @@ final class RangeServiceTest {
     await()
         .pollDelay(Duration.ofMillis(300))
         .untilAsserted(
-            () -> assertThat(rankings(ranges.collectTopK(patient.build()))).isNotEmpty());
+            () -> assertThat(rankings(ranges.collectTopK(longPoll.build()))).isNotEmpty());
   }
 
   @Test
   void rankingsCarryTheirBuildTime() {
-    assertThat(momentsOfRankings()).containsOnly(ShardCluster.NOW);
+    assertThat(publicationTimes()).containsOnly(ShardCluster.NOW);
 
     cluster.pass(Duration.ofMillis(199));
-    assertThat(momentsOfRankings()).as("not made anew").containsOnly(ShardCluster.NOW);
+    assertThat(publicationTimes()).as("not rebuilt").containsOnly(ShardCluster.NOW);
 
     cluster.pass(Duration.ofMillis(1));
-    assertThat(momentsOfRankings()).as("found the same").containsOnly(ShardCluster.NOW + 200);
+    assertThat(publicationTimes())
+        .as("rebuilt without changes")
+        .containsOnly(ShardCluster.NOW + 200);
   }
 
-  private List<Long> momentsOfRankings() {
+  private List<Long> publicationTimes() {
     return ranges.collectTopK(CollectTopKRequest.getDefaultInstance()).getRangesList().stream()
         .map(CollectedRange::getPublishedAtMillis)
         .toList();
@@ -236,18 +238,18 @@ final class RangeServiceTest {
                         .setMetric("clicks")
                         .setEventTimeMillis(nextHour))
                 .build());
-    CollectTopKRequest.Builder patient = CollectTopKRequest.newBuilder().setPatienceMillis(250);
+    CollectTopKRequest.Builder longPoll = CollectTopKRequest.newBuilder().setPatienceMillis(250);
     ranges
-        .collectTopK(patient.build())
+        .collectTopK(longPoll.build())
         .getRangesList()
-        .forEach(range -> patient.addKnown(range.getVersion()));
-    for (int question = 0; question < 2; question++) {
-      assertThat(rankings(ranges.collectTopK(patient.build()))).isEmpty();
+        .forEach(range -> longPoll.addKnown(range.getVersion()));
+    for (int poll = 0; poll < 2; poll++) {
+      assertThat(rankings(ranges.collectTopK(longPoll.build()))).isEmpty();
     }
 
     cluster.pass(Duration.ofSeconds(1));
 
-    assertThat(rankings(ranges.collectTopK(patient.build())))
+    assertThat(rankings(ranges.collectTopK(longPoll.build())))
         .extracting(RangeRanking::getStartMillis)
         .containsExactly(nextHour);
   }
@@ -287,21 +289,21 @@ final class RangeServiceTest {
 
   @Test
   void rejectsInvalidQueries() {
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
         () -> scans.scan(topK(1).build()));
     ScanRequest.Builder unknownBucket = topK(1, "clicks");
     unknownBucket.getPlanBuilder().getPeriodBuilder().getAddedBuilder(0).setBucketValue(99);
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_WINDOW,
         () -> scans.scan(unknownBucket.build()));
-    refusal(
+    assertRejected(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
         () -> scans.scan(topK(1, "absent").build()));
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_SIZE,
         () -> ranges.queryCounts(QueryCountsRequest.getDefaultInstance()));
@@ -367,7 +369,7 @@ final class RangeServiceTest {
         .addConditionsBuilder()
         .setColumn(1)
         .setFilter(FilterText.parse("hot<1").get(0));
-    refusal(
+    assertRejected(
         Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_BAD_STRATEGY,
         () -> scans.scan(request.build()));
@@ -471,15 +473,16 @@ final class RangeServiceTest {
         .range(FIRST, 0)
         .read(engine -> Uninterruptibles.awaitUninterruptibly(untilTheLeaseHasEnded, 20, SECONDS));
     RangeServiceFutureStub calls = RangeServiceGrpc.newFutureStub(cluster.channel(FIRST));
-    List<Future<?>> answers =
+    List<Future<?>> responses =
         List.of(
             calls.collectTopK(CollectTopKRequest.getDefaultInstance()),
             ScanServiceGrpc.newFutureStub(cluster.channel(FIRST)).scan(topK(1, "clicks").build()));
     cluster.connection(FIRST).outliveLease();
     untilTheLeaseHasEnded.countDown();
 
-    for (Future<?> answer : answers) {
-      refusal(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, () -> answer.get(20, SECONDS));
+    for (Future<?> response : responses) {
+      assertRejected(
+          Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, () -> response.get(20, SECONDS));
     }
   }
 
@@ -491,7 +494,7 @@ final class RangeServiceTest {
             () -> ranges.queryCounts(QueryCountsRequest.getDefaultInstance()),
             () -> ranges.querySeries(QuerySeriesRequest.getDefaultInstance()));
     for (ThrowingCallable read : reads) {
-      refusal(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, read);
+      assertRejected(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, read);
     }
   }
 }

@@ -1,8 +1,8 @@
 package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.grpc.Refusals.expect;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
+import static org.tallyring.shardserver.grpc.RpcAssertions.expect;
 
 import io.grpc.Status.Code;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +22,7 @@ final class ReadGuardTest {
     guard.check();
     connection.outliveLease();
     Throwable refused =
-        refusal(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, guard::check);
+        assertRejected(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, guard::check);
     assertThat(Errors.retryDelayOf(refused)).isPresent();
 
     connection.proveSession();
@@ -34,13 +34,13 @@ final class ReadGuardTest {
   void rejectsAResultAfterLeaseExpiry() {
     CompletableFuture<Integer> read = new CompletableFuture<>();
     guard.check();
-    CompletableFuture<Integer> answer = read.thenApply(guard::checked);
+    CompletableFuture<Integer> result = read.thenApply(guard::checked);
     connection.outliveLease();
     read.complete(5);
 
     expect(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NO_SESSION,
-        answer.handle((given, failure) -> failure).join());
+        result.handle((given, failure) -> failure).join());
   }
 }

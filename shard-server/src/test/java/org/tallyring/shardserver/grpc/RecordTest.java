@@ -2,7 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
 import static org.tallyring.shardserver.grpc.ShardCluster.UNOWNED;
@@ -157,7 +157,7 @@ final class RecordTest {
   @Test
   void reportsAnInvalidIncrementByIndexAndRecordsNothing() throws Exception {
     Throwable failure =
-        refusal(
+        assertRejected(
             Code.INVALID_ARGUMENT,
             ErrorReason.ERROR_REASON_BAD_DELTA,
             () ->
@@ -179,7 +179,7 @@ final class RecordTest {
     Increment largest = increment(key(2)).toBuilder().setDelta(Long.MAX_VALUE).build();
     counters.record(request(ByteString.EMPTY, largest));
     Throwable failure =
-        refusal(
+        assertRejected(
             Code.OUT_OF_RANGE,
             ErrorReason.ERROR_REASON_COUNT_OVERFLOW,
             () -> counters.record(request(ByteString.EMPTY, increment(key(0)), increment(key(2)))));
@@ -188,22 +188,22 @@ final class RecordTest {
 
   @Test
   void rejectsInvalidRequests() {
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_SIZE,
         () -> counters.record(RecordRequest.getDefaultInstance()));
-    refusal(
+    assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_SESSION,
         () -> counters.record(request(ByteString.copyFromUtf8("short"), increment(key(0)))));
-    refusal(
+    assertRejected(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
         () ->
             counters.record(
                 request(
                     ByteString.EMPTY, increment(key(0)).toBuilder().setMetric("absent").build())));
-    refusal(
+    assertRejected(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND,
         () ->
@@ -298,7 +298,7 @@ final class RecordTest {
     for (boolean repeated : List.of(false, true)) {
       RecordSummary summary =
           summaryOf(
-              refusal(
+              assertRejected(
                   Code.ALREADY_EXISTS,
                   ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT,
                   () -> counters.record(request)));
@@ -394,7 +394,7 @@ final class RecordTest {
       increments[i] = event(key(2), "known", 1 + i);
     }
     Throwable failure =
-        refusal(
+        assertRejected(
             Code.ALREADY_EXISTS,
             ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT,
             () -> counters.record(request(ByteString.EMPTY, increments)));
@@ -430,7 +430,7 @@ final class RecordTest {
   void rejectsATimestampInSecondsUnlessExplicitlyAllowed() {
     Increment seconds = increment(key(0)).toBuilder().setEventTimeMillis(1_709_209_800).build();
     Throwable failure =
-        refusal(
+        assertRejected(
             Code.INVALID_ARGUMENT,
             ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
             () -> counters.record(request(ByteString.EMPTY, increment(key(1)), seconds)));

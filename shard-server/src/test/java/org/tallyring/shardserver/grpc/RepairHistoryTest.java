@@ -2,7 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.tallyring.shardserver.grpc.Refusals.refusal;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.NOW;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
@@ -92,7 +92,7 @@ final class RepairHistoryTest {
             .build();
 
     assertThat(repair()).containsExactly(ids);
-    refusal(
+    assertRejected(
         Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED, () -> repair(file));
 
     cluster.upgrade();

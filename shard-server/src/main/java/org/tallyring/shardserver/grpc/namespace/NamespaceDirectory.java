@@ -55,7 +55,7 @@ public final class NamespaceDirectory {
     if (seen != null && metricsOf(seen).containsAll(metrics)) {
       return CompletableFuture.completedFuture(seen);
     }
-    return Calls.reaching(store.read(wanted))
+    return Calls.mapStoreFailure(store.read(wanted))
         .thenApply(
             stored -> {
               if (stored.version() == Versioned.ABSENT) {
@@ -72,7 +72,7 @@ public final class NamespaceDirectory {
       return CompletableFuture.failedFuture(
           Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation));
     }
-    return Calls.reaching(store.read(name))
+    return Calls.mapStoreFailure(store.read(name))
         .thenApply(
             stored -> {
               if (stored.version() == Versioned.ABSENT) {

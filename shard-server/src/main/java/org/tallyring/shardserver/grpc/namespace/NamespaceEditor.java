@@ -60,7 +60,7 @@ public final class NamespaceEditor {
     wanted.getWebhooksList().forEach(webhook -> WebhookChecks.checkRules(webhook, wanted));
     LimitChecks.checkMetricLimit(definition.build());
     formats.check(NamespaceDefinition.getDefaultInstance(), definition.build());
-    return Calls.reaching(store.compareAndSet(Versioned.ABSENT, definition.build()))
+    return Calls.mapStoreFailure(store.compareAndSet(Versioned.ABSENT, definition.build()))
         .thenApply(Versioned::value)
         .exceptionallyCompose(
             failure ->
@@ -81,7 +81,7 @@ public final class NamespaceEditor {
 
   private CompletableFuture<NamespaceDefinition> existing(
       NamespaceDefinition wanted, NamespaceDefinition completed) {
-    return Calls.reaching(store.read(wanted.getName()))
+    return Calls.mapStoreFailure(store.read(wanted.getName()))
         .thenCompose(
             stored -> {
               if (stored.version() == Versioned.ABSENT) {
@@ -182,13 +182,13 @@ public final class NamespaceEditor {
           ErrorReason.ERROR_REASON_NAMESPACE_PROTECTED,
           "namespace " + name + " is built in and cannot be deleted");
     }
-    return Calls.reaching(store.read(name))
+    return Calls.mapStoreFailure(store.read(name))
         .thenCompose(
             stored -> {
               if (stored.version() == Versioned.ABSENT) {
                 throw NamespaceDirectory.namespaceNotFound(name);
               }
-              return Calls.reaching(store.delete(stored));
+              return Calls.mapStoreFailure(store.delete(stored));
             })
         .exceptionallyCompose(
             failure ->
@@ -354,7 +354,7 @@ public final class NamespaceEditor {
    */
   CompletableFuture<NamespaceDefinition> change(
       String name, UnaryOperator<NamespaceDefinition> change) {
-    return Calls.reaching(store.read(name))
+    return Calls.mapStoreFailure(store.read(name))
         .thenCompose(
             stored -> {
               if (stored.version() == Versioned.ABSENT) {
@@ -367,7 +367,7 @@ public final class NamespaceEditor {
               formats.check(stored.value(), changed);
               NamespaceDefinition next =
                   changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();
-              return Calls.reaching(store.compareAndSet(stored.version(), next))
+              return Calls.mapStoreFailure(store.compareAndSet(stored.version(), next))
                   .thenApply(Versioned::value);
             })
         .exceptionallyCompose(

@@ -64,7 +64,7 @@ public final class WebhookEditor {
               return changed.build();
             })
         .thenCombine(
-            Calls.reaching(deliveries.signingKey()),
+            Calls.mapStoreFailure(deliveries.signingKey()),
             (stored, key) ->
                 SetWebhookResponse.newBuilder()
                     .setNamespace(stored)
@@ -99,7 +99,7 @@ public final class WebhookEditor {
     return directory
         .find(namespace, List.of())
         .thenCombine(
-            Calls.reaching(deliveries.all()),
+            Calls.mapStoreFailure(deliveries.all()),
             (found, ranges) -> {
               ListWebhooksResponse.Builder response = ListWebhooksResponse.newBuilder();
               for (Webhook webhook : found.getWebhooksList()) {

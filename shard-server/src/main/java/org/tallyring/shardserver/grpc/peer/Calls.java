@@ -29,7 +29,7 @@ public final class Calls {
   private Calls() {}
 
   /** Completes a unary call with the future's result or failure. */
-  public static <T> void answer(StreamObserver<T> call, CompletableFuture<T> result) {
+  public static <T> void respond(StreamObserver<T> call, CompletableFuture<T> result) {
     result.whenComplete(
         (response, failure) -> {
           if (failure != null) {
@@ -61,8 +61,8 @@ public final class Calls {
   }
 
   /** Maps a coordination failure of the future to a retryable UNAVAILABLE error. */
-  public static <T> CompletableFuture<T> reaching(CompletableFuture<T> answer) {
-    return answer.exceptionallyCompose(
+  public static <T> CompletableFuture<T> mapStoreFailure(CompletableFuture<T> result) {
+    return result.exceptionallyCompose(
         thrown -> {
           Throwable failure = Errors.unwrap(thrown);
           if (!(failure instanceof CoordinationException)) {

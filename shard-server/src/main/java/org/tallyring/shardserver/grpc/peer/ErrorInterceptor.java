@@ -99,8 +99,8 @@ public final class ErrorInterceptor implements ServerInterceptor {
     } else if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       log.error("{} failed", call.getMethodDescriptor().getFullMethodName(), failure);
     }
-    StatusRuntimeException answer = StatusProto.toStatusRuntimeException(Errors.toProto(failure));
-    Metadata trailers = answer.getTrailers();
-    call.close(answer.getStatus(), trailers == null ? new Metadata() : trailers);
+    StatusRuntimeException error = StatusProto.toStatusRuntimeException(Errors.toProto(failure));
+    Metadata trailers = error.getTrailers();
+    call.close(error.getStatus(), trailers == null ? new Metadata() : trailers);
   }
 }

@@ -22,13 +22,13 @@ public final class HandOffCalls {
   private HandOffCalls() {}
 
   /** Hands off a local range to the calling shard. */
-  public static void answer(
+  public static void respond(
       ShardRanges ranges, HandOffRangeRequest request, StreamObserver<HandOffRangeResponse> call) {
     int rangeId = request.getRangeId();
     if (rangeId < 0 || rangeId >= ranges.rangeCount()) {
       throw RangeOwners.noSuchRange(rangeId, ranges.rangeCount());
     }
-    Calls.answer(
+    Calls.respond(
         call,
         ranges
             .handOff(rangeId, request.getEpoch(), request.getTo())

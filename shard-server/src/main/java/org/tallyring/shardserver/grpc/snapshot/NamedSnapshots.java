@@ -83,9 +83,9 @@ public final class NamedSnapshots {
   /** The records of all snapshots, complete or not. */
   List<NamedSnapshot> all() {
     List<CompletableFuture<Versioned<NamedSnapshot>>> reads =
-        Calls.reaching(store.names()).join().stream().map(store::read).toList();
+        Calls.mapStoreFailure(store.names()).join().stream().map(store::read).toList();
     return reads.stream()
-        .map(read -> Calls.reaching(read).join())
+        .map(read -> Calls.mapStoreFailure(read).join())
         .filter(stored -> stored.version() != Versioned.ABSENT)
         .map(Versioned::value)
         .toList();
@@ -107,7 +107,7 @@ public final class NamedSnapshots {
     SnapshotReference reference = SnapshotReference.parse(text);
     checkName(reference.name());
     String namespace = reference.namespace();
-    return Calls.reaching(store.names()).join().stream()
+    return Calls.mapStoreFailure(store.names()).join().stream()
         .filter(key -> SnapshotReference.parse(key).name().equals(reference.name()))
         .map(this::read)
         .filter(stored -> stored.version() != Versioned.ABSENT)
@@ -137,7 +137,7 @@ public final class NamedSnapshots {
   }
 
   private Versioned<NamedSnapshot> read(String key) {
-    return Calls.reaching(store.read(key)).join();
+    return Calls.mapStoreFailure(store.read(key)).join();
   }
 
   private static String namespaceOf(Versioned<NamedSnapshot> stored) {
@@ -236,7 +236,7 @@ public final class NamedSnapshots {
 
   private static boolean succeeds(CompletableFuture<?> change, BooleanSupplier applied) {
     try {
-      Calls.reaching(change).join();
+      Calls.mapStoreFailure(change).join();
       return true;
     } catch (CompletionException e) {
       if (applied.getAsBoolean()) {

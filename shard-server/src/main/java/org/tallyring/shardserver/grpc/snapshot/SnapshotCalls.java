@@ -51,7 +51,7 @@ public final class SnapshotCalls {
   }
 
   public void list(StreamObserver<ListSnapshotsResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         CompletableFuture.supplyAsync(
             () -> ListSnapshotsResponse.newBuilder().addAllSnapshots(snapshots.list()).build(),
@@ -59,7 +59,7 @@ public final class SnapshotCalls {
   }
 
   public void delete(DeleteSnapshotRequest request, StreamObserver<DeleteSnapshotResponse> call) {
-    Calls.answer(
+    Calls.respond(
         call,
         CompletableFuture.supplyAsync(
             () -> {

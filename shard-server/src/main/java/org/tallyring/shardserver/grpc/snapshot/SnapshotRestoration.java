@@ -86,7 +86,7 @@ public final class SnapshotRestoration {
     if (violation != null) {
       throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
     }
-    Versioned<NamespaceDefinition> stored = Calls.reaching(namespaces.read(name)).join();
+    Versioned<NamespaceDefinition> stored = Calls.mapStoreFailure(namespaces.read(name)).join();
     NamespaceDefinition wanted = wanted(snapshot.getNamespace(), name, stored);
     formats.check(NamespaceDefinition.getDefaultInstance(), wanted);
     long keys;
@@ -220,7 +220,7 @@ public final class SnapshotRestoration {
 
   /** Points the namespace name to the new uid. */
   private void change(Versioned<NamespaceDefinition> stored, NamespaceDefinition wanted) {
-    Calls.reaching(
+    Calls.mapStoreFailure(
             namespaces
                 .compareAndSet(stored.version(), wanted)
                 .exceptionallyCompose(

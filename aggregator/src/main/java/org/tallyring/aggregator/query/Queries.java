@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.query;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -8,7 +8,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.tallyring.aggregator.cache.AnswerCache;
+import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
@@ -64,7 +64,7 @@ public final class Queries {
       OpenRankings rankings,
       ShardCalls calls,
       ClusterScans scans,
-      AnswerCache cache,
+      ScanCache cache,
       QueryMetrics metrics) {
     this.clock = clock;
     this.namespaces = namespaces;
@@ -93,7 +93,7 @@ public final class Queries {
             .whenComplete(
                 (response, failure) -> {
                   if (measured && failure == null) {
-                    sample.answered(response.getLabel());
+                    sample.succeeded(response.getLabel());
                   } else if (measured) {
                     sample.failed(Status.fromThrowable(failure).getCode());
                   }
@@ -140,7 +140,7 @@ public final class Queries {
 
   private CompletableFuture<QueryPlan> plan(QueryRequest request) {
     RequestChecks.check(request);
-    if (!collected.picture().isKnown()) {
+    if (!collected.topology().isKnown()) {
       throw ShardCalls.noShard();
     }
     return namespaces
@@ -178,7 +178,7 @@ public final class Queries {
                         CounterServiceGrpc.getGetCountsMethod(),
                         lookup,
                         LOOKUP_TIMEOUT,
-                        ShardCalls.Repeat.SAFE)
+                        ShardCalls.Retry.SAFE)
                     .thenApply(counts -> DirectLookups.result(request, counts)))
         .or(
             () ->
@@ -190,7 +190,7 @@ public final class Queries {
                                     CounterServiceGrpc.getGetSeriesMethod(),
                                     lookup,
                                     LOOKUP_TIMEOUT,
-                                    ShardCalls.Repeat.SAFE)
+                                    ShardCalls.Retry.SAFE)
                                 .thenApply(series -> DirectLookups.result(request, series))));
   }
 
@@ -216,7 +216,7 @@ public final class Queries {
             time -> {
               sample.of(time.state());
               return openWindows
-                  .answer(plan, time)
+                  .result(plan, time)
                   .map(CompletableFuture::completedFuture)
                   .orElseGet(() -> run.result(time));
             })

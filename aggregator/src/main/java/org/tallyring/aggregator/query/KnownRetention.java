@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.query;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;

@@ -1,8 +1,8 @@
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.query;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.cache.AnswerCache;
+import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.proto.internal.v1.ScanRequest;
@@ -30,17 +30,17 @@ final class CachedScans {
   private static final long SETTLING_MILLIS = 5_000;
 
   private final ClusterScans scans;
-  private final AnswerCache cache;
+  private final ScanCache cache;
   private final CollectedRankings collected;
 
-  CachedScans(ClusterScans scans, AnswerCache cache, CollectedRankings collected) {
+  CachedScans(ClusterScans scans, ScanCache cache, CollectedRankings collected) {
     this.scans = scans;
     this.cache = cache;
     this.collected = collected;
   }
 
   int rangeCount() {
-    return collected.picture().rangeCount();
+    return collected.topology().rangeCount();
   }
 
   /**
@@ -85,7 +85,7 @@ final class CachedScans {
     CompletableFuture<ClusterScans.Result> result =
         cached
             ? cache.get(
-                new AnswerCache.Key(
+                new ScanCache.Key(
                     namespace.getUid(),
                     namespace.getRevision(),
                     built.toByteString(),

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  * Retries a query while its response lacks ranges that are moving between shards. Such a range is
  * unavailable for about 100 ms, which callers should not notice. Thread-safe and non-blocking.
  */
-public final class WholeAnswers {
+public final class MovingRangeRetries {
 
   /** The delay before the first retry. It doubles with each retry, to limit the extra load. */
   private static final Duration FIRST_DELAY = Duration.ofMillis(25);
@@ -30,7 +30,7 @@ public final class WholeAnswers {
    *
    * @param schedule runs a task after a delay
    */
-  public WholeAnswers(BiConsumer<Runnable, Duration> schedule) {
+  public MovingRangeRetries(BiConsumer<Runnable, Duration> schedule) {
     this.schedule = schedule;
   }
 
@@ -40,7 +40,7 @@ public final class WholeAnswers {
    * @param query makes one attempt
    * @param isComplete tests whether a response needs no retry
    */
-  public <T> CompletableFuture<T> ask(
+  public <T> CompletableFuture<T> run(
       Supplier<CompletableFuture<T>> query, Predicate<T> isComplete) {
     return attempt(query, isComplete, System.nanoTime(), 0);
   }

@@ -3,6 +3,6 @@
  * the shards, and adds response metadata.
  */
 @NullMarked
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.query;
 
 import org.jspecify.annotations.NullMarked;

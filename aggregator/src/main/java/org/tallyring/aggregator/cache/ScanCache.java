@@ -26,7 +26,7 @@ import org.tallyring.aggregator.collect.ClusterScans;
  * of the key, so an outdated result is never looked up again. They are read before the scan, so a
  * concurrent correction costs an extra scan but is never missed.
  */
-public final class AnswerCache {
+public final class ScanCache {
 
   /** How long a result with missing ranges is cached, at most. */
   private static final Duration INCOMPLETE_LIFETIME = Duration.ofSeconds(1);
@@ -64,7 +64,7 @@ public final class AnswerCache {
   private final Counter misses;
 
   /** Creates a cache whose entries expire by {@code ticker}, a monotonic nanosecond clock. */
-  public AnswerCache(Ticker ticker, MeterRegistry registry) {
+  public ScanCache(Ticker ticker, MeterRegistry registry) {
     results =
         Caffeine.newBuilder()
             .ticker(ticker)

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.query;
 
 import io.grpc.Status;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -42,7 +42,7 @@ public final class QueryMetrics {
       kind = state.name().toLowerCase(Locale.ROOT);
     }
 
-    void answered(AnswerLabel label) {
+    void succeeded(AnswerLabel label) {
       end(label.getRangesIncluded() < label.getRangesTotal() ? "incomplete" : "ok");
     }
 

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.query;
 
 import io.grpc.Status;
 import java.time.Duration;
@@ -49,7 +49,7 @@ public final class QueryWatches {
   public interface Watcher {
 
     /** Receives the current result, which may equal the previous one. */
-    void answered(QueryResponse result);
+    void onResult(QueryResponse result);
 
     /** Reports that the latest run of the query failed. */
     void failed(Throwable failure);
@@ -158,7 +158,7 @@ public final class QueryWatches {
           next = watchers.iterator();
         }
         if (next.hasNext()) {
-          next.next().answered(result);
+          next.next().onResult(result);
         }
       }
       if (number > NOTIFY_BATCH_SIZE) {

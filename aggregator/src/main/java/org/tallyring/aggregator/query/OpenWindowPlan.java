@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.query;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
@@ -47,7 +47,7 @@ final class OpenWindowPlan {
   }
 
   /** The result of a query; empty if it needs a scan. */
-  Optional<QueryResponse> answer(QueryPlan plan, TimedScan time) {
+  Optional<QueryResponse> result(QueryPlan plan, TimedScan time) {
     if (time.state() != Resolved.State.OPEN
         || !DirectLookups.isPlain(
             plan.request().toBuilder().clearRankKeys().clearK().clearTies())) {

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.query;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
@@ -79,7 +79,7 @@ final class QueryRun {
           .map(
               weeks ->
                   scan(weeks, ScanRequest.newBuilder().setPlan(weeks.scan()))
-                      .thenApply(this::whole))
+                      .thenApply(this::checked))
           .orElseGet(() -> CompletableFuture.completedFuture(ScanResponse.getDefaultInstance()))
           .thenApply(trend::plan);
     }
@@ -102,10 +102,10 @@ final class QueryRun {
                         plan,
                         nowMillis,
                         kept,
-                        Optional.of(Extent.of(whole(found), plan.width(), nowMillis)))));
+                        Optional.of(Extent.of(checked(found), plan.width(), nowMillis)))));
   }
 
-  private ScanResponse whole(ClusterScans.Result result) {
+  private ScanResponse checked(ClusterScans.Result result) {
     requireAnyRange(result);
     if (plan.request().getRequireComplete() && !result.isComplete()) {
       throw incomplete("some ranges are unavailable; retry");
