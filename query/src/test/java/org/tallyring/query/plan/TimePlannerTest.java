@@ -55,6 +55,10 @@ final class TimePlannerTest {
         .containsExactly(
             Fixtures.millis("2024-02-19T00:00:00Z"), Fixtures.millis("2024-02-26T00:00:00Z"));
     assertTiles(
+        series.scan().getPeriod(),
+        Fixtures.millis("2024-02-19T00:00:00Z"),
+        Fixtures.millis("2024-03-04T00:00:00Z"));
+    assertTiles(
         series.scan().getSlices(1),
         Fixtures.millis("2024-02-26T00:00:00Z"),
         Fixtures.millis("2024-03-04T00:00:00Z"));
