@@ -13,11 +13,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
@@ -86,7 +86,7 @@ public final class ForwardedAdminService implements BindableService {
   private <Q, R> CompletableFuture<R> forward(MethodDescriptor<Q, R> method, Q request) {
     FieldDescriptor stored = storedDefinition(method);
     if (stored == null) {
-      Repeat repeat = method.isIdempotent() ? Repeat.SAFE : Repeat.UNSAFE;
+      Retry repeat = method.isIdempotent() ? Retry.SAFE : Retry.UNSAFE;
       return calls.toAny(method, request, UnaryReply.timeout(), repeat);
     }
     return changes.change(

@@ -5,7 +5,7 @@ import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
@@ -40,7 +40,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
             CounterServiceGrpc.getRecordMethod(),
             request,
             UnaryReply.timeout(),
-            request.getRequestId().isEmpty() ? Repeat.UNSAFE : Repeat.SAFE,
+            request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE,
             request.getIncrementsCount() == 1
                 ? ownerAddress(request.getNamespace(), request.getIncrements(0).getKey())
                 : null),
@@ -49,7 +49,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
 
   private @Nullable String ownerAddress(String namespace, ByteString key) {
     return cluster
-        .picture()
+        .topology()
         .ownerAddress(namespace.isEmpty() ? Namespaces.DEFAULT : namespace, key.toByteArray());
   }
 
@@ -60,7 +60,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
             CounterServiceGrpc.getGetCountsMethod(),
             request,
             UnaryReply.timeout(),
-            Repeat.SAFE,
+            Retry.SAFE,
             request.getKeysCount() == 1
                 ? ownerAddress(request.getNamespace(), request.getKeys(0))
                 : null),
@@ -74,7 +74,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
             CounterServiceGrpc.getGetSeriesMethod(),
             request,
             UnaryReply.timeout(),
-            Repeat.SAFE,
+            Retry.SAFE,
             ownerAddress(request.getNamespace(), request.getKey())),
         observer);
   }
@@ -88,7 +88,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
             // This flag would restrict the result to the ranges of an arbitrary shard.
             request.toBuilder().clearLocalOnly().build(),
             UnaryReply.timeout(),
-            Repeat.SAFE,
+            Retry.SAFE,
             null),
         observer);
   }

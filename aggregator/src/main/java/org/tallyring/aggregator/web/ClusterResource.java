@@ -41,7 +41,7 @@ final class ClusterResource {
   @PermissionOf("TopologyService/GetTopology")
   public HttpResponse cluster(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    TopologySnapshot snapshot = cluster.picture();
+    TopologySnapshot snapshot = cluster.topology();
     if (!snapshot.isKnown()) {
       throw ShardCalls.noShard();
     }
@@ -134,7 +134,7 @@ final class ClusterResource {
     // Outdated ranges count too: without ZooKeeper no other aggregator has newer data.
     boolean serving = !coverage.isEmpty();
     ObjectNode document = Json.object();
-    TopologySnapshot topology = cluster.picture();
+    TopologySnapshot topology = cluster.topology();
     long unwritable = topology.unwritableRanges();
     // Without ZooKeeper, shards cannot report an outage.
     boolean degraded =

@@ -21,7 +21,7 @@ import org.tallyring.access.Authenticator;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -175,7 +175,7 @@ final class EventsResource {
         CounterServiceGrpc.getRecordMethod(),
         request,
         Duration.ofMillis(context.requestTimeoutMillis()),
-        request.getRequestId().isEmpty() ? Repeat.UNSAFE : Repeat.SAFE);
+        request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE);
   }
 
   /**

@@ -45,7 +45,7 @@ final class PlacementResource {
   @PermissionOf("TopologyService/GetTopology")
   public HttpResponse shards(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    TopologySnapshot snapshot = cluster.picture();
+    TopologySnapshot snapshot = cluster.topology();
     if (!snapshot.isKnown()) {
       throw ShardCalls.noShard();
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import org.tallyring.proto.call.WholeAnswers;
+import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.ListBookiesResponse;
@@ -71,7 +71,7 @@ final class AdminEndpoint implements BindableService {
       SnapshotCalls snapshots,
       RegisteredBookies bookies,
       ReadGuard guard,
-      WholeAnswers movingRangeRetries) {
+      ShardFanOut fanOut) {
     this.editor = editor;
     this.corrections = corrections;
     this.guard = guard;
@@ -90,7 +90,7 @@ final class AdminEndpoint implements BindableService {
     var usage = new NamespaceUsageReader(shardId, watch, namespaces, ranges, peers);
     unary(AdminServiceGrpc.getGetNamespaceUseMethod(), request -> usage.of(request.getNamespace()));
     var stats =
-        new MetricStatsReader(shardId, watch, namespaces, ranges, peers, movingRangeRetries);
+        new MetricStatsReader(fanOut, namespaces);
     unary(AdminServiceGrpc.getGetMetricStatsMethod(), stats::stats);
     guarded(AdminServiceGrpc.getDeleteKeysMethod(), corrections::deleteKeys);
     guarded(AdminServiceGrpc.getResetUndoneSourceMethod(), corrections::reset);
@@ -129,12 +129,12 @@ final class AdminEndpoint implements BindableService {
     guarded(
         AdminServiceGrpc.getListBookiesMethod(),
         request ->
-            Calls.reaching(bookies.list())
+            Calls.mapStoreFailure(bookies.list())
                 .thenApply(all -> ListBookiesResponse.newBuilder().addAllBookies(all).build()));
     guarded(
         AdminServiceGrpc.getRemoveBookieMethod(),
         request ->
-            Calls.reaching(bookies.remove(request.getBookieId()))
+            Calls.mapStoreFailure(bookies.remove(request.getBookieId()))
                 .thenApply(left -> RemoveBookieResponse.newBuilder().setLedgersLeft(left).build()));
   }
 
@@ -202,7 +202,7 @@ final class AdminEndpoint implements BindableService {
 
   private <Q, R> void unary(
       MethodDescriptor<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
-    observed(method, (request, call) -> Calls.answer(call, handler.apply(request)));
+    observed(method, (request, call) -> Calls.respond(call, handler.apply(request)));
   }
 
   /** Binds a unary method that needs ZooKeeper. */

@@ -1,11 +1,8 @@
 package org.tallyring.shardserver.grpc;
 
-import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,18 +16,10 @@ import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysResponse;
 import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.HandOffRangeResponse;
-import org.tallyring.proto.internal.v1.QueryBreakdownRequest;
-import org.tallyring.proto.internal.v1.QueryBreakdownResponse;
 import org.tallyring.proto.internal.v1.QueryCountsRequest;
 import org.tallyring.proto.internal.v1.QueryCountsResponse;
-import org.tallyring.proto.internal.v1.QueryRankRequest;
-import org.tallyring.proto.internal.v1.QueryRankResponse;
-import org.tallyring.proto.internal.v1.QueryRankingPageRequest;
-import org.tallyring.proto.internal.v1.QueryRankingPageResponse;
 import org.tallyring.proto.internal.v1.QuerySeriesRequest;
 import org.tallyring.proto.internal.v1.QuerySeriesResponse;
-import org.tallyring.proto.internal.v1.QueryTopKRequest;
-import org.tallyring.proto.internal.v1.QueryTopKResponse;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceImplBase;
 import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
@@ -46,9 +35,7 @@ import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.internal.v1.WatchRangeEventsRequest;
 import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
-import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.window.Intervals;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
@@ -58,21 +45,20 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.HandOffCalls;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.ForwardedBatches;
-import org.tallyring.shardserver.grpc.scan.LegacyQueries;
 import org.tallyring.shardserver.grpc.scan.RangeScans;
 import org.tallyring.shardserver.grpc.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.topology.window.Interval;
 
 /** Serves RangeService: requests from aggregators and other shards for the local ranges. */
 final class RangeEndpoint extends RangeServiceImplBase {
 
   private final ShardRanges ranges;
-  private final RangeReads reads;
+  private final CountsReader counts;
+  private final SeriesReader series;
   private final RangeRankings rankings;
   private final RangeScans scans;
-  private final LegacyQueries legacy;
+
   private final BatchRouter router;
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
@@ -85,7 +71,8 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   RangeEndpoint(
       ShardRanges ranges,
-      RangeReads reads,
+      CountsReader counts,
+      SeriesReader series,
       RangeRankings rankings,
       RangeScans scans,
       BatchRouter router,
@@ -96,10 +83,11 @@ final class RangeEndpoint extends RangeServiceImplBase {
       InstantSource clock,
       Executor executor) {
     this.ranges = ranges;
-    this.reads = reads;
+    this.counts = counts;
+    this.series = series;
     this.rankings = rankings;
     this.scans = scans;
-    this.legacy = new LegacyQueries(scans);
+
     this.router = router;
     this.namespaces = namespaces;
     this.guard = guard;
@@ -111,7 +99,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void collectTopK(CollectTopKRequest request, StreamObserver<CollectTopKResponse> call) {
-    Calls.answer(call, collectTopK(request));
+    Calls.respond(call, collectTopK(request));
   }
 
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
@@ -128,79 +116,36 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void tellUse(TellUseRequest request, StreamObserver<TellUseResponse> call) {
-    Calls.answer(call, NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
+    Calls.respond(call, NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
   }
 
   @Override
   public void cutNamespace(CutNamespaceRequest request, StreamObserver<CutNamespaceResponse> call) {
-    Calls.answer(call, snapshots.cut(request));
+    Calls.respond(call, snapshots.cut(request));
   }
 
   @Override
   public void stageNamespace(
       StageNamespaceRequest request, StreamObserver<StageNamespaceResponse> call) {
-    Calls.answer(call, snapshots.stage(request));
+    Calls.respond(call, snapshots.stage(request));
   }
 
   @Override
   public void settleNamespace(
       SettleNamespaceRequest request, StreamObserver<SettleNamespaceResponse> call) {
-    Calls.answer(call, snapshots.settle(request));
+    Calls.respond(call, snapshots.settle(request));
   }
 
   @Override
   public void deleteRangeKeys(
       DeleteRangeKeysRequest request, StreamObserver<DeleteRangeKeysResponse> call) {
-    Calls.answer(call, corrections.delete(request));
+    Calls.respond(call, corrections.delete(request));
   }
 
   @Override
   public void resetRangeSource(
       ResetRangeSourceRequest request, StreamObserver<ResetRangeSourceResponse> call) {
-    Calls.answer(call, corrections.reset(request));
-  }
-
-  @Override
-  public void queryTopK(QueryTopKRequest request, StreamObserver<QueryTopKResponse> call) {
-    guard.check();
-    serveQuery(
-        request.getNamespace(),
-        request.getMetric(),
-        call,
-        namespace -> legacy.topK(namespace, request));
-  }
-
-  @Override
-  public void queryRank(QueryRankRequest request, StreamObserver<QueryRankResponse> call) {
-    guard.check();
-    CountsReader.checkKeys(List.of(request.getKey()));
-    serveQuery(
-        request.getNamespace(),
-        request.getMetric(),
-        call,
-        namespace -> legacy.rank(namespace, request));
-  }
-
-  @Override
-  public void queryRankingPage(
-      QueryRankingPageRequest request, StreamObserver<QueryRankingPageResponse> call) {
-    guard.check();
-    serveQuery(
-        request.getNamespace(),
-        request.getMetric(),
-        call,
-        namespace -> legacy.page(namespace, request));
-  }
-
-  @Override
-  public void queryBreakdown(
-      QueryBreakdownRequest request, StreamObserver<QueryBreakdownResponse> call) {
-    guard.check();
-    serveQuery(
-        request.getNamespace(),
-        request.getMetric(),
-        call,
-        namespace -> legacy.breakdown(namespace, request));
+    Calls.respond(call, corrections.reset(request));
   }
 
   /** Resolves the metric's namespace, runs the query and sends its result. */
@@ -209,7 +154,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       String metric,
       StreamObserver<R> call,
       Function<NamespaceDefinition, CompletableFuture<R>> query) {
-    Calls.answer(
+    Calls.respond(
         call,
         namespaces.findWithMetric(namespace, metric).thenCompose(query).thenApply(guard::checked));
   }
@@ -222,12 +167,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
         request.getNamespace(),
         request.getMetric(),
         call,
-        namespace -> {
-          Map<Integer, List<ByteString>> keys =
-              reads.byRange(namespace.getName(), request.getKeysList());
-          return reads.counts(
-              namespace, request.getMetric(), interval(request.getInterval(), namespace), keys);
-        });
+        namespace -> counts.local(namespace, request));
   }
 
   @Override
@@ -238,18 +178,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
         request.getNamespace(),
         request.getMetric(),
         call,
-        namespace ->
-            reads.series(
-                reads.rangeOf(namespace.getName(), request.getKey()),
-                namespace,
-                request.getMetric(),
-                interval(request.getInterval(), namespace),
-                request.getKey()));
-  }
-
-  private static Interval interval(
-      org.tallyring.proto.internal.v1.Interval message, NamespaceDefinition namespace) {
-    return Intervals.fromProto(message, Namespaces.calendar(namespace));
+        namespace -> series.local(namespace, request));
   }
 
   @Override
@@ -273,7 +202,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void handOffRange(HandOffRangeRequest request, StreamObserver<HandOffRangeResponse> call) {
-    HandOffCalls.answer(ranges, request, call);
+    HandOffCalls.respond(ranges, request, call);
   }
 
   @Override

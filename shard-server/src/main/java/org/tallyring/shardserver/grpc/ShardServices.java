@@ -20,7 +20,7 @@ import org.tallyring.access.AuthInterceptor;
 import org.tallyring.access.CallLimitInterceptor;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.proto.call.WholeAnswers;
+import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.shardserver.controller.Drains;
@@ -70,7 +70,7 @@ final class ShardServices implements AutoCloseable {
 
   private final List<BindableService> services;
 
-  private final AuthInterceptor gate;
+  private final AuthInterceptor auth;
 
   private final CallLimitInterceptor limit;
 
@@ -101,16 +101,19 @@ final class ShardServices implements AutoCloseable {
       ServerSecurity security,
       InFlightCalls calls) {
     this.shardId = shardId;
-    gate = new AuthInterceptor(security.authenticator());
+    auth = new AuthInterceptor(security.authenticator());
     limit = new CallLimitInterceptor(calls);
     NamespaceDirectory namespaces =
         new NamespaceDirectory(coordination.watch(), coordination.namespaces());
     RangeOwners owners = new RangeOwners(shardId, coordination.watch());
     ReadGuard guard = new ReadGuard(coordination::provenState);
-    RangeReads reads = new RangeReads(table, ranges);
-    WholeAnswers movingRangeRetries =
-        new WholeAnswers(
+
+    MovingRangeRetries movingRangeRetries =
+        new MovingRangeRetries(
             (task, delay) -> scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS));
+    ShardFanOut fanOut = new ShardFanOut(table, ranges, owners, peers, movingRangeRetries);
+    CountsReader counts = new CountsReader(fanOut, namespaces, guard, clock);
+    SeriesReader series = new SeriesReader(fanOut, namespaces, guard, clock);
     router =
         new BatchRouter(
             table.rangeCount(), ranges, owners, new Forwarding(peers, scheduler), namespaces);
@@ -133,7 +136,8 @@ final class ShardServices implements AutoCloseable {
     rangeEndpoint =
         new RangeEndpoint(
             ranges,
-            reads,
+            counts,
+            series,
             new RangeRankings(shardId, ranges, clock),
             scans,
             router,
@@ -158,12 +162,9 @@ final class ShardServices implements AutoCloseable {
                 new CounterEndpoint(
                     new RowRecorder(table, router, namespaces, clock, scheduler),
                     router,
-                    new CountsReader(
-                        reads, owners, peers, namespaces, guard, clock, movingRangeRetries),
-                    new SeriesReader(
-                        reads, owners, peers, namespaces, guard, clock, movingRangeRetries),
-                    new SourcePositionsReader(
-                        shardId, coordination.watch(), namespaces, ranges, peers, guard),
+                    counts,
+                    series,
+                    new SourcePositionsReader(fanOut, namespaces, guard),
                     executor)),
             rangeEndpoint,
             new ScanEndpoint(scans, namespaces, guard),
@@ -190,7 +191,7 @@ final class ShardServices implements AutoCloseable {
                     snapshotCalls),
                 bookies,
                 guard,
-                movingRangeRetries),
+                fanOut),
             topology);
     new QuotaPoller(shardId, coordination.watch(), ranges.quotas(), peers).start(scheduler);
     health.setStatus(PeerChannels.healthName(shardId), ServingStatus.SERVING);
@@ -216,7 +217,7 @@ final class ShardServices implements AutoCloseable {
     builder
         .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
         .intercept(limit)
-        .intercept(gate)
+        .intercept(auth)
         .intercept(new ErrorInterceptor())
         .addService(health.getHealthService())
         .addService(ProtoReflectionServiceV1.newInstance());
