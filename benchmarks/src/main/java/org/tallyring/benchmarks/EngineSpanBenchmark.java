@@ -19,9 +19,16 @@ import org.openjdk.jmh.annotations.Warmup;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.Period;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanColumn;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.window.Intervals;
+import org.tallyring.query.scan.RangeScan;
+import org.tallyring.query.scan.Scan;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -54,6 +61,14 @@ public class EngineSpanBenchmark {
 
   private static final Interval SPAN = new Interval(WindowLevel.MINUTE, END - DAY, END);
 
+  private static final ScanPlan PLAN =
+      ScanPlan.newBuilder()
+          .setOutputs(1)
+          .setRankKeys(true)
+          .setPeriod(Period.newBuilder().addAdded(Intervals.toProto(SPAN)))
+          .addColumns(ScanColumn.newBuilder().setMetric("clicks"))
+          .build();
+
   /** How many distinct keys the engine holds. */
   @Param({"16000", "150000"})
   public int keys;
@@ -73,10 +88,12 @@ public class EngineSpanBenchmark {
     }
   }
 
-  /** The top 1,000 keys. */
+  /** The top 1,000 keys: the freeze on the writer, and the scan. */
   @Benchmark
-  public Ranking ranking() {
-    return engine.reads().ranking(1, "clicks", SPAN, 1_000);
+  public ScanResponse ranking() {
+    Scan scan = new Scan(PLAN, SPAN.width().calendar());
+    return new RangeScan(scan, engine.reads().scans().freeze(1, scan), () -> {})
+        .run(RowSelection.newBuilder().setK(1_000).build(), any -> true);
   }
 
   /** The count of one key. */

@@ -10,9 +10,6 @@ import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.engine.counts.CountQuality;
-import org.tallyring.shardserver.engine.counts.CountSum;
-import org.tallyring.shardserver.engine.counts.Ranking;
-import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
@@ -26,7 +23,6 @@ import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
-import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Queries of a range's applied state. Confined to the range's writer, which passes the immutable
@@ -39,9 +35,6 @@ public final class EngineReads {
 
   private final EngineState state;
   private final RankingPublisher publisher = new RankingPublisher();
-
-  /** Scratch space for summing buckets; all zeros between queries. */
-  private final CountSum sum = new CountSum();
 
   EngineReads(EngineState state) {
     this.state = state;
@@ -103,36 +96,19 @@ public final class EngineReads {
    */
   public long count(long namespaceUid, String metric, Interval interval, byte[] key) {
     MetricCounts counts = state.metric(namespaceUid, metric);
-    return counts == null ? 0 : counts.count(interval, key);
+    return counts == null ? 0 : counts.reads().count(interval, key);
   }
 
   /** The count of a key in each bucket of an interval, oldest first. */
   public long[] series(long namespaceUid, String metric, Interval interval, byte[] key) {
     MetricCounts counts = state.metric(namespaceUid, metric);
-    return counts == null ? new long[interval.size()] : counts.series(interval, key);
+    return counts == null ? new long[interval.size()] : counts.reads().series(interval, key);
   }
 
   /** How many batches corrected the buckets of an interval after they were final. */
   public long revision(long namespaceUid, String metric, Interval interval) {
     MetricCounts counts = state.metric(namespaceUid, metric);
-    return counts == null ? 0 : counts.revision(interval);
-  }
-
-  /** The top {@code k} keys of an interval. */
-  public Ranking ranking(long namespaceUid, String metric, Interval interval, int k) {
-    MetricCounts counts = state.metric(namespaceUid, metric);
-    return counts == null ? Ranking.EMPTY : counts.ranking(interval, k, sum);
-  }
-
-  /**
-   * The retention cutoff of a level in a namespace. Buckets from this time on are complete. It
-   * never decreases.
-   *
-   * @return {@link Long#MIN_VALUE} if no bucket has expired
-   */
-  public long keptFrom(long namespaceUid, WindowLevel level) {
-    NamespaceCounts namespace = state.held(namespaceUid);
-    return namespace == null ? RetentionCutoffs.NONE : namespace.edges().of(level);
+    return counts == null ? 0 : counts.reads().revision(interval);
   }
 
   /**
@@ -149,7 +125,7 @@ public final class EngineReads {
   /** The accuracy of an interval's counts. */
   public CountQuality quality(long namespaceUid, String metric, Interval interval) {
     MetricCounts counts = state.metric(namespaceUid, metric);
-    return counts == null ? CountQuality.EXACT : counts.quality(interval);
+    return counts == null ? CountQuality.EXACT : counts.reads().quality(interval);
   }
 
   /** The names of the namespaces that have state in this range, by uid. */

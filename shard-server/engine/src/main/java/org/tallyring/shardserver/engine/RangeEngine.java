@@ -12,13 +12,13 @@ import org.tallyring.proto.internal.v1.SourceReset;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
-import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.engine.snapshot.NamespaceMerge;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
+import org.tallyring.shardserver.engine.state.BatchApplier;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.KeyRemoval;
@@ -52,9 +52,9 @@ public final class RangeEngine {
   private final EngineSnapshots snapshots;
   private final DryRun dryRun;
   private final KeyRemoval removal;
+  private final BatchApplier applier;
 
   private final BatchColumns columns = new BatchColumns();
-  private final RowBlock rows = new RowBlock();
 
   private final BitSet duplicates = new BitSet();
   private final List<int[]> duplicateRows = new ArrayList<>();
@@ -84,6 +84,7 @@ public final class RangeEngine {
     this.stats = new EngineStats(state);
     this.snapshots = new EngineSnapshots(state);
     this.dryRun = new DryRun(state);
+    this.applier = new BatchApplier(state);
     this.removal = new KeyRemoval(state, () -> ++batches);
     state.events.journalTime(state.journalTimeMillis);
   }
@@ -280,17 +281,7 @@ public final class RangeEngine {
     batches++;
     duplicates.clear();
     int expiryDay = KeyRemoval.expiryDay(namespace);
-    long added =
-        namespace.add(
-            accepted,
-            columns,
-            batches,
-            state.increments,
-            state.journalTimeMillis,
-            rows,
-            duplicates,
-            state.events,
-            lookup);
+    long added = applier.apply(namespace, accepted, columns, batches, duplicates, lookup);
     duplicateRows.add(duplicates.isEmpty() ? NO_ROWS : duplicates.stream().toArray());
     state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
     state

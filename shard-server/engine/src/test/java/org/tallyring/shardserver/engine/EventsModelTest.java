@@ -238,7 +238,7 @@ class EventsModelTest {
             continue;
           }
           WindowKey window = new WindowKey(uid, metric, level, level.start(time));
-          if (window.startMillis() < after.reads().keptFrom(uid, level)) {
+          if (window.startMillis() < Scans.of(after).keptFrom(uid, level)) {
             continue;
           }
           if (windows.add(window) && end(window) <= marks.getOrDefault(uid, Long.MIN_VALUE)) {

@@ -171,7 +171,7 @@ class FinestBucketsTest {
     Interval span = finest(BucketWidth.MILLISECOND, NOON + 501, NOON + 2_000);
 
     assertThat(count(span)).isEqualTo(2);
-    assertThat(engine.reads().ranking(UID, "m", span, 1).count(0)).isEqualTo(2);
+    assertThat(Scans.of(engine).best(UID, "m", span, 1).count(0)).isEqualTo(2);
     assertThat(count(finest(BucketWidth.MILLISECOND, NOON + 500, NOON + 501))).isEqualTo(1);
     assertThat(keptFrom(BucketWidth.MILLISECOND)).isEqualTo(NOON + 2_000 - 15 * MINUTE);
   }

@@ -181,8 +181,7 @@ class HistoryTest {
                 .breakdown(UID, "sales", interval, "country", Map.of(), bytes(key)))
         .isEqualTo(
             new Breakdown(sums(ofKey, row -> row.labels().getOrDefault("country", "none")), 0));
-    Ranking ranking =
-        flushing.deferred(engine -> engine.reads().ranking(UID, "sales", interval, 100));
+    Ranking ranking = Scans.of(flushing.engine).best(UID, "sales", interval, 100);
     Map<String, Long> ranked = new HashMap<>();
     for (int i = 0; i < ranking.size(); i++) {
       ranked.put(new String(ranking.key(i), StandardCharsets.UTF_8), ranking.count(i));

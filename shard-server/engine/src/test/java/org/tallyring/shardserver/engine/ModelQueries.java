@@ -106,7 +106,7 @@ final class ModelQueries {
             model.definitions.containsKey(uid) ? model.definitions.get(uid).getRevision() : -1);
     assertThat(engine.reads().definition(uid)).isEqualTo(model.definitions.get(uid));
     for (WindowLevel level : WindowLevel.values()) {
-      assertThat(engine.reads().keptFrom(uid, level)).isEqualTo(model.keptFrom(uid, level));
+      assertThat(Scans.of(engine).keptFrom(uid, level)).isEqualTo(model.keptFrom(uid, level));
     }
     for (String name : METRICS) {
       checkCounters(uid, name);
@@ -174,7 +174,7 @@ final class ModelQueries {
     Ranking all = model.ranking(uid, metric, interval, Integer.MAX_VALUE);
     assertThat(engine.reads().revision(uid, metric, interval)).isEqualTo(all.revision());
     for (int k : new int[] {1, K, Integer.MAX_VALUE}) {
-      assertThat(engine.reads().ranking(uid, metric, interval, k))
+      assertThat(Scans.of(engine).best(uid, metric, interval, k))
           .isEqualTo(NaiveEngine.best(all, k));
     }
     assertThat(Scans.of(engine).total(uid, metric, interval)).isEqualTo(NaiveEngine.total(all));

@@ -39,7 +39,7 @@ class RangeEngineTest {
   }
 
   private String ranked(int k) {
-    Ranking ranking = engine.reads().ranking(UID, METRIC, Interval.window(WindowLevel.ALL, 0), k);
+    Ranking ranking = Scans.of(engine).best(UID, METRIC, Interval.window(WindowLevel.ALL, 0), k);
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < ranking.size(); i++) {
       String key = new String(ranking.key(i), StandardCharsets.UTF_8);
@@ -134,15 +134,15 @@ class RangeEngineTest {
 
     engine.apply(batch().row(METRIC, "b", 1, NOON + MINUTE + HOUR - 1).entry());
     assertThat(count(WindowLevel.MINUTE, NOON, "a")).isEqualTo(1);
-    assertThat(engine.reads().keptFrom(UID, WindowLevel.MINUTE)).isEqualTo(NOON);
+    assertThat(Scans.of(engine).keptFrom(UID, WindowLevel.MINUTE)).isEqualTo(NOON);
 
     engine.apply(batch().row(METRIC, "b", 1, NOON + MINUTE + HOUR).entry());
     assertThat(count(WindowLevel.MINUTE, NOON, "a")).isZero();
-    assertThat(engine.reads().keptFrom(UID, WindowLevel.MINUTE)).isEqualTo(NOON + MINUTE);
+    assertThat(Scans.of(engine).keptFrom(UID, WindowLevel.MINUTE)).isEqualTo(NOON + MINUTE);
     assertThat(count(WindowLevel.HOUR, NOON, "a")).isEqualTo(1);
-    assertThat(engine.reads().keptFrom(UID, WindowLevel.HOUR)).isEqualTo(NOON - HOUR);
-    assertThat(engine.reads().keptFrom(UID, WindowLevel.MONTH)).isEqualTo(Long.MIN_VALUE);
-    assertThat(engine.reads().keptFrom(99, WindowLevel.MINUTE)).isEqualTo(Long.MIN_VALUE);
+    assertThat(Scans.of(engine).keptFrom(UID, WindowLevel.HOUR)).isEqualTo(NOON - HOUR);
+    assertThat(Scans.of(engine).keptFrom(UID, WindowLevel.MONTH)).isEqualTo(Long.MIN_VALUE);
+    assertThat(Scans.of(engine).keptFrom(99, WindowLevel.MINUTE)).isEqualTo(Long.MIN_VALUE);
   }
 
   @Test
@@ -182,7 +182,7 @@ class RangeEngineTest {
     engine.apply(batch().row(METRIC, "a", 1, NOON - HOUR - 1).entry());
     engine.apply(batch().row(METRIC, "a", 1, NOON + 24 * HOUR).entry());
 
-    assertThat(engine.reads().keptFrom(UID, WindowLevel.MINUTE)).isEqualTo(NOON - HOUR);
+    assertThat(Scans.of(engine).keptFrom(UID, WindowLevel.MINUTE)).isEqualTo(NOON - HOUR);
     assertThat(engine.stats().beyondRetention(UID, METRIC)).isEqualTo(1);
     assertThat(count(WindowLevel.MINUTE, NOON, "a")).isEqualTo(1);
   }
@@ -194,7 +194,7 @@ class RangeEngineTest {
 
     assertThat(count(WindowLevel.HOUR, NOON - 3 * HOUR, "a")).isZero();
     assertThat(count(WindowLevel.DAY, NOON, "a")).isEqualTo(2);
-    assertThat(engine.reads().keptFrom(UID, WindowLevel.HOUR)).isEqualTo(NOON - HOUR);
+    assertThat(Scans.of(engine).keptFrom(UID, WindowLevel.HOUR)).isEqualTo(NOON - HOUR);
   }
 
   @Test
@@ -237,7 +237,7 @@ class RangeEngineTest {
               .entry());
     }
     Interval span = new Interval(WindowLevel.MINUTE, NOON + 10 * MINUTE, NOON + 190 * MINUTE);
-    Ranking ranking = engine.reads().ranking(UID, METRIC, span, 1);
+    Ranking ranking = Scans.of(engine).best(UID, METRIC, span, 1);
 
     assertThat(engine.reads().count(UID, METRIC, span, bytes("b"))).isEqualTo(18_000);
     assertThat(engine.reads().series(UID, METRIC, span, bytes("a")))
@@ -245,7 +245,7 @@ class RangeEngineTest {
     assertThat(engine.reads().series(UID, METRIC, span, bytes("never"))).isEqualTo(new long[180]);
     assertThat(ranking.key(0)).isEqualTo(bytes("b"));
     assertThat(ranking.count(0)).isEqualTo(18_000);
-    assertThat(engine.reads().ranking(UID, METRIC, span, 1)).isEqualTo(ranking);
+    assertThat(Scans.of(engine).best(UID, METRIC, span, 1)).isEqualTo(ranking);
   }
 
   @Test
@@ -351,7 +351,7 @@ class RangeEngineTest {
     assertThat(engine.reads().publish(NOON, 2).rankings().get(0).ranking())
         .isEqualTo(new Ranking(new byte[][] {bytes("c"), bytes("a")}, new long[] {7, 1}, 0));
     assertThat(engine.reads().publish(NOON, 4).rankings().get(0).ranking())
-        .isEqualTo(engine.reads().ranking(UID, METRIC, Interval.window(WindowLevel.HOUR, NOON), 4));
+        .isEqualTo(Scans.of(engine).best(UID, METRIC, Interval.window(WindowLevel.HOUR, NOON), 4));
   }
 
   @Test

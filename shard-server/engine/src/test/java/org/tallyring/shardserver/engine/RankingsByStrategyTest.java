@@ -163,7 +163,7 @@ final class RankingsByStrategyTest {
           byte[] key = sorted.get(rank).getKey().toByteArray();
           assertThat(view.before(key, sorted.get(rank).getValue())).isEqualTo(rank);
         }
-        Ranking ranking = fixture.engine.reads().ranking(UID, metric, interval, 7);
+        Ranking ranking = Scans.of(fixture.engine).best(UID, metric, interval, 7);
         assertThat(rows(ranking)).isEqualTo(sorted.subList(0, Math.min(7, sorted.size())));
       }
     }
@@ -375,7 +375,7 @@ final class RankingsByStrategyTest {
       Ranking view = view(engine, "a", interval);
 
       assertThat(rows(view)).isEqualTo(sorted(sums));
-      assertThat(rows(engine.reads().ranking(UID, "a", interval, 100))).isEqualTo(sorted(sums));
+      assertThat(rows(Scans.of(engine).best(UID, "a", interval, 100))).isEqualTo(sorted(sums));
       assertThat(view.quality()).isEqualTo(CountQuality.EXACT);
     }
   }

@@ -147,8 +147,8 @@ final class StrategiesTest {
               ALL,
               Interval.window(WindowLevel.HOUR, hour),
               new Interval(WindowLevel.MINUTE, hour - 25 * MINUTE, hour + 70 * MINUTE))) {
-        assertThat(restored.reads().ranking(UID, metric.getName(), interval, 20))
-            .isEqualTo(straight.reads().ranking(UID, metric.getName(), interval, 20));
+        assertThat(Scans.of(restored).best(UID, metric.getName(), interval, 20))
+            .isEqualTo(Scans.of(straight).best(UID, metric.getName(), interval, 20));
         assertThat(restored.reads().series(UID, metric.getName(), interval, bytes("key-3")))
             .isEqualTo(straight.reads().series(UID, metric.getName(), interval, bytes("key-3")));
       }
@@ -221,7 +221,7 @@ final class StrategiesTest {
           .hasValue(count(interval, "a") + count(interval, "b"));
       assertThat((double) count(interval, "a")).isCloseTo(400, within(400 * 4 * error));
       assertThat((double) count(interval, "b")).isCloseTo(2800, within(2800 * 4 * error));
-      Ranking ranking = engine.reads().ranking(UID, "m", interval, 5);
+      Ranking ranking = Scans.of(engine).best(UID, "m", interval, 5);
       assertThat(ranking.key(0)).isEqualTo(bytes("b"));
       assertThat(ranking.quality().standardError()).isEqualTo(error);
       assertThat(engine.reads().quality(UID, "m", interval)).isEqualTo(ranking.quality());
@@ -275,9 +275,7 @@ final class StrategiesTest {
                     UID, "m", new Interval(WindowLevel.MINUTE, now - 3 * MINUTE, now), bytes("a")))
         .containsExactly(2, 2, 2);
     assertThat(
-            engine
-                .reads()
-                .ranking(UID, "m", new Interval(WindowLevel.MINUTE, now - MINUTE, now), 3))
+            Scans.of(engine).best(UID, "m", new Interval(WindowLevel.MINUTE, now - MINUTE, now), 3))
         .isEqualTo(new Ranking(new byte[][] {bytes("a")}, new long[] {2}, 0));
     // 10 minutes before the newest hit, and 5 for clocks that are ahead.
     KeptBuckets kept =
@@ -341,7 +339,7 @@ final class StrategiesTest {
     // A user of both keys counts once, whereas a sum would count them twice.
     assertThat(Scans.of(engine).total(UID, "m", span).orElseThrow())
         .isCloseTo(count(span, "a"), within(count(span, "a") / 50));
-    Ranking ranking = engine.reads().ranking(UID, "m", span, 5);
+    Ranking ranking = Scans.of(engine).best(UID, "m", span, 5);
     assertThat(ranking.count(0)).isEqualTo(count(span, "a"));
     assertThat(ranking.count(1)).isEqualTo(1);
 
@@ -359,7 +357,7 @@ final class StrategiesTest {
       engine.apply(batch().row("m", "rare-" + i, 1, NOON).row("m", "hot", 1, NOON).entry());
     }
     assertThat(engine.stats().keys()).isZero();
-    Ranking ranking = engine.reads().ranking(UID, "m", HOUR, 10);
+    Ranking ranking = Scans.of(engine).best(UID, "m", HOUR, 10);
     assertThat(ranking.key(0)).isEqualTo(bytes("hot"));
     long error = ranking.quality().maxError();
     assertThat(error).isPositive();

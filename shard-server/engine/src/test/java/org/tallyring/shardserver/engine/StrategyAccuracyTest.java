@@ -224,7 +224,7 @@ final class StrategyAccuracyTest {
   }
 
   private void assertHitters(String set, Map<String, Long> truth) {
-    Ranking ranking = engine.reads().ranking(UID, "m", ALL, 100);
+    Ranking ranking = Scans.of(engine).best(UID, "m", ALL, 100);
     long bound = ranking.quality().maxError();
     long worst = 0;
     for (Map.Entry<String, Long> entry : truth.entrySet()) {

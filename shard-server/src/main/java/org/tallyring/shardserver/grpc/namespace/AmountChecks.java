@@ -5,6 +5,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.shardserver.engine.strategy.FixedWindowStrategy;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
 /** Validates the scale and the minimum of a metric. */
@@ -29,7 +30,7 @@ final class AmountChecks {
           "at most 0, because every key starts at 0");
     }
     Strategy strategy = Strategy.of(metric);
-    if (strategy instanceof Strategy.FixedWindow) {
+    if (strategy instanceof FixedWindowStrategy) {
       return;
     }
     if (metric.hasMinimum()) {

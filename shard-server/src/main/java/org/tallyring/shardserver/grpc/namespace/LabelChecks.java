@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.shardserver.engine.strategy.FixedWindowStrategy;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.name.NameRules;
@@ -31,7 +32,7 @@ final class LabelChecks {
     if (labels.size() > LabelRules.MAX_LABELS) {
       throw bad(labels.size() + " (expected: at most " + LabelRules.MAX_LABELS + ")");
     }
-    if (!(Strategy.of(metric) instanceof Strategy.FixedWindow) && !metric.hasDistinct()) {
+    if (!(Strategy.of(metric) instanceof FixedWindowStrategy) && !metric.hasDistinct()) {
       throw bad(
           "not supported by "
               + Strategy.of(metric).name()

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.MetricDefinition.StrategyCase;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
-import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.name.EventIdRules;
 import org.tallyring.topology.name.KeyRules;
@@ -54,7 +54,7 @@ public final class BatchValidator {
   private NamespaceDefinition cachedDefinition = NamespaceDefinition.getDefaultInstance();
 
   private KeyHash hash = new KeyHash("");
-  private Map<String, Strategy> strategies = Map.of();
+  private Map<String, StrategyCase> strategies = Map.of();
 
   /** Label names by metric, for metrics that have labels. */
   private Map<String, List<String>> labels = Map.of();
@@ -293,7 +293,7 @@ public final class BatchValidator {
   private List<RowViolation> rowViolations(
       BatchColumns columns, NamespaceDefinition namespace, long nowMillis) {
     cacheDefinition(namespace);
-    @Nullable Strategy[] metricStrategies = strategies(columns);
+    @Nullable StrategyCase[] metricStrategies = strategies(columns);
     BitSet[] valid = validLabels(columns);
     List<RowViolation> violations = new ArrayList<>();
     int start = columns.keys.start();
@@ -301,7 +301,7 @@ public final class BatchValidator {
     for (int row = 0; row < columns.rows(); row++) {
       int userLength = columns.userLength(row);
       int index = columns.metricIndex(row);
-      Strategy strategy = metricStrategies[index];
+      StrategyCase strategy = metricStrategies[index];
       RowViolation violation =
           strategy == null
               ? unknownMetric(row, columns.metric(index))
@@ -341,7 +341,7 @@ public final class BatchValidator {
     labels = new HashMap<>();
     validLabels.clear();
     for (MetricDefinition metric : namespace.getMetricsList()) {
-      strategies.put(metric.getName(), Strategy.of(metric));
+      strategies.put(metric.getName(), metric.getStrategyCase());
       if (metric.getLabelsCount() > 0) {
         labels.put(metric.getName(), metric.getLabelsList());
       }
@@ -349,8 +349,8 @@ public final class BatchValidator {
   }
 
   /** The strategy of each of the batch's metrics, or null for an unknown metric. */
-  private @Nullable Strategy[] strategies(BatchColumns columns) {
-    @Nullable Strategy[] found = new Strategy[columns.metricCount()];
+  private @Nullable StrategyCase[] strategies(BatchColumns columns) {
+    @Nullable StrategyCase[] found = new StrategyCase[columns.metricCount()];
     for (int i = 0; i < found.length; i++) {
       found[i] = strategies.get(columns.metric(i));
     }
@@ -417,9 +417,9 @@ public final class BatchValidator {
   }
 
   private static @Nullable RowViolation deltaViolation(
-      BatchColumns columns, int row, Strategy strategy) {
+      BatchColumns columns, int row, StrategyCase strategy) {
     long delta = columns.delta(row);
-    if (delta < 0 && strategy.needsPositiveDeltas()) {
+    if (delta < 0 && !allowsDecrements(strategy)) {
       return violation(
           row,
           ErrorReason.ERROR_REASON_BAD_DELTA,
@@ -443,15 +443,22 @@ public final class BatchValidator {
                 + " 2^63 - 1 after multiplying by repeats)");
   }
 
+  private static boolean allowsDecrements(StrategyCase strategy) {
+    return switch (strategy) {
+      case FIXED_WINDOW, SLIDING_WINDOW, STRATEGY_NOT_SET -> true;
+      case MORRIS, HEAVY_HITTERS, DISTINCT -> false;
+    };
+  }
+
   private static @Nullable RowViolation userViolation(
-      byte[] users, int start, int length, int row, Strategy strategy) {
+      byte[] users, int start, int length, int row, StrategyCase strategy) {
     if (length > 0) {
       String badUser = KeyRules.violation("user", users, start, length);
       return badUser == null
           ? null
           : violation(row, ErrorReason.ERROR_REASON_BAD_USER, "user", badUser);
     }
-    return strategy.needsUser()
+    return strategy == StrategyCase.DISTINCT
         ? violation(
             row,
             ErrorReason.ERROR_REASON_USER_REQUIRED,

@@ -19,6 +19,16 @@ public record CountQuality(long maxError, double standardError, long sinceMillis
   /** Exact and complete. */
   public static final CountQuality EXACT = new CountQuality(0, 0, NOTHING_MISSING);
 
+  /** Complete counts with a bound on the absolute error. */
+  public static CountQuality withMaxError(long maxError) {
+    return new CountQuality(maxError, 0, NOTHING_MISSING);
+  }
+
+  /** Complete counts with a relative standard error. */
+  public static CountQuality withStandardError(double standardError) {
+    return new CountQuality(0, standardError, NOTHING_MISSING);
+  }
+
   /** The quality of a count that comes from either source: the worse value of each component. */
   public CountQuality or(CountQuality other) {
     return new CountQuality(

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Accumulates the counts of several buckets, at 8 bytes per slot. Pages of {@value #PAGE_SLOTS}
- * slots are allocated on first use, and reused after {@link #clear}.
+ * slots are allocated on first use.
  */
 public final class CountSum implements SlotCounts {
 
@@ -38,15 +38,6 @@ public final class CountSum implements SlotCounts {
         page[offset + i] += (long) sign * counts[from + i];
       }
       from += size;
-    }
-  }
-
-  /** Sets all counts to 0 and keeps the pages. */
-  public void clear() {
-    for (long @Nullable [] page : pages) {
-      if (page != null) {
-        Arrays.fill(page, 0);
-      }
     }
   }
 

@@ -152,7 +152,7 @@ public final class MetricBuckets {
    *
    * @param nextMillis a time after every event time so far
    */
-  void changeWidth(BucketWidth newWidth, long nextMillis) {
+  public void changeWidth(BucketWidth newWidth, long nextMillis) {
     if (newWidth.millis() == width.millis()) {
       return;
     }
@@ -178,7 +178,7 @@ public final class MetricBuckets {
    * Drops all buckets and sets the base resolution. Uncompressed buckets stay in the compression
    * queue until they are due.
    */
-  void clear(BucketWidth newWidth) {
+  public void clear(BucketWidth newWidth) {
     byLevel.forEach(NavigableMap::clear);
     width = newWidth.in(width.calendar());
     finestFromMillis = RetentionCutoffs.NONE;
@@ -213,7 +213,7 @@ public final class MetricBuckets {
    */
   public long freezableBytes(ToLongFunction<WindowLevel> cutoffs) {
     long[] bytes = {0};
-    forEachUpTo(cutoffs, bucket -> bytes[0] += bucket.freezableBytes());
+    forEachUpTo(cutoffs, bucket -> bytes[0] += bucket.exact().freezableBytes());
     return bytes[0];
   }
 
@@ -221,7 +221,8 @@ public final class MetricBuckets {
   public boolean hasCompressedHead(ToLongFunction<WindowLevel> cutoffs) {
     boolean[] found = {false};
     forEachUpTo(
-        cutoffs, bucket -> found[0] |= bucket.isCompressed() && bucket.freezableBytes() > 0);
+        cutoffs,
+        bucket -> found[0] |= bucket.isCompressed() && bucket.exact().freezableBytes() > 0);
     return found[0];
   }
 
@@ -232,7 +233,7 @@ public final class MetricBuckets {
    */
   public void freeze(
       ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
-    forEachUpTo(cutoffs, bucket -> bucket.freeze(history, sets));
+    forEachUpTo(cutoffs, bucket -> bucket.exact().freeze(history, sets));
   }
 
   private void forEachUpTo(ToLongFunction<WindowLevel> cutoffs, Consumer<BucketCounts> action) {
@@ -248,7 +249,7 @@ public final class MetricBuckets {
 
   /** Replaces layers with the result of a flush. */
   public void install(LayerFlush flush) {
-    byLevel.forEach(ofLevel -> ofLevel.values().forEach(bucket -> bucket.install(flush)));
+    byLevel.forEach(ofLevel -> ofLevel.values().forEach(bucket -> bucket.exact().install(flush)));
   }
 
   /**
@@ -276,7 +277,7 @@ public final class MetricBuckets {
   /** The references of the layers that are in history files. */
   public Stream<LayerReference> storedLayers() {
     return sorted().stream()
-        .flatMap(bucket -> bucket.layers().stream())
+        .flatMap(bucket -> bucket.exact().layers().stream())
         .flatMap(layer -> Stream.ofNullable(layer.reference()));
   }
 

@@ -56,7 +56,7 @@ public final class OpenWindows implements RowBlock.Sink {
     boolean same = bound;
     for (int i = 0; i < COLUMNS; i++) {
       BucketCounts bucket = buckets[i];
-      PagedCounts counts = bucket == null ? null : bucket.pagesForWriting();
+      PagedCounts counts = bucket == null ? null : bucket.exact().pagesForWriting();
       if (bucket == null || counts == null || (bound && bucket.startMillis() < starts[i])) {
         return false;
       }
@@ -66,7 +66,7 @@ public final class OpenWindows implements RowBlock.Sink {
       for (int i = 0; i < COLUMNS; i++) {
         BucketCounts bucket = buckets[i];
         if (bucket != null) {
-          current[i] = Objects.requireNonNull(bucket.pagesForWriting());
+          current[i] = Objects.requireNonNull(bucket.exact().pagesForWriting());
           starts[i] = bucket.startMillis();
         }
       }

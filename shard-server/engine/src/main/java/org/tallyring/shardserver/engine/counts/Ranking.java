@@ -1,9 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
 import java.util.Arrays;
-import java.util.List;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 
 /**
  * The top keys of a metric in one window of one range, ordered by descending count and then by
@@ -42,14 +40,6 @@ public final class Ranking {
     this.counts = counts;
     this.revision = revision;
     this.quality = quality;
-  }
-
-  /** A ranking of heavy hitters, which must already be in rank order. */
-  public static Ranking of(List<FrequentKeys.Entry> best, long revision) {
-    return new Ranking(
-        best.stream().map(entry -> entry.key().toByteArray()).toArray(byte[][]::new),
-        best.stream().mapToLong(FrequentKeys.Entry::count).toArray(),
-        revision);
   }
 
   public Ranking with(CountQuality other) {

@@ -1,16 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
 /** Counts by slot. A slot that was never added to has the count 0. */
-public sealed interface SlotCounts
-    permits ExactCounts,
-        LayeredCounts,
-        CountSum,
-        MorrisCounts,
-        DistinctCounts,
-        DistinctUnion,
-        HitCounts,
-        FrequentCounts,
-        NegatedCounts {
+public interface SlotCounts {
 
   long get(int slot);
 

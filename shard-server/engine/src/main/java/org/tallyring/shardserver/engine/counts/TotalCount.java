@@ -29,4 +29,11 @@ public final class TotalCount implements SlotCounts.Consumer {
         ? OptionalLong.of(carried << Integer.SIZE | (lower & LOWER_HALF))
         : OptionalLong.empty();
   }
+
+  /** The sum of all counts; empty if it overflows 64 bits. */
+  public static OptionalLong of(SlotCounts counts) {
+    TotalCount total = new TotalCount();
+    counts.forEach(Long.MIN_VALUE, total);
+    return total.sum();
+  }
 }

@@ -60,7 +60,7 @@ public final class UncompressedBuckets {
         && left > 0
         && watermarkMillis - SEAL_AFTER_MILLIS >= first.idleSinceMillis) {
       any = true;
-      if (first.bucket == partlyCompressed && !first.bucket.isCompressing()) {
+      if (first.bucket == partlyCompressed && !first.bucket.exact().isCompressing()) {
         // An addition restarted it. Requeue it, or a trickle of writes would block the queue.
         partlyCompressed = null;
         buckets.remove();
@@ -68,8 +68,8 @@ public final class UncompressedBuckets {
         first = buckets.peek();
         continue;
       }
-      left -= first.bucket.compress(left);
-      if (first.bucket.isCompressing()) {
+      left -= first.bucket.exact().compress(left);
+      if (first.bucket.exact().isCompressing()) {
         partlyCompressed = first.bucket;
         break;
       }

@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.engine.strategy.FreezableTree;
+import org.tallyring.shardserver.engine.key.FreezableTree;
 
 /**
  * Tracks the last sequence of each producer session, to deduplicate retried batches.

@@ -195,7 +195,7 @@ public final class MinimumSimulation {
 
   private long count(Counter counter) {
     MetricCounts counts = state.metric(namespaceUid, counter.metric());
-    return counts == null ? 0 : counts.count(ALL_TIME, counter.key().toByteArray());
+    return counts == null ? 0 : counts.reads().count(ALL_TIME, counter.key().toByteArray());
   }
 
   private String metric(int row) {

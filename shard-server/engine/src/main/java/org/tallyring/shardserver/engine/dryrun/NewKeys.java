@@ -61,7 +61,7 @@ final class NewKeys {
   private static Set<String> heavyHitters(NamespaceDefinition definition) {
     Set<String> names = new HashSet<>();
     for (MetricDefinition metric : definition.getMetricsList()) {
-      if (Strategy.of(metric) instanceof Strategy.HeavyHitters) {
+      if (!Strategy.of(metric).usesSlots()) {
         names.add(metric.getName());
       }
     }

@@ -2,11 +2,13 @@ package org.tallyring.shardserver.engine.query;
 
 import com.google.common.primitives.Ints;
 import com.google.protobuf.UnsafeByteOperations;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.function.IntConsumer;
 import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +18,6 @@ import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.RangeKeys;
 import org.tallyring.query.scan.Scan;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.DistinctCounts;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.layer.History;
@@ -24,10 +25,8 @@ import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.strategy.FreezableTree;
+import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
-import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.shardserver.engine.strategy.UserSketch;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.window.Interval;
 
@@ -109,14 +108,12 @@ final class FrozenMetric implements MetricCells {
                 bounds,
                 reader);
     extents = ofExtent ? live.buckets().extents() : List.of();
-    previousStartMillis = live.previousWindow(scan.intervals().get(0));
+    previousStartMillis = live.reads().previousWindow(scan.intervals().get(0));
   }
 
   @Override
   public Kind kind() {
-    return plain.counts.strategy() instanceof Strategy.HeavyHitters
-        ? Kind.HEAVY_HITTERS
-        : plain.counts.countsUsers() ? Kind.DISTINCT : Kind.ADDITIVE;
+    return plain.counts.strategy().kind();
   }
 
   @Override
@@ -146,15 +143,13 @@ final class FrozenMetric implements MetricCells {
     if (source == null) {
       return;
     }
-    if (source.counts.countsUsers()) {
+    if (source.counts.strategy() instanceof CellStrategy strategy) {
       for (BucketCounts bucket : source.counts.buckets().covering(interval)) {
-        if (bucket.counts() instanceof DistinctCounts sketches) {
-          visitUsers(source, sketches, visitor);
-        }
+        visitCells(source, strategy.cells(bucket), visitor);
       }
       return;
     }
-    LayeredCounts layered = LayeredCounts.of(source.counts.parts(interval));
+    LayeredCounts layered = LayeredCounts.of(source.counts.reads().parts(interval));
     if (named == null && grain == Grain.LABELS) {
       SlotCounts.Consumer cells = (set, count) -> visitor.count(0, source.combination(set), count);
       layered.heads().forEach(head -> head.forEach(Long.MIN_VALUE, cells));
@@ -201,19 +196,13 @@ final class FrozenMetric implements MetricCells {
     }
   }
 
-  private void visitUsers(Source source, DistinctCounts sketches, Visitor visitor) {
-    FreezableTree.Consumer<UserSketch> cells =
-        (slot, sketch) ->
-            visitor.users(index(source.keySlot(slot)), source.combination(slot), sketch);
+  private void visitCells(Source source, CellStrategy.Cells cells, Visitor visitor) {
+    IntConsumer visit =
+        slot -> cells.visit(slot, index(source.keySlot(slot)), source.combination(slot), visitor);
     if (source.selectedSlots == null) {
-      sketches.forEachSketch(cells);
-      return;
-    }
-    for (int slot : source.selectedSlots) {
-      UserSketch sketch = sketches.sketch(slot);
-      if (sketch != null) {
-        cells.accept(slot, sketch);
-      }
+      cells.forEachSlot(visit);
+    } else {
+      Arrays.stream(source.selectedSlots).forEach(visit);
     }
   }
 
@@ -222,7 +211,7 @@ final class FrozenMetric implements MetricCells {
   }
 
   FrequentKeys frequent(Interval interval) {
-    return frequent.computeIfAbsent(interval, plain.counts::frequent);
+    return frequent.computeIfAbsent(interval, plain.counts.reads()::frequent);
   }
 
   @Override
@@ -234,17 +223,17 @@ final class FrozenMetric implements MetricCells {
 
   @Override
   public OptionalLong total(Interval interval) {
-    return named == null ? plain.counts.total(interval) : OptionalLong.empty();
+    return named == null ? plain.counts.reads().total(interval) : OptionalLong.empty();
   }
 
   @Override
   public CountQuality quality(Interval interval) {
-    return plain.counts.quality(interval).toProto();
+    return plain.counts.reads().quality(interval).toProto();
   }
 
   @Override
   public long revision(Interval interval) {
-    return plain.counts.revision(interval);
+    return plain.counts.reads().revision(interval);
   }
 
   @Override

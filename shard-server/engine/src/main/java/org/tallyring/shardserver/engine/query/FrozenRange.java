@@ -17,7 +17,6 @@ import org.tallyring.shardserver.engine.key.Tombstone;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
-import org.tallyring.shardserver.engine.strategy.Strategy;
 
 /** A point-in-time view of the counts that a scan reads, created on the range's writer. */
 final class FrozenRange implements RangeCounts {
@@ -42,9 +41,7 @@ final class FrozenRange implements RangeCounts {
     indexes.remove(KeyTable.NO_SLOT);
     for (String name : scan.bounds().keySet()) {
       MetricCounts counts = namespace.metric(name);
-      if (counts != null
-          && counts.strategy() instanceof Strategy.HeavyHitters
-          && scan.needsEveryKey(name)) {
+      if (counts != null && !counts.strategy().usesSlots() && scan.needsEveryKey(name)) {
         throw new KeysNotHeldException(name);
       }
       if (counts != null) {

@@ -109,7 +109,7 @@ public final class RankingPublisher {
       long floor,
       long maxBytes,
       long nextVersion) {
-    CountQuality quality = metric.quality(bucket.interval());
+    CountQuality quality = metric.reads().quality(bucket.interval());
     Scanned previous = scanned.get(window);
     if (previous != null
         && previous.bucket == bucket
@@ -129,7 +129,7 @@ public final class RankingPublisher {
       effectiveFloor = ranking.count(fittingRows) + 1;
       ranking = ranking.downTo(effectiveFloor);
     }
-    OptionalLong total = metric.total(bucket.interval());
+    OptionalLong total = metric.reads().total(bucket.interval());
     // Increments that cancel out leave the ranking unchanged, so it keeps its version.
     PublishedRanking published =
         previous != null

@@ -67,7 +67,7 @@ public final class ScanReads {
             (metric, bounds) -> {
               MetricCounts counts = state.metric(namespaceUid, metric);
               if (counts != null) {
-                bounds.forEach(bound -> versions.add(counts.version(bound)));
+                bounds.forEach(bound -> versions.add(counts.reads().version(bound)));
               }
             });
     return versions;

@@ -49,8 +49,8 @@ final class BucketPieces {
             .setStartMillis(bucket.startMillis())
             .setRevision(bucket.revision())
             .build();
-    this.head = bucket.frozenHead(sets);
-    this.layers = bucket.layers();
+    this.head = bucket.exact().frozenHead(sets);
+    this.layers = bucket.exact().layers();
     this.labelled = sets != null;
     this.checkpoint = checkpoint;
     this.maxContentBytes = maxContentBytes;

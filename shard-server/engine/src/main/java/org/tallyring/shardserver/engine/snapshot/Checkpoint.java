@@ -42,7 +42,9 @@ public final class Checkpoint {
     this.state = state;
     CapturedSnapshot.Parts parts = new CapturedSnapshot.Parts();
     if (newFile != null) {
-      state.buckets().forEach(buckets -> buckets.sorted().forEach(BucketCounts::unshareLayers));
+      state
+          .buckets()
+          .forEach(buckets -> buckets.sorted().forEach(bucket -> bucket.exact().unshareLayers()));
       HistoryFiles stored = state.history.files();
       parts.later(
           pieces -> {
@@ -80,7 +82,7 @@ public final class Checkpoint {
   }
 
   void add(BucketCounts bucket) {
-    layers.add(bucket.level(), bucket.layers());
+    layers.add(bucket.level(), bucket.exact().layers());
   }
 
   void add(FrozenEventIds ids) {

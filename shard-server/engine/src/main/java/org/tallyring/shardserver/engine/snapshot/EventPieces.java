@@ -12,11 +12,11 @@ import org.tallyring.proto.internal.v1.SnapshotSealing;
 import org.tallyring.proto.internal.v1.SnapshotToldSpans;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
+import org.tallyring.shardserver.engine.key.FreezableTree;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.RuleEvaluator;
 import org.tallyring.shardserver.engine.state.SpanEvaluator;
-import org.tallyring.shardserver.engine.strategy.FreezableTree;
 
 /** Writes and reads the snapshot pieces for the event log, window sealing and threshold state. */
 final class EventPieces {

@@ -19,15 +19,13 @@ import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.DistinctCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.state.DailyLabelLimits;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.shardserver.engine.strategy.UserSketch;
+import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -120,11 +118,12 @@ final class LabelPieces {
   static long readCells(NamespaceCounts namespace, SnapshotLabelledCells piece) {
     checkCells(piece);
     LabelledCounts labelled = labelled(namespace, piece.getMetricIndex());
-    boolean countsDistinct = labelled.counts().countsUsers();
+    CellStrategy cellStrategy = labelled.counts().cellStrategy();
     require(
-        countsDistinct || namespace.history().isEnabled(), "the snapshot needs storage format 3");
+        cellStrategy != null || namespace.history().isEnabled(),
+        "the snapshot needs storage format 3");
     require(
-        (countsDistinct ? piece.getCountsCount() : piece.getSketchesCount()) == 0,
+        (cellStrategy != null ? piece.getCountsCount() : piece.getSketchesCount()) == 0,
         "the snapshot has counts by label of another strategy");
     LabelSets sets = labelled.sets();
     int[] combinations =
@@ -144,10 +143,10 @@ final class LabelPieces {
           "the snapshot has counts of an unknown key");
       slots[i] = sets.add(keySlot, combinations[piece.getCombinationIndexes(i)]);
     }
-    if (labelled.counts().strategy() instanceof Strategy.Distinct distinct) {
-      DistinctCounts sketches = bucket.distinct(distinct.log2Registers());
+    if (cellStrategy != null) {
+      CellStrategy.Cells cells = cellStrategy.cells(bucket);
       for (int i = 0; i < slots.length; i++) {
-        sketches.restore(slots[i], UserSketch.fromBytes(piece.getSketches(i)));
+        cells.restore(slots[i], piece.getSketches(i));
       }
       return 0;
     }

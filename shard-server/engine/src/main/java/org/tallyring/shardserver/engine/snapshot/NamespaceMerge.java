@@ -18,7 +18,6 @@ import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -71,17 +70,9 @@ public final class NamespaceMerge {
       case BUCKET -> addBucket(piece.getBucket());
       case STRATEGY -> {
         MetricCounts metric = metric(piece.getStrategy().getMetricIndex());
-        StrategyMerge merge = new StrategyMerge(metric, namespace.keys().size());
-        merge.add(piece.getStrategy());
-        if (piece.getStrategy().hasMetric()) {
-          namespace.restoreLabelCutoff(metric);
-        } else if (piece.getStrategy().hasHits()
-            && namespace.history().isAtLeast(StorageFormat.V4)) {
-          // Only one range gets the number of pruned hits, but keys of any range may have lost
-          // some.
-          metric.noteOlderHitsMissing();
-        }
-        absoluteSum = AbsoluteSum.add(absoluteSum, merge.absoluteSum());
+        absoluteSum =
+            AbsoluteSum.add(
+                absoluteSum, StrategyReader.merge(namespace, metric, piece.getStrategy()));
       }
       case LABEL_SETS -> LabelPieces.readSets(namespace, piece.getLabelSets());
       case LABELLED_BUCKET ->
@@ -185,7 +176,7 @@ public final class NamespaceMerge {
     BucketCounts bucket = metric.buckets().forWriting(level, start);
     if (bucket != null) {
       bucket.restoreRevision(bucket.revision() + piece.getRevision());
-      bucket.mergeExact(metric.strategy(), slots, counts);
+      metric.strategy().mergeExact(bucket, slots, counts);
     }
   }
 
@@ -212,10 +203,5 @@ public final class NamespaceMerge {
     require(
         slot >= 0 && slot < namespace.keys().size(), "the snapshot has counts of an unknown key");
     return slot;
-  }
-
-  /** Copies a substring, so that it does not pin the whole buffer. */
-  static ByteString copy(ByteString bytes, int start, int length) {
-    return ByteString.copyFrom(bytes.substring(start, start + length).toByteArray());
   }
 }

@@ -17,7 +17,6 @@ import org.tallyring.proto.internal.v1.SnapshotLayers;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotSessions;
-import org.tallyring.proto.internal.v1.SnapshotStrategy;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
@@ -94,7 +93,11 @@ public final class SnapshotReader {
       case SOURCES ->
           piece.getSources().getPositionsList().forEach(currentNamespace().sources()::restore);
       case BUCKET -> readBucket(currentNamespace(), piece.getBucket());
-      case STRATEGY -> readStrategy(currentNamespace(), piece.getStrategy());
+      case STRATEGY ->
+          StrategyReader.read(
+              currentNamespace(),
+              metric(currentNamespace(), piece.getStrategy().getMetricIndex()),
+              piece.getStrategy());
       case LABEL_SETS -> LabelPieces.readSets(currentNamespace(), piece.getLabelSets());
       case LABELLED_BUCKET -> LabelPieces.readBucket(currentNamespace(), piece.getLabelledBucket());
       case LABELLED_CELLS -> LabelPieces.readCells(currentNamespace(), piece.getLabelledCells());
@@ -263,7 +266,8 @@ public final class SnapshotReader {
       Layer stored =
           new StoredLayer(
               state.history.files(), reference.toBuilder().clearDeletionsBefore().build());
-      bucket.restoreLayer(PrunedLayer.of(stored, before, deletions), state.history);
+      require(bucket.summary() == null, "the snapshot has layers of counts that are not exact");
+      bucket.exact().restoreLayer(PrunedLayer.of(stored, before, deletions), state.history);
     }
   }
 
@@ -272,14 +276,6 @@ public final class SnapshotReader {
     return slot == EventIds.KEYLESS
         ? namespace.history().isEnabled()
         : slot >= 0 && slot < namespace.keys().size();
-  }
-
-  private static void readStrategy(NamespaceCounts namespace, SnapshotStrategy piece) {
-    MetricCounts metric = metric(namespace, piece.getMetricIndex());
-    new StrategyReader(metric, namespace.keys().size()).read(piece);
-    if (piece.hasMetric()) {
-      namespace.restoreLabelCutoff(metric);
-    }
   }
 
   private static MetricCounts metric(NamespaceCounts namespace, int index) {

@@ -28,7 +28,7 @@ import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -221,12 +221,12 @@ public final class SnapshotWriter {
   private void writeLabelled(
       int metricIndex, LabelledCounts labelled, boolean withHistory, boolean restoring) {
     LabelSets.Frozen sets = labelled.sets().frozen();
-    if ((withHistory || labelled.counts().countsUsers()) && wholeRange) {
+    if ((withHistory || labelled.counts().cellStrategy() != null) && wholeRange) {
       parts.later(LabelPieces.dictionary(metricIndex, sets, labelled.limits(), maxContentBytes));
     }
-    if (labelled.counts().strategy() instanceof Strategy.Distinct distinct) {
+    if (labelled.counts().strategy() instanceof CellStrategy strategy) {
       for (BucketCounts bucket : labelled.counts().buckets().sorted()) {
-        LabelledSketches sketches = new LabelledSketches(metricIndex, bucket, distinct, sets);
+        LabelledSketches sketches = new LabelledSketches(metricIndex, bucket, strategy, sets);
         parts.later(pieces -> sketches.write(maxContentBytes, pieces));
       }
       return;

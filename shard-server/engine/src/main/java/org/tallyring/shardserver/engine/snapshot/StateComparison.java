@@ -21,6 +21,7 @@ import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -264,7 +265,7 @@ public final class StateComparison {
 
   private static Map<ByteString, Long> frequent(BucketCounts bucket) {
     Map<ByteString, Long> counts = new HashMap<>();
-    FrequentKeys keys = bucket.frequent();
+    FrequentKeys keys = HeavyHittersStrategy.sketchIn(bucket);
     if (keys != null) {
       keys.entries().forEach(entry -> counts.put(entry.key(), entry.count()));
     }

@@ -1,81 +1,110 @@
 package org.tallyring.shardserver.engine.snapshot;
 
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.requireEqual;
 
-import com.google.protobuf.ByteString;
 import org.tallyring.proto.internal.v1.SnapshotStrategy;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.HitState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.MetricState;
-import org.tallyring.proto.internal.v1.SnapshotStrategy.MorrisCounters;
-import org.tallyring.proto.internal.v1.SnapshotStrategy.UserSketches;
+import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.CountQuality;
-import org.tallyring.shardserver.engine.counts.DistinctCounts;
-import org.tallyring.shardserver.engine.counts.MorrisCounts;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
-import org.tallyring.shardserver.engine.counts.StrategySwap.CountedSince;
 import org.tallyring.shardserver.engine.state.MetricCounts;
-import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.HitLog;
-import org.tallyring.shardserver.engine.strategy.MorrisScale;
-import org.tallyring.shardserver.engine.strategy.UserSketch;
+import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Reads and validates the output of {@link StrategyWriter}. The data structures themselves reject
- * out-of-range parameters.
+ * Reads and validates one piece that {@link StrategyWriter} produced. A corrupt piece throws {@link
+ * IllegalArgumentException}.
  */
-final class StrategyReader {
+final class StrategyReader implements Strategy.Restore {
 
+  private final NamespaceCounts namespace;
   private final MetricCounts metric;
-  private final int slots;
 
-  /**
-   * Creates a reader for a metric.
-   *
-   * @param slots the number of key slots in the namespace
-   */
-  StrategyReader(MetricCounts metric, int slots) {
+  /** Whether the metric is assembled from several ranges, by {@link NamespaceMerge}. */
+  private final boolean merging;
+
+  private long absoluteSum;
+
+  private StrategyReader(NamespaceCounts namespace, MetricCounts metric, boolean merging) {
+    this.namespace = namespace;
     this.metric = metric;
-    this.slots = slots;
+    this.merging = merging;
   }
 
-  /**
-   * Reads one piece.
-   *
-   * @throws IllegalArgumentException if it is corrupt
-   */
-  void read(SnapshotStrategy piece) {
+  /** Reads a piece of the range's own snapshot. */
+  static void read(NamespaceCounts namespace, MetricCounts metric, SnapshotStrategy piece) {
+    new StrategyReader(namespace, metric, false).add(piece);
+  }
+
+  /** Merges a piece of another range, and returns the sum of its absolute counts. */
+  static long merge(NamespaceCounts namespace, MetricCounts metric, SnapshotStrategy piece) {
+    return new StrategyReader(namespace, metric, true).add(piece);
+  }
+
+  private long add(SnapshotStrategy piece) {
     switch (piece.getContentCase()) {
-      case METRIC -> readMetric(piece.getMetric());
-      case BUCKET -> readBucket(piece.getBucket());
-      case HITS -> readHits(piece.getHits());
+      case METRIC -> addMetric(piece.getMetric());
+      case BUCKET -> addBucket(piece.getBucket());
+      case HITS -> addHits(piece.getHits());
       case CONTENT_NOT_SET ->
           throw new IllegalArgumentException("the snapshot has a strategy of an unknown type");
     }
+    return absoluteSum;
   }
 
-  private void readMetric(MetricState state) {
+  private void addMetric(MetricState state) {
     metric.restoreStrategy(
-        new CountedSince(state.getTotalSinceMillis(), state.getSinceMillis()),
-        state.getHits(),
-        state.getPruned());
-    metric.buckets().restoreFinestFrom(state.getFinestFromMillis());
+        metric.since().with(state.getTotalSinceMillis(), state.getSinceMillis()),
+        metric.hits() + state.getHits(),
+        metric.prunedBesideLog() + state.getPruned());
+    MetricBuckets buckets = metric.buckets();
+    buckets.restoreFinestFrom(Math.max(buckets.finestFromMillis(), state.getFinestFromMillis()));
+    buckets.retire();
     if (state.getHasGaps()) {
       metric.noteGaps();
     }
+    namespace.restoreLabelCutoff(metric);
   }
 
-  private void readHits(HitState state) {
+  private void addHits(HitState state) {
     HitLog log = metric.log();
     if (log == null) {
       throw new IllegalArgumentException(
           "the snapshot has hits of a metric without a sliding window");
     }
     int count = state.getSlotsCount();
-    requireEqual("agesMillis", state.getAgesMillisCount(), count);
-    requireEqual("deltas", state.getDeltasCount(), count);
+    require(
+        state.getAgesMillisCount() == count && state.getDeltasCount() == count,
+        "the snapshot's hits are incomplete");
+    if (merging) {
+      log.merge(state.getHighestMillis(), state.getPruned());
+    } else {
+      restoreSweep(log, state);
+    }
+    for (int i = 0; i < count; i++) {
+      int slot = checkedSlot(state.getSlots(i));
+      long timeMillis = state.getHighestMillis() - state.getAgesMillis(i);
+      noteCount(state.getDeltas(i));
+      if (merging) {
+        log.mergeHit(slot, timeMillis, state.getDeltas(i));
+      } else {
+        log.restoreHit(slot, timeMillis, state.getDeltas(i));
+      }
+    }
+    if (merging && namespace.history().isAtLeast(StorageFormat.V4)) {
+      // Only one range gets the number of pruned hits, but keys of any range may have lost some.
+      metric.noteOlderHitsMissing();
+    }
+  }
+
+  private static void restoreSweep(HitLog log, HitState state) {
     require(
         Integer.bitCount(state.getSweepLength()) == 1
             && state.getSweepLength() > 0
@@ -88,75 +117,44 @@ final class StrategyReader {
           state.getSweepSlot(),
           state.getSweepLength());
     }
-    for (int i = 0; i < count; i++) {
-      log.restoreHit(
-          checkedSlot(state.getSlots(i)),
-          state.getHighestMillis() - state.getAgesMillis(i),
-          state.getDeltas(i));
-    }
   }
 
-  private void readBucket(BucketState state) {
-    // The bucket rejects a start that is not a bucket boundary.
-    BucketCounts bucket =
-        metric
-            .buckets()
-            .forWriting(SnapshotFormat.levelOf(state.getWindow()), state.getStartMillis());
+  private void addBucket(BucketState state) {
+    WindowLevel level = SnapshotFormat.levelOf(state.getWindow());
+    long start = NamespaceMerge.checkedStart(metric, level, state.getStartMillis());
+    BucketCounts bucket = metric.buckets().forWriting(level, start);
     if (bucket == null) {
-      throw new IllegalArgumentException("the snapshot has counts older than its retention cutoff");
+      require(merging, "the snapshot has counts older than its retention cutoff");
+      return;
     }
-    bucket.restoreRevision(state.getRevision());
-    bucket.restoreInheritedQuality(
+    // Every piece of a bucket repeats its revision. A split keeps it only in the first.
+    bucket.restoreRevision((merging ? bucket.revision() : 0) + state.getRevision());
+    bucket.inherit(
         new CountQuality(
             state.getMaxError(), state.getStandardError(), CountQuality.NOTHING_MISSING));
-    switch (state.getCountsCase()) {
-      case MORRIS -> readMorris(bucket, state.getMorris());
-      case FREQUENT -> readFrequent(bucket, state.getFrequent());
-      case USERS -> readUsers(bucket, state.getUsers());
-      case COUNTS_NOT_SET -> {}
-    }
+    Strategy.of(state).restore(state, bucket, this);
   }
 
-  private void readMorris(BucketCounts bucket, MorrisCounters state) {
-    MorrisCounts counts = bucket.restoreMorris(state.getBase());
-    requireEqual("exponents", state.getExponentsCount(), state.getSlotsCount());
-    for (int i = 0; i < state.getSlotsCount(); i++) {
-      int exponent = state.getExponents(i);
-      require(
-          exponent >= 0 && exponent <= MorrisScale.MAX_EXPONENT,
-          "the snapshot has an exponent of more than two bytes");
-      counts.restore(checkedSlot(state.getSlots(i)), (char) exponent);
-    }
+  @Override
+  public Strategy strategy() {
+    return metric.strategy();
   }
 
-  private void readFrequent(BucketCounts bucket, SnapshotStrategy.FrequentKeys state) {
-    FrequentKeys frequent = bucket.frequent(state.getMapSize());
-    frequent.restore(state.getMaxError());
-    requireEqual("counts", state.getCountsCount(), state.getKeyLengthsCount());
-    ByteString keys = state.getKeys();
-    int start = 0;
-    for (int i = 0; i < state.getKeyLengthsCount(); i++) {
-      int length = state.getKeyLengths(i);
-      require(length >= 0 && length <= keys.size() - start, "the snapshot's keys are truncated");
-      byte[] key = keys.substring(start, start + length).toByteArray();
-      int dropped = frequent.add(ByteString.copyFrom(key), state.getCounts(i));
-      require(dropped == 0, "the snapshot has more frequent keys than its capacity");
-      start += length;
-    }
-    requireEqual("keys", start, keys.size());
-  }
-
-  private void readUsers(BucketCounts bucket, UserSketches state) {
-    DistinctCounts counts = bucket.distinct(state.getLog2Registers());
-    requireEqual("sketches", state.getSketchesCount(), state.getSlotsCount());
-    for (int i = 0; i < state.getSlotsCount(); i++) {
-      UserSketch sketch = UserSketch.fromBytes(state.getSketches(i));
-      counts.restore(checkedSlot(state.getSlots(i)), sketch);
-    }
-  }
-
-  private int checkedSlot(int slot) {
-    require(slot >= 0 && slot < slots, "the snapshot has counts of an unknown key");
+  @Override
+  public int checkedSlot(int slot) {
+    require(
+        slot >= 0 && slot < namespace.keys().size(), "the snapshot has counts of an unknown key");
     return slot;
+  }
+
+  @Override
+  public void noteCount(long count) {
+    absoluteSum = AbsoluteSum.add(absoluteSum, AbsoluteSum.of(count));
+  }
+
+  @Override
+  public void noteEvicted(int entries) {
+    require(merging || entries == 0, "the snapshot has more frequent keys than its capacity");
+    metric.restoreStrategy(metric.since(), metric.hits(), metric.prunedBesideLog() + entries);
   }
 }

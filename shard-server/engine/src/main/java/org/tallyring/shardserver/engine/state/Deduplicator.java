@@ -72,6 +72,20 @@ final class Deduplicator {
     return EventIdColumn.isIn(columns) || PositionColumn.isIn(columns);
   }
 
+  /** Resolves the rows' slots in order. Rows of slotless metrics get {@link KeyTable#NO_SLOT}. */
+  static void resolveSlots(RowBlock rows, KeyTable keys, boolean[] slotless) {
+    if (slotless.length == 0) {
+      rows.resolve(keys);
+      return;
+    }
+    for (int i = 0; i < rows.size; i++) {
+      rows.slots[i] =
+          slotless[rows.metricIndexes[i]]
+              ? KeyTable.NO_SLOT
+              : keys.slotOfAdded(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
+    }
+  }
+
   /**
    * Processes the next block.
    *
@@ -79,7 +93,7 @@ final class Deduplicator {
    */
   void resolve(RowBlock rows, int firstRow, BitSet duplicates) {
     if (!oneByOne) {
-      namespace.resolve(rows, slotless);
+      resolveSlots(rows, keys, slotless);
     }
     int kept = 0;
     for (int i = 0; i < rows.size; i++) {

@@ -76,7 +76,7 @@ final class FilteredCounts {
 
   /** The count of a key. Blocks if the lookup in the layers is not cached. */
   long count(Interval interval, int keySlot) {
-    LayeredCounts counts = LayeredCounts.of(labelled().counts().parts(interval));
+    LayeredCounts counts = LayeredCounts.of(labelled().counts().reads().parts(interval));
     LayerSum layers = counts.layers();
     long count =
         counts.reads().get(new Lookup(this, layers, keySlot), () -> lookUp(layers, keySlot), 0L);
@@ -110,7 +110,7 @@ final class FilteredCounts {
             sum.add(keySlot, count);
           }
         };
-    LayeredCounts counts = LayeredCounts.of(labelled().counts().parts(interval));
+    LayeredCounts counts = LayeredCounts.of(labelled().counts().reads().parts(interval));
     LabelSets sets = labelled().sets();
     counts.layers().forEach(cells);
     for (SlotCounts head : counts.heads()) {

@@ -87,9 +87,9 @@ public final class Head {
 
   private @Nullable LabelledCounts freezableLabels(NamespaceCounts namespace, MetricCounts metric) {
     LabelledCounts labelled = namespace.labelled(metric.name());
-    // Sketches stay on the heap, and so do the label sets that index them.
+    // Cells stay on the heap, and so do the label sets that index them.
     return labelled == null
-            || metric.countsUsers()
+            || metric.cellStrategy() != null
             || (isRestoring(namespace) && labelled.sets().isPositional())
         ? null
         : labelled;

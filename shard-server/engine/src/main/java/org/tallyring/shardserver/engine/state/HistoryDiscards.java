@@ -59,7 +59,7 @@ public final class HistoryDiscards {
   private static void addLayers(
       NamespaceCounts namespace, MetricCounts counts, boolean labelled, List<StoredPart> parts) {
     for (BucketCounts bucket : counts.buckets().sorted()) {
-      for (Layer layer : bucket.layers()) {
+      for (Layer layer : bucket.exact().layers()) {
         LayerReference stored = layer.reference();
         if (stored != null) {
           parts.add(

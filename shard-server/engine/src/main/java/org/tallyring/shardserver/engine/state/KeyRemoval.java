@@ -60,7 +60,7 @@ public final class KeyRemoval {
     long latenessMillis = Namespaces.latenessMillis(namespace.definition());
     state.events.removeThresholdEvents(namespace.name(), keys.matches());
     for (MetricCounts metric : namespace.metrics()) {
-      metric.buckets().sorted().forEach(bucket -> bucket.removeFrequent(keys.matches()));
+      metric.buckets().sorted().forEach(bucket -> bucket.removeKeys(keys.matches()));
       metric.revise(
           batch, keys.beforeMillis(), state.journalTimeMillis, latenessMillis, state.events);
     }

@@ -11,6 +11,7 @@ import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 
 /**
  * The keys of a namespace that a deletion removes.
@@ -41,7 +42,7 @@ public record KeySelection(
     Set<ByteString> frequent = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
     for (MetricCounts metric : namespace.metrics()) {
       for (BucketCounts bucket : metric.buckets().sorted()) {
-        FrequentKeys held = bucket.frequent();
+        FrequentKeys held = HeavyHittersStrategy.sketchIn(bucket);
         if (held != null) {
           held.forEachKey(matches, frequent::add);
         }

@@ -13,7 +13,6 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.ReceivedLabels;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.DistinctCounts;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.StateSize;
@@ -22,6 +21,7 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.LayerSum;
+import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -147,10 +147,11 @@ public final class LabelledCounts {
     for (BucketCounts from : plain.buckets().sorted()) {
       BucketCounts to =
           Objects.requireNonNull(counts.buckets().forWriting(from.level(), from.startMillis()));
-      if (from.counts() instanceof DistinctCounts users) {
-        DistinctCounts sketches = to.distinct(users.log2Registers());
-        users.forEachSketch(
-            (slot, sketch) -> sketches.restore(sets.add(slot, combination), sketch.copy()));
+      if (plain.strategy() instanceof CellStrategy strategy) {
+        CellStrategy.Cells source = strategy.cells(from);
+        CellStrategy.Cells target = strategy.cells(to);
+        source.forEachSlot(
+            slot -> target.restore(sets.add(slot, combination), source.encode(slot)));
       } else {
         to.shareCountsOf(from, history);
       }
@@ -205,10 +206,11 @@ public final class LabelledCounts {
         history.isEnabled()
             ? limits.day(counts.buckets().width().start(WindowLevel.DAY, rows.timesMillis[from]))
             : null;
+    CellStrategy cellStrategy = counts.cellStrategy();
     for (int i = 0; i < count; i++) {
       int row = from + i;
-      if (counts.countsUsers() && !rows.addsUser(row)) {
-        // Snapshots cannot hold a set without a sketch.
+      if (cellStrategy != null && !cellStrategy.counts(rows, row)) {
+        // Snapshots cannot hold a set without a cell.
         continue;
       }
       int set = scratch.slots[i];
@@ -329,10 +331,10 @@ public final class LabelledCounts {
     if (!history.isEnabled()) {
       return sets.wouldAdd(keySlot, rowValues);
     }
-    // A flush frees the sets of exact counts, but neither combinations nor sketches.
+    // A flush frees the sets of exact counts, but neither combinations nor cells.
     int combination = sets.combinationOf(rowValues);
     return combination == KeyTable.NO_SLOT
-        || (counts.countsUsers() && sets.find(keySlot, combination) == KeyTable.NO_SLOT);
+        || (counts.cellStrategy() != null && sets.find(keySlot, combination) == KeyTable.NO_SLOT);
   }
 
   /** The sums of the layers by combination, for one key. */

@@ -2,49 +2,37 @@ package org.tallyring.shardserver.engine.state;
 
 import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
 
-import com.google.protobuf.ByteString;
 import java.util.BitSet;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.BucketCursor;
-import org.tallyring.shardserver.engine.counts.BucketSum;
 import org.tallyring.shardserver.engine.counts.CountQuality;
-import org.tallyring.shardserver.engine.counts.CountSum;
-import org.tallyring.shardserver.engine.counts.DistinctUnion;
-import org.tallyring.shardserver.engine.counts.FrequentCounts;
-import org.tallyring.shardserver.engine.counts.HitCounts;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
-import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.OpenWindows;
-import org.tallyring.shardserver.engine.counts.Ranking;
-import org.tallyring.shardserver.engine.counts.RankingHeap;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.counts.StateSize;
-import org.tallyring.shardserver.engine.counts.StrategySwap;
-import org.tallyring.shardserver.engine.counts.StrategySwap.CountedSince;
-import org.tallyring.shardserver.engine.counts.TotalCount;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.RunningTotal;
-import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.engine.strategy.StrategySwap;
+import org.tallyring.shardserver.engine.strategy.StrategySwap.CountedSince;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * All counts of one metric in one range, stored according to its strategy.
+ * All counts of one metric in one range, stored according to its {@link Strategy}. Queries go
+ * through {@link #reads}.
  *
  * <p>All strategies except the sliding window count in buckets of every level, and differ in what a
  * bucket holds. A sliding window has only the all-time bucket and a {@link HitLog}. It serves the
@@ -58,7 +46,11 @@ public final class MetricCounts {
   private final String name;
   private final KeyTable keys;
   private final MetricBuckets buckets;
+  private final MetricReads reads;
   private Strategy strategy;
+
+  /** Caches {@link Strategy#isExact}, so that exact increments make no megamorphic call. */
+  private boolean exact;
 
   /** Null unless the strategy is a sliding window. */
   private @Nullable HitLog log;
@@ -66,7 +58,7 @@ public final class MetricCounts {
   private CountedSince since = CountedSince.COMPLETE;
 
   /** Changes the {@link CountsVersion} on a swap or a deletion. Not stored in snapshots. */
-  private int swaps;
+  private int invalidations;
 
   private long hits;
 
@@ -94,14 +86,14 @@ public final class MetricCounts {
     this.keys = keys;
     this.buckets = buckets;
     this.cursor = new BucketCursor(buckets);
-    this.strategy = strategy;
-    this.log = newLog(strategy);
+    this.reads = new MetricReads(this, buckets, keys);
+    setStrategy(strategy);
   }
 
-  private static @Nullable HitLog newLog(Strategy strategy) {
-    return strategy instanceof Strategy.SlidingWindow sliding
-        ? new HitLog(sliding.horizonMillis())
-        : null;
+  private void setStrategy(Strategy newStrategy) {
+    strategy = newStrategy;
+    exact = newStrategy.isExact();
+    log = newStrategy.newLog();
   }
 
   public String name() {
@@ -110,6 +102,10 @@ public final class MetricCounts {
 
   public MetricBuckets buckets() {
     return buckets;
+  }
+
+  public MetricReads reads() {
+    return reads;
   }
 
   /** The hits of a sliding window; null for other strategies. */
@@ -124,6 +120,15 @@ public final class MetricCounts {
 
   public Strategy strategy() {
     return strategy;
+  }
+
+  /** The strategy if it keeps cells; otherwise null. */
+  public @Nullable CellStrategy cellStrategy() {
+    return !exact && strategy instanceof CellStrategy cells ? cells : null;
+  }
+
+  int invalidations() {
+    return invalidations;
   }
 
   /** The total number of increments applied. */
@@ -269,7 +274,7 @@ public final class MetricCounts {
   void discard(WindowLevel level, long startMillis) {
     BucketCounts bucket = buckets.find(level, startMillis);
     if (bucket != null) {
-      bucket.discardExact();
+      bucket.exact().clear();
       cursor.drop();
       openWindows = new OpenWindows();
     }
@@ -289,8 +294,7 @@ public final class MetricCounts {
       long latenessMillis,
       EventLog events) {
     noteGaps();
-    bucket.restoreInheritedQuality(
-        bucket.inheritedQuality().or(new CountQuality(maxError, 0, NOTHING_MISSING)));
+    bucket.inherit(CountQuality.withMaxError(maxError));
     revise(bucket, batch, nowMillis, latenessMillis, events);
     invalidateResults();
   }
@@ -298,7 +302,7 @@ public final class MetricCounts {
   /** Makes aggregators drop their cached results of final windows. */
   void invalidateResults() {
     lateCorrections++;
-    swaps++;
+    invalidations++;
   }
 
   /** The size of its layers in history files. */
@@ -334,8 +338,7 @@ public final class MetricCounts {
     boolean complete = true;
     long increments = rows.increments(from, to);
     hits += increments;
-    boolean interleaved =
-        strategy instanceof Strategy.FixedWindow && openWindows.bind(cursor.current);
+    boolean interleaved = exact && openWindows.bind(cursor.current);
     long sum = interleaved ? RunningTotal.of(rows.deltas, from, to) : 0;
     for (WindowLevel level : LEVELS) {
       BucketCounts bucket = current(level);
@@ -349,9 +352,11 @@ public final class MetricCounts {
           }
         }
         if (interleaved) {
-          bucket.noteAdded(sum);
+          bucket.exact().noteAdded(sum);
+        } else if (exact) {
+          bucket.add(rows.slots, rows.deltas, from, to);
         } else {
-          addTo(bucket, rows, from, to);
+          pruned += strategy.add(bucket, rows, from, to);
         }
       }
     }
@@ -401,106 +406,6 @@ public final class MetricCounts {
     return pruned + (log == null ? 0 : log.pruned());
   }
 
-  private void addTo(BucketCounts bucket, RowBlock rows, int from, int to) {
-    if (strategy instanceof Strategy.HeavyHitters hitters) {
-      pruned += bucket.addFrequent(hitters.mapSize(), rows, from, to);
-    } else {
-      bucket.add(strategy, rows, from, to);
-    }
-  }
-
-  public long count(Interval interval, byte[] key) {
-    if (strategy instanceof Strategy.HeavyHitters hitters) {
-      return frequent(hitters, buckets.covering(interval)).count(ByteString.copyFrom(key));
-    }
-    int slot = keys.slotOf(key);
-    return slot == KeyTable.NO_SLOT ? 0 : count(interval, slot);
-  }
-
-  long count(Interval interval, int slot) {
-    long count = 0;
-    for (SlotCounts part : parts(interval)) {
-      count += part.get(slot);
-    }
-    return count;
-  }
-
-  /**
-   * The sum over all keys in an interval. Empty if it overflows 64 bits, and for two strategies:
-   * distinct counts are not additive across keys, and heavy hitters omit keys.
-   */
-  public OptionalLong total(Interval interval) {
-    if (countsUsers() || strategy instanceof Strategy.HeavyHitters) {
-      return OptionalLong.empty();
-    }
-    TotalCount total = new TotalCount();
-    if (log != null && interval.level() != WindowLevel.ALL) {
-      parts(interval).forEach(part -> part.forEach(Long.MIN_VALUE, total));
-      return total.sum();
-    }
-    for (BucketCounts bucket : buckets.covering(interval)) {
-      OptionalLong bucketTotal = bucket.total();
-      if (bucketTotal.isEmpty()) {
-        return bucketTotal;
-      }
-      total.add(bucketTotal.getAsLong());
-    }
-    return total.sum();
-  }
-
-  /**
-   * The start of the latest non-empty window before an interval, at its level. Empty if there is
-   * none, and for a sliding window, which has no such buckets.
-   */
-  public OptionalLong previousWindow(Interval interval) {
-    Long start = buckets.startBefore(interval.level(), interval.startMillis());
-    return start == null || log != null ? OptionalLong.empty() : OptionalLong.of(start);
-  }
-
-  /** The parts that add up to an interval's counts. Valid only until the next batch. */
-  public List<SlotCounts> parts(Interval interval) {
-    if (log != null && interval.level() != WindowLevel.ALL) {
-      return List.of(new HitCounts(log, interval.startMillis(), interval.endMillis()));
-    }
-    List<BucketCounts> covering = buckets.covering(interval);
-    if (strategy instanceof Strategy.HeavyHitters hitters) {
-      return List.of(new FrequentCounts(name, keys, frequent(hitters, covering)));
-    }
-    if (strategy instanceof Strategy.Distinct distinct && covering.size() > 1) {
-      int log2Registers = distinct.log2Registers();
-      return List.of(
-          new DistinctUnion(
-              log2Registers,
-              covering.stream().map(bucket -> bucket.distinct(log2Registers)).toList()));
-    }
-    if (strategy instanceof Strategy.FixedWindow && covering.size() > 1 && !hasGaps()) {
-      List<SlotCounts> compactParts = BucketSum.of(buckets, interval);
-      if (compactParts != null) {
-        return LayeredCounts.combine(compactParts);
-      }
-    }
-    return LayeredCounts.combine(covering.stream().map(BucketCounts::counts).toList());
-  }
-
-  /** Whether the counts are distinct users. */
-  public boolean countsUsers() {
-    return strategy instanceof Strategy.Distinct;
-  }
-
-  /**
-   * Identifies the state of an interval's counts. Batch numbers only increase, so the highest one
-   * changes with every addition, and dropping buckets changes their number.
-   */
-  public CountsVersion version(Interval interval) {
-    // Every hit of a sliding window is also added to its total.
-    Collection<BucketCounts> changing =
-        buckets.within(log == null ? interval : Interval.window(WindowLevel.ALL, 0));
-    return new CountsVersion(
-        changing.size(),
-        changing.stream().mapToLong(BucketCounts::lastBatch).max().orElse(0),
-        swaps);
-  }
-
   /**
    * A copy that another thread can read within some intervals, by slot. See {@link
    * MetricBuckets#frozen}.
@@ -512,81 +417,6 @@ public final class MetricCounts {
     copy.since = since;
     copy.hasGaps = hasGaps();
     return copy;
-  }
-
-  /** The heavy hitters of an interval. The metric must use that strategy. */
-  public FrequentKeys frequent(Interval interval) {
-    return frequent((Strategy.HeavyHitters) strategy, buckets.covering(interval));
-  }
-
-  private static FrequentKeys frequent(Strategy.HeavyHitters hitters, List<BucketCounts> covering) {
-    if (covering.size() == 1) {
-      return covering.get(0).frequent(hitters.mapSize());
-    }
-    FrequentKeys merged = new FrequentKeys(hitters.mapSize());
-    covering.forEach(bucket -> merged.merge(bucket.frequent(hitters.mapSize())));
-    return merged;
-  }
-
-  /** A key's count in each bucket of an interval. */
-  public long[] series(Interval interval, byte[] key) {
-    long[] series = new long[interval.size()];
-    long start = interval.startMillis();
-    for (int i = 0; i < series.length; i++) {
-      series[i] = count(interval.bucket(start), key);
-      start = interval.end(start);
-    }
-    return series;
-  }
-
-  /** The sum of the revisions of an interval's buckets. */
-  public long revision(Interval interval) {
-    long revision = 0;
-    for (BucketCounts bucket : buckets.within(interval)) {
-      revision += bucket.revision();
-    }
-    return revision;
-  }
-
-  public CountQuality quality(Interval interval) {
-    CountQuality quality = CountQuality.EXACT;
-    for (BucketCounts bucket : buckets.covering(interval)) {
-      quality = quality.plus(bucket.quality());
-    }
-    // Applies to empty intervals too, so that all ranges report the same error.
-    quality = quality.or(new CountQuality(0, strategy.standardError(), NOTHING_MISSING));
-    boolean isAllTime = interval.level() == WindowLevel.ALL;
-    long sinceMillis = isAllTime ? since.totalMillis() : since.windowsMillis();
-    return sinceMillis == NOTHING_MISSING || (!isAllTime && interval.startMillis() >= sinceMillis)
-        ? quality
-        : quality.or(new CountQuality(0, 0, sinceMillis));
-  }
-
-  /**
-   * The top {@code k} of an interval.
-   *
-   * @param sum scratch; all zeros before and after the call
-   */
-  public Ranking ranking(Interval interval, int k, CountSum sum) {
-    return rankWithoutQuality(interval, k, sum).with(quality(interval));
-  }
-
-  private Ranking rankWithoutQuality(Interval interval, int k, CountSum sum) {
-    long revision = revision(interval);
-    if (strategy instanceof Strategy.HeavyHitters hitters) {
-      return Ranking.of(frequent(hitters, buckets.covering(interval)).best(k), revision);
-    }
-    List<SlotCounts> parts = parts(interval);
-    if (parts.size() == 1) {
-      return RankingHeap.rank(
-          keys, parts.get(0), revision, k, RankingHeap.NO_FLOOR, RankingHeap.NO_FLOOR);
-    }
-    try {
-      parts.forEach(part -> part.addTo(sum, 1));
-      return RankingHeap.rank(keys, sum, revision, k, RankingHeap.NO_FLOOR, RankingHeap.NO_FLOOR);
-    } finally {
-      sum.clear();
-    }
   }
 
   /**
@@ -648,13 +478,13 @@ public final class MetricCounts {
     if (to.equals(from)) {
       return;
     }
-    strategy = to;
+    HitLog oldLog = log;
+    setStrategy(to);
     openWindows = new OpenWindows();
-    swaps++;
+    invalidations++;
     cursor.drop();
     events.strategySwapped(namespace, name, from.name(), to.name());
-    HitLog oldLog = log;
-    log = newLog(to);
+
     pruned += oldLog == null ? 0 : oldLog.pruned();
     StrategySwap swap = new StrategySwap(from, to, buckets, keys);
     long freshMillis = watermarkMillis == Long.MIN_VALUE ? Long.MIN_VALUE : watermarkMillis + 1;

@@ -1,25 +1,20 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
-import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.EventIdColumn;
-import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.StateSize;
-import org.tallyring.shardserver.engine.counts.StrategySwap;
 import org.tallyring.shardserver.engine.counts.UncompressedBuckets;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
@@ -44,8 +39,6 @@ public final class NamespaceCounts {
 
   /** The revision of a namespace that has no definition. */
   public static final long UNDEFINED = -1;
-
-  private static final boolean[] NONE = {};
 
   private final long uid;
   private final String name;
@@ -208,7 +201,7 @@ public final class NamespaceCounts {
 
   /** Gives a metric the labels that the definition has added. */
   private void addLabels(MetricCounts metric) {
-    List<String> labels = labelsOf(metric.name());
+    List<String> labels = definitionOf(metric.name()).getLabelsList();
     LabelledCounts counts = labelled(metric.name());
     if (labels.size() > (counts == null ? 0 : counts.labels().size())) {
       // Labels can be added only when every shard reads this format.
@@ -233,17 +226,6 @@ public final class NamespaceCounts {
   }
 
   /**
-   * The earliest day of activity for a key that gets a slot. Heavy hitters may have counted the key
-   * up to the watermark, without tracking it.
-   */
-  private int firstDayOfNewKeys() {
-    boolean untracked =
-        history.isAtLeast(StorageFormat.V4)
-            && definition().getMetricsList().stream().anyMatch(MetricDefinition::hasHeavyHitters);
-    return untracked ? KeyActivity.dayOf(watermarkMillis) : KeyActivity.NEVER;
-  }
-
-  /**
    * Logs an event for each window that became final.
    *
    * @return the journal time at which the next window becomes final
@@ -254,13 +236,17 @@ public final class NamespaceCounts {
   }
 
   /** The strategy of a metric in the current definition. */
-  private Strategy strategyOf(String metric) {
+  Strategy strategyOf(String metric) {
+    return Strategy.of(definitionOf(metric));
+  }
+
+  private MetricDefinition definitionOf(String metric) {
     for (MetricDefinition each : definition().getMetricsList()) {
       if (each.getName().equals(metric)) {
-        return Strategy.of(each);
+        return each;
       }
     }
-    return new Strategy.FixedWindow();
+    return MetricDefinition.getDefaultInstance();
   }
 
   /** Restores the definition and the watermark from a snapshot. */
@@ -394,7 +380,7 @@ public final class NamespaceCounts {
       counts = new MetricCounts(name, metric, keys, newBuckets(strategy), strategy);
       metricsByName.put(metric, counts);
       metrics.add(counts);
-      if (!labelsOf(metric).isEmpty()) {
+      if (!definitionOf(metric).getLabelsList().isEmpty()) {
         countByLabels(counts);
       }
     }
@@ -406,21 +392,15 @@ public final class NamespaceCounts {
       labelled = new LabelledMetrics();
     }
     return labelled.add(
-        labelsOf(metric.name()), keys, metric, newBuckets(metric.strategy()), history);
+        definitionOf(metric.name()).getLabelsList(),
+        keys,
+        metric,
+        newBuckets(metric.strategy()),
+        history);
   }
 
   private MetricBuckets newBuckets(Strategy strategy) {
-    return new MetricBuckets(edges, uncompressed, StrategySwap.storedWidth(strategy).in(calendar));
-  }
-
-  /** The labels of a metric in the current definition. */
-  private List<String> labelsOf(String metric) {
-    for (MetricDefinition each : definition().getMetricsList()) {
-      if (each.getName().equals(metric)) {
-        return each.getLabelsList();
-      }
-    }
-    return List.of();
+    return new MetricBuckets(edges, uncompressed, strategy.storedWidth().in(calendar));
   }
 
   /**
@@ -435,154 +415,13 @@ public final class NamespaceCounts {
     }
   }
 
+  @Nullable LabelledMetrics labelledMetrics() {
+    return labelled;
+  }
+
   /** The counts of a metric by its labels; null if it has none or was never counted. */
   public @Nullable LabelledCounts labelled(String metric) {
     return labelled == null ? null : labelled.of(metric);
-  }
-
-  /**
-   * Adds the rows of a batch, except duplicates by event id or source position.
-   *
-   * <p>The watermark advances over the whole batch before any row is added. So the result does not
-   * depend on row order, and no bucket is created only to expire within the batch.
-   *
-   * @param number the batch's number in this process, increasing from 1
-   * @param increments the number of increments that the range has applied before
-   * @param journalTimeMillis the newest acceptance time in the journal
-   * @param rows scratch
-   * @param duplicates receives the indexes of the dropped rows
-   * @param lookup the event id lookup from admission, or null if there was none
-   * @return the sum of the absolute deltas of the added rows, saturating at {@link Long#MAX_VALUE}
-   */
-  public long add(
-      AcceptedBatch accepted,
-      BatchColumns columns,
-      long number,
-      long increments,
-      long journalTimeMillis,
-      RowBlock rows,
-      BitSet duplicates,
-      EventLog events,
-      @Nullable EventIdLookup lookup) {
-    watermarkMillis = Math.max(watermarkMillis, columns.highestTimeMillis(accepted));
-    retire();
-    seal();
-    long latenessMillis = Namespaces.latenessMillis(definition());
-    if (EventIdColumn.isIn(columns)) {
-      eventIdsForWriting();
-    }
-    if (eventIds != null) {
-      eventIds.advance(
-          journalTimeMillis,
-          Namespaces.eventIdHorizonMillis(definition()),
-          columns.eventIdLengths.size());
-      if (columns.rows() == 0) {
-        eventIds.sweepIdle();
-      }
-      deletedKeys.release(eventIds.forgottenBefore());
-    }
-    // Filled lazily, so that only metrics that a row refers to are created.
-    @Nullable MetricCounts[] batchMetrics = new MetricCounts[columns.metricCount()];
-    long absoluteSum = 0;
-    boolean[] slotless = slotless(columns);
-    Deduplicator deduplicator =
-        Deduplicator.isNeeded(columns)
-            ? new Deduplicator(this, columns, slotless, journalTimeMillis, lookup)
-            : null;
-    int userOffset = 0;
-    int loaded;
-    long counted = increments;
-    long baseTimeMillis = columns.baseTimeMillis(accepted);
-    for (int row = 0; row < columns.rows(); row += loaded) {
-      rows.load(columns, baseTimeMillis, row, userOffset);
-      loaded = rows.size;
-      userOffset += rows.userBytes();
-      if (deduplicator == null) {
-        resolve(rows, slotless);
-      } else {
-        deduplicator.resolve(rows, row, duplicates);
-      }
-      if (activity != null) {
-        activity.note(rows, keys, firstDayOfNewKeys());
-      }
-      rows.firstIncrement = counted;
-      counted += rows.size;
-      addBlock(accepted, columns, latenessMillis, number, rows, batchMetrics, events);
-      absoluteSum = AbsoluteSum.add(absoluteSum, rows.absoluteSum());
-    }
-    return absoluteSum;
-  }
-
-  /** For each metric of the batch, whether its keys take no slots; empty if all take slots. */
-  private boolean[] slotless(BatchColumns columns) {
-    boolean[] slotless = NONE;
-    for (int i = 0; i < columns.metricCount(); i++) {
-      if (strategyOf(columns.metric(i)) instanceof Strategy.HeavyHitters) {
-        slotless = slotless.length == 0 ? new boolean[columns.metricCount()] : slotless;
-        slotless[i] = true;
-      }
-    }
-    return slotless;
-  }
-
-  /** Resolves the rows' slots in order. Rows of slotless metrics get {@link KeyTable#NO_SLOT}. */
-  void resolve(RowBlock rows, boolean[] slotless) {
-    if (slotless.length == 0) {
-      rows.resolve(keys);
-      return;
-    }
-    for (int i = 0; i < rows.size; i++) {
-      rows.slots[i] =
-          slotless[rows.metricIndexes[i]]
-              ? KeyTable.NO_SLOT
-              : keys.slotOfAdded(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
-    }
-  }
-
-  /**
-   * Adds a block in runs of consecutive rows with the same metric and base-resolution bucket. A run
-   * looks up its buckets once, and is added in a tight loop in which cache misses overlap. If the
-   * metric has a threshold rule, a run is one row, because rules check the count after each.
-   */
-  private void addBlock(
-      AcceptedBatch accepted,
-      BatchColumns columns,
-      long latenessMillis,
-      long number,
-      RowBlock rows,
-      @Nullable MetricCounts[] batchMetrics,
-      EventLog events) {
-    int from = 0;
-    while (from < rows.size) {
-      int index = rows.metricIndexes[from];
-      MetricCounts metric = batchMetrics[index];
-      if (metric == null) {
-        metric = metricForWriting(columns.metric(index));
-        batchMetrics[index] = metric;
-      }
-      metric.moveTo(rows.timesMillis[from]);
-      // Heavy hitters have no per-key count for a rule to check.
-      boolean hasRules = rows.slots[from] != KeyTable.NO_SLOT && thresholds.hasRules(metric.name());
-      int to =
-          hasRules
-              ? from + 1
-              : rows.endOfRun(from, metric.finestStartMillis(), metric.finestEndMillis());
-      if (hasRules) {
-        thresholds.readBefore(metric, columns, rows, from, keys);
-      }
-      metric.add(number, accepted.getAcceptedAtMillis(), latenessMillis, rows, from, to, events);
-      if (metric.log() != null && history.isAtLeast(StorageFormat.V4)) {
-        metric.noteLateHits(
-            number, accepted.getAcceptedAtMillis() - latenessMillis, rows, from, to);
-      }
-      if (labelled != null) {
-        labelled.add(metric, number, accepted.getAcceptedAtMillis(), columns, rows, from, to);
-      }
-      if (hasRules) {
-        thresholds.check(metric, rows, from, this, events);
-      }
-      from = to;
-    }
   }
 
   /**
@@ -602,7 +441,7 @@ public final class NamespaceCounts {
 
   /** The base resolution of a metric, even if it has not been counted yet. */
   public BucketWidth bucketWidth(String metric) {
-    return StrategySwap.storedWidth(strategyOf(metric)).in(calendar);
+    return strategyOf(metric).storedWidth().in(calendar);
   }
 
   /** The retained periods of a metric at an interval's level and the coarser ones. */
@@ -620,6 +459,13 @@ public final class NamespaceCounts {
       }
     }
     return kept;
+  }
+
+  /** Advances the watermark, and expires and compresses the buckets behind it. */
+  void advanceWatermark(long timeMillis) {
+    watermarkMillis = Math.max(watermarkMillis, timeMillis);
+    retire();
+    seal();
   }
 
   /**

@@ -85,12 +85,12 @@ public abstract class RuleEvaluator {
 
   /** The count of a key, over the increments that pass the label filters. */
   long count(MetricCounts metric, Interval time, int keySlot) {
-    return filtered == null ? metric.count(time, keySlot) : filtered.count(time, keySlot);
+    return filtered == null ? metric.reads().count(time, keySlot) : filtered.count(time, keySlot);
   }
 
   /** As {@link #count}, for all keys. */
   SlotCounts counts(MetricCounts metric, Interval time) {
-    return filtered == null ? LayeredCounts.of(metric.parts(time)) : filtered.byKey(time);
+    return filtered == null ? LayeredCounts.of(metric.reads().parts(time)) : filtered.byKey(time);
   }
 
   /**

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
-import org.tallyring.shardserver.engine.strategy.FreezableTree;
+import org.tallyring.shardserver.engine.key.FreezableTree;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;

@@ -10,6 +10,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.tallyring.shardserver.engine.key.FreezableTree;
 
 /**
  * Finds the heavy hitters of a stream in bounded memory, with an error bound. It uses the counters

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.strategy;
 
+import org.tallyring.shardserver.engine.key.FreezableTree;
+
 /**
  * Stores every hit of every key slot within a horizon, at millisecond resolution. Older hits are
  * pruned incrementally, so that no increment pays for all: a hit prunes its own key, and advances a

@@ -26,6 +26,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.Scans;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
 import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
@@ -93,9 +94,8 @@ class CompactBatchTest {
   }
 
   private static Ranking ranking(RangeEngine engine, WindowKey window) {
-    return engine
-        .reads()
-        .ranking(
+    return Scans.of(engine)
+        .best(
             window.namespaceUid(),
             window.metric(),
             Interval.window(window.level(), window.startMillis()),

@@ -96,8 +96,8 @@ class OpenWindowsTest {
           buckets.keySet().stream().skip(random.nextInt(buckets.size())).findFirst().orElseThrow();
       BucketCounts bucket = bucket(any);
       switch (random.nextInt(6)) {
-        case 0 -> frozen.put(bucket.frozenCounts(), counts(any).clone());
-        case 1 -> bucket.compress(1 << random.nextInt(14));
+        case 0 -> frozen.put(bucket.exact().frozenCounts(), counts(any).clone());
+        case 1 -> bucket.exact().compress(1 << random.nextInt(14));
         case 2 ->
             assertThat(bucket.ranking(keys, 10, RankingHeap.NO_FLOOR, RankingHeap.NO_FLOOR))
                 .isEqualTo(
@@ -106,7 +106,8 @@ class OpenWindowsTest {
         default -> {}
       }
     }
-    buckets.forEach((interval, bucket) -> frozen.put(bucket.frozenCounts(), counts(interval)));
+    buckets.forEach(
+        (interval, bucket) -> frozen.put(bucket.exact().frozenCounts(), counts(interval)));
     frozen.forEach(
         (view, counts) -> {
           long[] actual = new long[SLOTS];
@@ -141,7 +142,7 @@ class OpenWindowsTest {
       add(random, Batches.NOON, SLOTS);
     }
     Interval minute = Interval.window(WindowLevel.MINUTE, Batches.NOON);
-    ExactCounts frozen = bucket(minute).frozenCounts();
+    ExactCounts frozen = bucket(minute).exact().frozenCounts();
     for (int i = 0; i < 20; i++) {
       add(random, Batches.NOON + MINUTE, SLOTS);
     }

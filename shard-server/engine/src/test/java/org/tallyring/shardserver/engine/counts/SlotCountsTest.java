@@ -100,7 +100,7 @@ class SlotCountsTest {
       }
       bucket.add(block, deltas, 0, 512);
       if (random.nextInt(8) == 0) {
-        bucket.compress(1 << random.nextInt(16));
+        bucket.exact().compress(1 << random.nextInt(16));
       }
     }
     long[] actual = new long[slots];
@@ -125,13 +125,13 @@ class SlotCountsTest {
       }
       bucket.add(block, deltas, 0, 512);
       if (random.nextInt(4) == 0) {
-        frozen.put(bucket.frozenCounts(), counts.clone());
+        frozen.put(bucket.exact().frozenCounts(), counts.clone());
       }
       if (random.nextInt(8) == 0) {
-        bucket.compress(1 << random.nextInt(16));
+        bucket.exact().compress(1 << random.nextInt(16));
       }
     }
-    frozen.put(bucket.frozenCounts(), counts);
+    frozen.put(bucket.exact().frozenCounts(), counts);
     frozen.forEach(
         (view, expected) -> {
           long[] actual = new long[slots];

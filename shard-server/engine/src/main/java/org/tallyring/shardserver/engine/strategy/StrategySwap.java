@@ -1,12 +1,12 @@
-package org.tallyring.shardserver.engine.counts;
+package org.tallyring.shardserver.engine.strategy;
 
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.strategy.HitLog;
-import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -50,9 +50,9 @@ public final class StrategySwap {
     this.keys = keys;
   }
 
-  /** Whether all counts are lost, because distinct users and increments are not convertible. */
+  /** Whether all counts are lost, because one of the strategies does not sum deltas. */
   public boolean beginsAfresh() {
-    return from instanceof Strategy.Distinct || to instanceof Strategy.Distinct;
+    return !from.sumsDeltas() || !to.sumsDeltas();
   }
 
   /**
@@ -66,20 +66,20 @@ public final class StrategySwap {
    */
   public CountedSince convert(
       @Nullable HitLog oldLog, @Nullable HitLog newLog, CountedSince since, long freshMillis) {
-    if (isAdditive(from) && isAdditive(to)) {
+    if (from.convertsLazily() && to.convertsLazily()) {
       buckets.changeWidth(to.bucketWidth(), freshMillis);
       return since;
     }
-    if (from instanceof Strategy.HeavyHitters && to instanceof Strategy.HeavyHitters) {
+    if (to.convertsAllBucketsOf(from)) {
       List<BucketCounts> oldBuckets = buckets.sorted();
       buckets.clear(to.bucketWidth());
-      oldBuckets.forEach(old -> convertFrom(old, old.level(), old.startMillis()));
+      oldBuckets.forEach(this::convertBucket);
       return since;
     }
     BucketCounts oldTotal = buckets.find(WindowLevel.ALL, 0);
-    buckets.clear(storedWidth(to));
+    buckets.clear(to.storedWidth());
     if (oldTotal != null && !beginsAfresh()) {
-      convertFrom(oldTotal, WindowLevel.ALL, 0);
+      convertBucket(oldTotal);
     }
     return new CountedSince(
         beginsAfresh() ? freshMillis : since.totalMillis(),
@@ -88,7 +88,7 @@ public final class StrategySwap {
 
   private long convertHits(
       @Nullable HitLog oldLog, @Nullable HitLog newLog, long sinceMillis, long freshMillis) {
-    if (oldLog == null || (newLog == null && !isAdditive(to))) {
+    if (oldLog == null || (newLog == null && !to.convertsLazily())) {
       return freshMillis;
     }
     oldLog.forEachHit(newLog == null ? this::addToWindows : newLog::add);
@@ -108,17 +108,10 @@ public final class StrategySwap {
     }
   }
 
-  private void convertFrom(BucketCounts old, WindowLevel level, long startMillis) {
-    Objects.requireNonNull(buckets.forWriting(level, startMillis)).convertFrom(old, to, keys);
-  }
-
-  /** The base resolution of a strategy's buckets. A sliding window's hits do not use it. */
-  public static BucketWidth storedWidth(Strategy strategy) {
-    return strategy instanceof Strategy.SlidingWindow ? BucketWidth.MINUTE : strategy.bucketWidth();
-  }
-
-  /** Whether a strategy's buckets hold additive counts per slot. */
-  private static boolean isAdditive(Strategy strategy) {
-    return strategy instanceof Strategy.FixedWindow || strategy instanceof Strategy.Morris;
+  private void convertBucket(BucketCounts old) {
+    BucketCounts bucket =
+        Objects.requireNonNull(buckets.forWriting(old.level(), old.startMillis()));
+    bucket.restoreRevision(old.revision());
+    to.convert(old, bucket, keys);
   }
 }

@@ -1,4 +1,4 @@
-package org.tallyring.shardserver.engine.strategy;
+package org.tallyring.shardserver.engine.key;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

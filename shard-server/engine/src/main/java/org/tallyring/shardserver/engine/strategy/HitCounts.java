@@ -1,19 +1,9 @@
-package org.tallyring.shardserver.engine.counts;
+package org.tallyring.shardserver.engine.strategy;
 
-import org.tallyring.shardserver.engine.strategy.HitLog;
+import org.tallyring.shardserver.engine.counts.SlotCounts;
 
 /** The sums of a sliding window's hits in one interval. */
-public final class HitCounts implements SlotCounts {
-
-  private final HitLog log;
-  private final long startMillis;
-  private final long endMillis;
-
-  public HitCounts(HitLog log, long startMillis, long endMillis) {
-    this.log = log;
-    this.startMillis = startMillis;
-    this.endMillis = endMillis;
-  }
+public record HitCounts(HitLog log, long startMillis, long endMillis) implements SlotCounts {
 
   @Override
   public long get(int slot) {

@@ -1,4 +1,4 @@
-package org.tallyring.shardserver.engine.strategy;
+package org.tallyring.shardserver.engine.key;
 
 import java.util.Arrays;
 import java.util.function.Supplier;

@@ -1,0 +1,166 @@
+package org.tallyring.shardserver.engine.state;
+
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.shardserver.engine.batch.AbsoluteSum;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.EventIdColumn;
+import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.history.StorageFormat;
+
+/** Adds the rows of batches to their namespaces. Each range reuses one instance and its buffers. */
+public final class BatchApplier {
+
+  private static final boolean[] NONE = {};
+
+  private final EngineState state;
+  private final RowBlock rows = new RowBlock();
+
+  public BatchApplier(EngineState state) {
+    this.state = state;
+  }
+
+  /**
+   * Adds the rows of a batch, except duplicates by event id or source position.
+   *
+   * <p>The watermark advances over the whole batch before any row is added. So the result does not
+   * depend on row order, and no bucket is created only to expire within the batch.
+   *
+   * @param number the batch's number in this process, increasing from 1
+   * @param duplicates receives the indexes of the dropped rows
+   * @param lookup the event id lookup from admission, or null if there was none
+   * @return the sum of the absolute deltas of the added rows, saturating at {@link Long#MAX_VALUE}
+   */
+  public long apply(
+      NamespaceCounts namespace,
+      AcceptedBatch accepted,
+      BatchColumns columns,
+      long number,
+      BitSet duplicates,
+      @Nullable EventIdLookup lookup) {
+    namespace.advanceWatermark(columns.highestTimeMillis(accepted));
+    expireEventIds(namespace, columns);
+    // Filled lazily, so that only metrics that a row refers to are created.
+    @Nullable MetricCounts[] batchMetrics = new MetricCounts[columns.metricCount()];
+    long absoluteSum = 0;
+    boolean[] slotless = slotless(namespace, columns);
+    Deduplicator deduplicator =
+        Deduplicator.isNeeded(columns)
+            ? new Deduplicator(namespace, columns, slotless, state.journalTimeMillis, lookup)
+            : null;
+    KeyActivity activity = namespace.activity();
+    int userOffset = 0;
+    int loaded;
+    long counted = state.increments;
+    long baseTimeMillis = columns.baseTimeMillis(accepted);
+    for (int row = 0; row < columns.rows(); row += loaded) {
+      rows.load(columns, baseTimeMillis, row, userOffset);
+      loaded = rows.size;
+      userOffset += rows.userBytes();
+      if (deduplicator == null) {
+        Deduplicator.resolveSlots(rows, namespace.keys(), slotless);
+      } else {
+        deduplicator.resolve(rows, row, duplicates);
+      }
+      if (activity != null) {
+        activity.note(rows, namespace.keys(), firstDayOfNewKeys(namespace));
+      }
+      rows.firstIncrement = counted;
+      counted += rows.size;
+      addBlock(namespace, accepted.getAcceptedAtMillis(), columns, number, batchMetrics);
+      absoluteSum = AbsoluteSum.add(absoluteSum, rows.absoluteSum());
+    }
+    return absoluteSum;
+  }
+
+  private void expireEventIds(NamespaceCounts namespace, BatchColumns columns) {
+    EventIds ids =
+        EventIdColumn.isIn(columns) ? namespace.eventIdsForWriting() : namespace.eventIds();
+    if (ids != null) {
+      ids.advance(
+          state.journalTimeMillis,
+          Namespaces.eventIdHorizonMillis(namespace.definition()),
+          columns.eventIdLengths.size());
+      if (columns.rows() == 0) {
+        ids.sweepIdle();
+      }
+      namespace.deletedKeys().release(ids.forgottenBefore());
+    }
+  }
+
+  /** For each metric of the batch, whether its keys take no slots; empty if all take slots. */
+  private static boolean[] slotless(NamespaceCounts namespace, BatchColumns columns) {
+    boolean[] slotless = NONE;
+    for (int i = 0; i < columns.metricCount(); i++) {
+      if (!namespace.strategyOf(columns.metric(i)).usesSlots()) {
+        slotless = slotless.length == 0 ? new boolean[columns.metricCount()] : slotless;
+        slotless[i] = true;
+      }
+    }
+    return slotless;
+  }
+
+  /**
+   * The earliest day of activity for a key that gets a slot. Heavy hitters may have counted the key
+   * up to the watermark, without tracking it.
+   */
+  private static int firstDayOfNewKeys(NamespaceCounts namespace) {
+    boolean untracked =
+        namespace.history().isAtLeast(StorageFormat.V4)
+            && namespace.definition().getMetricsList().stream()
+                .anyMatch(MetricDefinition::hasHeavyHitters);
+    return untracked ? KeyActivity.dayOf(namespace.watermarkMillis()) : KeyActivity.NEVER;
+  }
+
+  /**
+   * Adds a block in runs of consecutive rows with the same metric and base-resolution bucket. A run
+   * looks up its buckets once, and is added in a tight loop in which cache misses overlap. If the
+   * metric has a threshold rule, a run is one row, because rules check the count after each.
+   */
+  private void addBlock(
+      NamespaceCounts namespace,
+      long acceptedAtMillis,
+      BatchColumns columns,
+      long number,
+      @Nullable MetricCounts[] batchMetrics) {
+    long latenessMillis = Namespaces.latenessMillis(namespace.definition());
+    Thresholds thresholds = namespace.thresholds();
+    int from = 0;
+    while (from < rows.size) {
+      int index = rows.metricIndexes[from];
+      MetricCounts metric = batchMetrics[index];
+      if (metric == null) {
+        metric = namespace.metricForWriting(columns.metric(index));
+        batchMetrics[index] = metric;
+      }
+      metric.moveTo(rows.timesMillis[from]);
+      // Heavy hitters have no per-key count for a rule to check.
+      boolean hasRules = rows.slots[from] != KeyTable.NO_SLOT && thresholds.hasRules(metric.name());
+      int to =
+          hasRules
+              ? from + 1
+              : rows.endOfRun(from, metric.finestStartMillis(), metric.finestEndMillis());
+      if (hasRules) {
+        thresholds.readBefore(metric, columns, rows, from, namespace.keys());
+      }
+      metric.add(number, acceptedAtMillis, latenessMillis, rows, from, to, state.events);
+      if (metric.log() != null && state.history.isAtLeast(StorageFormat.V4)) {
+        metric.noteLateHits(number, acceptedAtMillis - latenessMillis, rows, from, to);
+      }
+      LabelledMetrics labelled = namespace.labelledMetrics();
+      if (labelled != null) {
+        labelled.add(metric, number, acceptedAtMillis, columns, rows, from, to);
+      }
+      if (hasRules) {
+        thresholds.check(metric, rows, from, namespace, state.events);
+      }
+      from = to;
+    }
+  }
+}

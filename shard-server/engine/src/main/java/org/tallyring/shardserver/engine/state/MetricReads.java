@@ -1,0 +1,163 @@
+package org.tallyring.shardserver.engine.state;
+
+import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
+
+import com.google.protobuf.ByteString;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.query.scan.MetricCells;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.BucketSum;
+import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.counts.LayeredCounts;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.counts.SlotCounts;
+import org.tallyring.shardserver.engine.counts.TotalCount;
+import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
+import org.tallyring.shardserver.engine.strategy.HitCounts;
+import org.tallyring.shardserver.engine.strategy.HitLog;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
+/** Reads a metric's counts in intervals, which must be retained. */
+public final class MetricReads {
+
+  private final MetricCounts metric;
+  private final MetricBuckets buckets;
+  private final KeyTable keys;
+
+  MetricReads(MetricCounts metric, MetricBuckets buckets, KeyTable keys) {
+    this.metric = metric;
+    this.buckets = buckets;
+    this.keys = keys;
+  }
+
+  public long count(Interval interval, byte[] key) {
+    if (!metric.strategy().usesSlots()) {
+      return frequent(interval).count(ByteString.copyFrom(key));
+    }
+    int slot = keys.slotOf(key);
+    return slot == KeyTable.NO_SLOT ? 0 : count(interval, slot);
+  }
+
+  long count(Interval interval, int slot) {
+    long count = 0;
+    for (SlotCounts part : parts(interval)) {
+      count += part.get(slot);
+    }
+    return count;
+  }
+
+  /** A key's count in each bucket of an interval. */
+  public long[] series(Interval interval, byte[] key) {
+    long[] series = new long[interval.size()];
+    long start = interval.startMillis();
+    for (int i = 0; i < series.length; i++) {
+      series[i] = count(interval.bucket(start), key);
+      start = interval.end(start);
+    }
+    return series;
+  }
+
+  /**
+   * The sum over all keys in an interval. Empty if it overflows 64 bits, and for two strategies:
+   * distinct counts are not additive across keys, and heavy hitters omit keys.
+   */
+  public OptionalLong total(Interval interval) {
+    if (metric.strategy().kind() != MetricCells.Kind.ADDITIVE) {
+      return OptionalLong.empty();
+    }
+    HitCounts hits = hits(interval);
+    if (hits != null) {
+      return TotalCount.of(hits);
+    }
+    TotalCount total = new TotalCount();
+    for (BucketCounts bucket : buckets.covering(interval)) {
+      OptionalLong bucketTotal = bucket.total();
+      if (bucketTotal.isEmpty()) {
+        return bucketTotal;
+      }
+      total.add(bucketTotal.getAsLong());
+    }
+    return total.sum();
+  }
+
+  /**
+   * The start of the latest non-empty window before an interval, at its level. Empty if there is
+   * none, and for a sliding window, which has no such buckets.
+   */
+  public OptionalLong previousWindow(Interval interval) {
+    Long start = buckets.startBefore(interval.level(), interval.startMillis());
+    return start == null || metric.log() != null ? OptionalLong.empty() : OptionalLong.of(start);
+  }
+
+  /** The parts that add up to an interval's counts. Valid only until the next batch. */
+  public List<SlotCounts> parts(Interval interval) {
+    HitCounts hits = hits(interval);
+    if (hits != null) {
+      return List.of(hits);
+    }
+    List<BucketCounts> covering = buckets.covering(interval);
+    if (covering.size() > 1 && metric.strategy().isExact() && !metric.hasGaps()) {
+      List<SlotCounts> compactParts = BucketSum.of(buckets, interval);
+      if (compactParts != null) {
+        return LayeredCounts.combine(compactParts);
+      }
+    }
+    return metric.strategy().parts(metric.name(), keys, covering);
+  }
+
+  /** The counts of an interval if a sliding window's hits serve it; otherwise null. */
+  private @Nullable HitCounts hits(Interval interval) {
+    HitLog log = metric.log();
+    return log == null || interval.level() == WindowLevel.ALL
+        ? null
+        : new HitCounts(log, interval.startMillis(), interval.endMillis());
+  }
+
+  /** The heavy hitters of an interval. The metric must use that strategy. */
+  public FrequentKeys frequent(Interval interval) {
+    return ((HeavyHittersStrategy) metric.strategy()).merged(buckets.covering(interval));
+  }
+
+  /**
+   * Identifies the state of an interval's counts. Batch numbers only increase, so the highest one
+   * changes with every addition, and dropping buckets changes their number.
+   */
+  public CountsVersion version(Interval interval) {
+    // Every hit of a sliding window is also added to its total.
+    Collection<BucketCounts> changing =
+        buckets.within(metric.log() == null ? interval : Interval.window(WindowLevel.ALL, 0));
+    return new CountsVersion(
+        changing.size(),
+        changing.stream().mapToLong(BucketCounts::lastBatch).max().orElse(0),
+        metric.invalidations());
+  }
+
+  /** The sum of the revisions of an interval's buckets. */
+  public long revision(Interval interval) {
+    long revision = 0;
+    for (BucketCounts bucket : buckets.within(interval)) {
+      revision += bucket.revision();
+    }
+    return revision;
+  }
+
+  public CountQuality quality(Interval interval) {
+    CountQuality quality = CountQuality.EXACT;
+    for (BucketCounts bucket : buckets.covering(interval)) {
+      quality = quality.plus(bucket.quality());
+    }
+    // Applies to empty intervals too, so that all ranges report the same error.
+    quality = quality.or(CountQuality.withStandardError(metric.strategy().standardError()));
+    boolean isAllTime = interval.level() == WindowLevel.ALL;
+    long sinceMillis = isAllTime ? metric.since().totalMillis() : metric.since().windowsMillis();
+    return sinceMillis == NOTHING_MISSING || (!isAllTime && interval.startMillis() >= sinceMillis)
+        ? quality
+        : quality.or(new CountQuality(0, 0, sinceMillis));
+  }
+}

@@ -1,0 +1,283 @@
+package org.tallyring.shardserver.engine.strategy;
+
+import static com.google.common.base.Preconditions.checkArgument;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
+import org.tallyring.proto.internal.v1.SnapshotStrategy.MorrisCounters;
+import org.tallyring.proto.v1.Morris;
+import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.counts.Summary;
+import org.tallyring.shardserver.engine.key.FreezableTree;
+
+/** Morris's approximate counters in buckets. See {@link MorrisScale}. */
+record MorrisStrategy(double base) implements Strategy {
+
+  static MorrisStrategy of(Morris morris) {
+    return new MorrisStrategy(morris.hasBase() ? morris.getBase() : MorrisScale.DEFAULT_BASE);
+  }
+
+  @Override
+  public String name() {
+    return "morris";
+  }
+
+  @Override
+  public @Nullable String violation() {
+    // This form also rejects NaN.
+    return base >= MorrisScale.MIN_BASE && base <= MorrisScale.MAX_BASE
+        ? null
+        : Strategy.invalid("morris.base", base, MorrisScale.MIN_BASE + ".." + MorrisScale.MAX_BASE);
+  }
+
+  @Override
+  public double standardError() {
+    return new MorrisScale(base).standardError();
+  }
+
+  @Override
+  public boolean isExact() {
+    return false;
+  }
+
+  @Override
+  public boolean convertsLazily() {
+    return true;
+  }
+
+  @Override
+  public int add(BucketCounts bucket, RowBlock rows, int from, int to) {
+    counters(bucket, rows.firstIncrement + from)
+        .add(rows, SnapshotFormat.numberOf(bucket.level()), from, to);
+    return 0;
+  }
+
+  /** A bucket's counters. Counts of another kind or base are converted, with seeded coin flips. */
+  private Counters counters(BucketCounts bucket, long seed) {
+    if (bucket.summary() instanceof Counters same && same.scale.base() == base) {
+      return same;
+    }
+    bucket.inherit(bucket.quality());
+    Counters converted = new Counters(new MorrisScale(base));
+    bucket.counts().forEachRising((slot, count) -> converted.convert(bucket, slot, count, seed));
+    return bucket.replaceWith(converted);
+  }
+
+  @Override
+  public void mergeExact(BucketCounts bucket, int[] slots, long[] counts) {
+    if (bucket.summary() instanceof Counters) {
+      mergeConverted(bucket, slots, counts);
+    } else {
+      Strategy.super.mergeExact(bucket, slots, counts);
+    }
+  }
+
+  private void mergeConverted(BucketCounts bucket, int[] slots, long[] counts) {
+    Counters counters = counters(bucket, bucket.startMillis());
+    for (int i = 0; i < slots.length; i++) {
+      counters.convert(bucket, slots[i], counts[i], bucket.startMillis());
+    }
+  }
+
+  /**
+   * Exponents are copied if the bucket is empty or has the same base. Otherwise a swap had
+   * converted only one side, and both are converted to the metric's strategy.
+   */
+  @Override
+  public void restore(BucketState piece, BucketCounts bucket, Restore target) {
+    MorrisCounters stored = checked(piece);
+    int[] slots = new int[stored.getSlotsCount()];
+    for (int i = 0; i < slots.length; i++) {
+      checkArgument(
+          stored.getExponents(i) >= 0 && stored.getExponents(i) <= MorrisScale.MAX_EXPONENT,
+          "the snapshot has an exponent of more than two bytes");
+      slots[i] = target.checkedSlot(stored.getSlots(i));
+    }
+    MorrisScale scale = new MorrisScale(base);
+    long[] counts = stored.getExponentsList().stream().mapToLong(scale::count).toArray();
+    Arrays.stream(counts).forEach(target::noteCount);
+    if (bucket.summary() == null && bucket.exact().layers().isEmpty() && bucket.size() == 0) {
+      bucket.replaceWith(new Counters(scale));
+    }
+    if (bucket.summary() instanceof Counters same && same.scale.base() == base) {
+      for (int i = 0; i < slots.length; i++) {
+        same.restore(slots[i], (char) stored.getExponents(i));
+      }
+      return;
+    }
+    bucket.inherit(CountQuality.withStandardError(scale.standardError()));
+    if (target.strategy() instanceof MorrisStrategy current) {
+      current.mergeConverted(bucket, slots, counts);
+    } else if (slots.length > 0) {
+      bucket.add(slots, counts, 0, slots.length);
+    }
+  }
+
+  @Override
+  public void clearCounts(BucketState.Builder piece) {
+    piece.getMorrisBuilder().clearSlots().clearExponents();
+  }
+
+  @Override
+  public void split(BucketState piece, Split targets) {
+    MorrisCounters stored = checked(piece);
+    for (int i = 0; i < stored.getSlotsCount(); i++) {
+      int slot = stored.getSlots(i);
+      targets
+          .piece(targets.rangeOf(slot))
+          .getMorrisBuilder()
+          .addSlots(targets.newSlot(slot))
+          .addExponents(stored.getExponents(i));
+    }
+  }
+
+  private static MorrisCounters checked(BucketState piece) {
+    MorrisCounters stored = piece.getMorris();
+    checkArgument(
+        stored.getExponentsCount() == stored.getSlotsCount(),
+        "the snapshot's counters are incomplete");
+    return stored;
+  }
+
+  /**
+   * A 2-byte exponent per slot, in lazily allocated pages of 256. Reads return the estimated count,
+   * not the exponent.
+   */
+  private static final class Counters implements Summary {
+
+    private static final int PAGE_BITS = 8;
+    private static final int PAGE_SLOTS = 1 << PAGE_BITS;
+    private static final int PAGE_MASK = PAGE_SLOTS - 1;
+
+    /** The maximum encoded size of a slot and its exponent. */
+    private static final int COUNTER_BYTES = 5 + 3;
+
+    /**
+     * Separates the coin flips of conversions from those of increments. The slot is added to it.
+     */
+    private static final long CONVERSION_SALT = 1L << 32;
+
+    private final MorrisScale scale;
+    private final FreezableTree<char[]> pages;
+
+    /** The number of non-zero exponents. */
+    private int size;
+
+    Counters(MorrisScale scale) {
+      this.scale = scale;
+      this.pages = new FreezableTree<>(char[]::clone);
+    }
+
+    private Counters(Counters other) {
+      scale = other.scale;
+      pages = other.pages.frozen();
+      size = other.size;
+    }
+
+    /**
+     * Adds rows.
+     *
+     * @param salt makes the coin flips independent of those of other buckets that get the same rows
+     */
+    void add(RowBlock rows, long salt, int from, int to) {
+      for (int i = from; i < to; i++) {
+        char[] page = pageOf(rows.slots[i]);
+        int offset = rows.slots[i] & PAGE_MASK;
+        double coin = Coins.flip(rows.firstIncrement + i, salt);
+        set(page, offset, scale.add(page[offset], rows.deltas[i], coin));
+      }
+    }
+
+    /** Sets a counter to an unbiased estimate of a count that the bucket held in another form. */
+    void convert(BucketCounts bucket, int slot, long count, long seed) {
+      restore(slot, scale.add((char) 0, count, Coins.flip(seed, CONVERSION_SALT + slot)));
+      bucket.noteUnsignedConversion(count);
+    }
+
+    private void set(char[] page, int offset, char exponent) {
+      size += (exponent == 0 ? 0 : 1) - (page[offset] == 0 ? 0 : 1);
+      page[offset] = exponent;
+    }
+
+    @Override
+    public Counters frozen() {
+      return new Counters(this);
+    }
+
+    @Override
+    public CountQuality quality(CountQuality inherited) {
+      return inherited.or(CountQuality.withStandardError(scale.standardError()));
+    }
+
+    @Override
+    public void remove(BitSet slots, int[] listed) {
+      Arrays.stream(listed)
+          .filter(slot -> exponent(slot) != 0)
+          .forEach(slot -> restore(slot, (char) 0));
+    }
+
+    @Override
+    public void write(BucketState.Builder state, int maxContentBytes, Runnable emit) {
+      MorrisCounters.Builder counters = state.getMorrisBuilder().setBase(scale.base());
+      forEachRising(
+          (slot, count) -> {
+            if (counters.getSlotsCount() == maxContentBytes / COUNTER_BYTES) {
+              emit.run();
+              counters.clearSlots().clearExponents();
+            }
+            counters.addSlots(slot).addExponents(exponent(slot));
+          });
+      emit.run();
+    }
+
+    void restore(int slot, char exponent) {
+      set(pageOf(slot), slot & PAGE_MASK, exponent);
+    }
+
+    int exponent(int slot) {
+      char @Nullable [] page = pages.get(slot >>> PAGE_BITS);
+      return page == null ? 0 : page[slot & PAGE_MASK];
+    }
+
+    @Override
+    public long get(int slot) {
+      return scale.count(exponent(slot));
+    }
+
+    @Override
+    public int forEach(long lowest, Consumer consumer) {
+      int[] lower = new int[1];
+      pages.forEach(
+          (index, page) -> {
+            for (int i = 0; i < PAGE_SLOTS; i++) {
+              long count = page[i] == 0 ? 0 : scale.count(page[i]);
+              if (count != 0 && count >= lowest) {
+                consumer.accept(index << PAGE_BITS | i, count);
+              } else if (count != 0) {
+                lower[0]++;
+              }
+            }
+          });
+      return lower[0];
+    }
+
+    @Override
+    public int size() {
+      return size;
+    }
+
+    @Override
+    public long bytes() {
+      return (long) pages.size() * PAGE_SLOTS * Character.BYTES + pages.bytes();
+    }
+
+    private char[] pageOf(int slot) {
+      return pages.forWriting(slot >>> PAGE_BITS, () -> new char[PAGE_SLOTS]);
+    }
+  }
+}
