@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.EventIdColumn;
+import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.state.EngineState;
@@ -104,7 +106,25 @@ public final class EngineHistory {
   /** Prepares the lookup of a batch's event ids; null if all known ids are in the head. */
   public @Nullable EventIdLookup lookup(long namespaceUid, BatchColumns columns) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null || !EventIdColumn.isIn(columns) ? null : namespace.lookup(columns);
+    if (namespace == null || !EventIdColumn.isIn(columns)) {
+      return null;
+    }
+    KeyTable keys = namespace.keys();
+    EventIds eventIds = namespace.eventIds();
+    EventIdLookup lookup = eventIds == null ? null : eventIds.lookup();
+    if (lookup != null) {
+      EventIdColumn ids = new EventIdColumn(columns);
+      for (int row = 0; row < columns.rows(); row++) {
+        EventId id = ids.next();
+        if (id != null) {
+          int start = columns.keyStart(row);
+          int length = columns.keyLength(row);
+          lookup.add(
+              id, keys.slotOfEventIds(columns.bytes, start, length), columns.bytes, start, length);
+        }
+      }
+    }
+    return lookup;
   }
 
   /** Registers a finished lookup for use when this batch instance is applied. */

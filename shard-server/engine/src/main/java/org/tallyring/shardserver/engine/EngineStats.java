@@ -77,18 +77,6 @@ public final class EngineStats {
     return counters;
   }
 
-  /** How many increments of a metric arrived after their hour was final. */
-  public long lateIncrements(long namespaceUid, String metric) {
-    MetricCounts counts = state.metric(namespaceUid, metric);
-    return counts == null ? 0 : counts.lateIncrements();
-  }
-
-  /** How many increments of a metric were too old for at least one bucket. */
-  public long beyondRetention(long namespaceUid, String metric) {
-    MetricCounts counts = state.metric(namespaceUid, metric);
-    return counts == null ? 0 : counts.beyondRetention();
-  }
-
   /** How many increments of all current metrics arrived after their hour was final. */
   public long lateIncrements() {
     return sumOverMetrics(MetricCounts::lateIncrements);

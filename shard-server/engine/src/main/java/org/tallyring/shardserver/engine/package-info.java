@@ -9,10 +9,10 @@
  *   <li>{@code snapshot} serializes state, {@code query} ranks it, and {@code dryrun} predicts the
  *       effect of a batch.
  *   <li>{@code state} holds namespaces, metrics, labels and threshold rules.
+ *   <li>{@code strategy} defines how a metric counts.
  *   <li>{@code counts} holds buckets, and {@code event} the event log.
  *   <li>{@code batch} decodes and validates batches.
- *   <li>{@code layer}, {@code key}, {@code deduplication} and {@code strategy} are self-contained
- *       data structures.
+ *   <li>{@code layer}, {@code key} and {@code deduplication} are self-contained data structures.
  * </ol>
  */
 @NullMarked

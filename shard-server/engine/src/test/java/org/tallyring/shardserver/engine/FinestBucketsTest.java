@@ -124,7 +124,7 @@ class FinestBucketsTest {
     assertThat(keptFrom(TEN_SECONDS)).isEqualTo(NOON + 10 * SECOND);
     assertThat(count(Interval.window(WindowLevel.HOUR, NOON))).isEqualTo(1);
     hit(NOON + 9 * SECOND);
-    assertThat(engine.stats().beyondRetention(UID, "m")).isEqualTo(1);
+    assertThat(Scans.of(engine).counters(UID, "m").beyondRetention()).isEqualTo(1);
     hit(NOON + 10 * SECOND);
     assertThat(count(finest(TEN_SECONDS, NOON + 10 * SECOND, NOON + 20 * SECOND))).isEqualTo(1);
     assertThat(count(Interval.window(WindowLevel.HOUR, NOON))).isEqualTo(3);

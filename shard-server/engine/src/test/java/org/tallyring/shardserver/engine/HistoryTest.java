@@ -228,21 +228,16 @@ class HistoryTest {
       flushing.step();
     }
 
-    assertThat(flushing.engine.snapshots().write(CHUNK_BYTES))
-        .containsExactlyElementsOf(plain.snapshots().write(CHUNK_BYTES));
-    assertThat(
-            flushing
-                .engine
-                .snapshots()
-                .differencesOf(plain.snapshots().write(CHUNK_BYTES), CHUNK_BYTES, 5)
-                .count())
+    List<byte[]> expected = plain.snapshots().write(CHUNK_BYTES);
+    assertThat(flushing.engine.snapshots().write(CHUNK_BYTES)).containsExactlyElementsOf(expected);
+    assertThat(flushing.engine.snapshots().differencesOf(expected, CHUNK_BYTES, 5).count())
         .isZero();
     List<byte[]> view = flushing.engine.history().view(CHUNK_BYTES).cut().write();
     assertThat(
             RangeEngine.restore(FlushingEngine.RANGE, view, flushing.files)
                 .snapshots()
                 .write(CHUNK_BYTES))
-        .containsExactlyElementsOf(plain.snapshots().write(CHUNK_BYTES));
+        .containsExactlyElementsOf(expected);
   }
 
   private static NamespaceDefinition.Builder changed(Random random, long revision) {

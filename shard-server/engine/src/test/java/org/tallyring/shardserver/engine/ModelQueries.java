@@ -124,9 +124,9 @@ final class ModelQueries {
 
   private void checkCounters(long uid, String name) {
     NaiveEngine.Metric metric = new NaiveEngine.Metric(uid, name);
-    assertThat(engine.stats().lateIncrements(uid, name))
+    assertThat(Scans.of(engine).counters(uid, name).lateIncrements())
         .isEqualTo(model.lateIncrements.getOrDefault(metric, 0L));
-    assertThat(engine.stats().beyondRetention(uid, name))
+    assertThat(Scans.of(engine).counters(uid, name).beyondRetention())
         .isEqualTo(model.beyondRetention.getOrDefault(metric, 0L));
     MetricStats stats = engine.stats().metric(uid, name);
     assertThat(stats.hits()).isEqualTo(model.hits.getOrDefault(metric, 0L));

@@ -417,8 +417,8 @@ public final class NaiveEngine {
     }
     retentions(uid)
         .forEach((level, retention) -> raise(uid, level, horizon(level, watermark - retention)));
-    counts.keySet().removeIf(window -> !isRetained(window));
-    revisions.keySet().removeIf(window -> !isRetained(window));
+    counts.keySet().removeIf(window -> window.namespaceUid() == uid && !isRetained(window));
+    revisions.keySet().removeIf(window -> window.namespaceUid() == uid && !isRetained(window));
   }
 
   private Map<WindowLevel, Long> retentions(long uid) {
@@ -601,8 +601,8 @@ public final class NaiveEngine {
     return new Ranking(bestKeys, bestCounts, ranking.revision());
   }
 
-  /** The rankings of the windows that are open at a time. */
-  Map<WindowKey, Ranking> open(long nowMillis, int k) {
+  /** The full rankings of the windows that are open at a time. */
+  Map<WindowKey, Ranking> open(long nowMillis) {
     Map<WindowKey, Ranking> open = new HashMap<>();
     counts
         .keySet()
@@ -610,7 +610,7 @@ public final class NaiveEngine {
             window -> {
               if (window.level().isWindow()
                   && window.level().start(nowMillis) == window.startMillis()) {
-                open.put(window, ranking(window, k));
+                open.put(window, ranking(window, Integer.MAX_VALUE));
               }
             });
     return open;

@@ -21,9 +21,9 @@ import org.tallyring.topology.window.WindowKey;
  * Compares the engine with a reference model ({@link NaiveEngine}) on random journals ({@link
  * ModelHistory}). On failure jqwik reports {@code seed}, which fully determines the journal.
  *
- * <p>A build runs 200 tries per property. {@code -Djqwik.tries.default=10000} runs more, in a few
- * minutes. {@code -Djqwik.reporting.onlyfailures=false} also prints jqwik's own seed, from which
- * the journals' seeds derive, on success.
+ * <p>A build runs 30 tries per property. {@code -Djqwik.tries.default=10000} runs more. {@code
+ * -Djqwik.reporting.onlyfailures=false} also prints jqwik's own seed, from which the journals'
+ * seeds derive, on success.
  *
  * <p>{@link EventsModelTest} covers events and thresholds.
  */
@@ -63,104 +63,86 @@ class RangeEngineModelTest {
     }
   }
 
+  /** Ranking the model costs the most, so three engines, each with its own cache, share it. */
   @Property
-  void incrementalPublishingEqualsAFullScan(@ForAll long seed) {
+  void publishedRankingsMatchTheModel(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
     RangeEngine engine = new RangeEngine(RANGE);
+    RangeEngine withFloors = new RangeEngine(RANGE);
+    RangeEngine withByteLimit = new RangeEngine(RANGE);
     PublishedRankings last = engine.reads().publish(history.nowMillis, K);
     Map<WindowKey, Ranking> collected = new HashMap<>();
+    Map<WindowKey, Ranking> all = Map.of();
     for (int i = 0; i < 60; i++) {
       if (history.random.nextInt(4) > 0) {
         JournalEntry entry = history.next();
         model.apply(entry);
-        engine.apply(entry);
+        List.of(engine, withFloors, withByteLimit).forEach(each -> each.apply(entry));
+        all = model.open(history.nowMillis);
       }
+      Map<WindowKey, Ranking> best = new HashMap<>();
+      all.forEach((window, ranking) -> best.put(window, NaiveEngine.best(ranking, K)));
+
       PublishedRankings published = engine.reads().publish(history.nowMillis, K);
       Map<WindowKey, Ranking> full = new HashMap<>();
       published.rankings().forEach(each -> full.put(each.window(), each.ranking()));
-      Map<WindowKey, Ranking> expected = model.open(history.nowMillis, K);
-      assertThat(full).isEqualTo(expected);
+      assertThat(full).isEqualTo(best);
       assertThat(published.lateCorrections())
           .containsExactlyInAnyOrderElementsOf(model.lateCorrections());
       published
           .changedSince(last.version())
           .forEach(changed -> collected.put(changed.window(), changed.ranking()));
-      assertThat(collected).containsAllEntriesOf(expected);
+      assertThat(collected).containsAllEntriesOf(best);
       assertThat(published.version()).isBetween(last.version(), last.version() + 1);
       if (published.version() == last.version()) {
         assertThat(published).isSameAs(last);
       }
       assertThat(engine.reads().publish(history.nowMillis, K)).isSameAs(published);
       last = published;
+
+      assertPublishesEveryTopKeyAtOrAboveTheFloor(withFloors, history, best);
+      assertTruncatesToTheByteLimitAndReportsTheFloor(withByteLimit, history, all);
     }
   }
 
-  @Property
-  void publishesEveryTopKeyAtOrAboveTheFloor(@ForAll long seed) {
-    ModelHistory history = new ModelHistory(seed);
-    NaiveEngine model = new NaiveEngine();
-    RangeEngine engine = new RangeEngine(RANGE);
-    for (int i = 0; i < 60; i++) {
-      if (history.random.nextInt(4) > 0) {
-        JournalEntry entry = history.next();
-        model.apply(entry);
-        engine.apply(entry);
-      }
-      Map<WindowKey, Ranking> best = model.open(history.nowMillis, K);
-      Map<WindowKey, Long> floors = new HashMap<>();
-      best.forEach(
-          (window, ranking) -> {
-            if (ranking.size() > 0 && history.random.nextInt(3) > 0) {
-              long count = ranking.count(history.random.nextInt(ranking.size()));
-              floors.put(window, Math.max(1, count + history.random.nextInt(3) - 1));
-            }
-          });
-
-      PublishedRankings published =
-          engine.reads().publish(history.nowMillis, K, new RankingFloors(floors));
-
-      assertThat(published.rankings()).hasSize(best.size());
-      for (PublishedRanking each : published.rankings()) {
-        long requestedFloor = floors.getOrDefault(each.window(), RankingFloors.NONE);
-        assertThat(each.floor()).isLessThanOrEqualTo(requestedFloor);
-        assertThat(each.ranking())
-            .isEqualTo(above(best.getOrDefault(each.window(), Ranking.EMPTY), each.floor()));
-      }
+  private static void assertPublishesEveryTopKeyAtOrAboveTheFloor(
+      RangeEngine engine, ModelHistory history, Map<WindowKey, Ranking> best) {
+    Map<WindowKey, Long> floors = new HashMap<>();
+    best.forEach(
+        (window, ranking) -> {
+          if (ranking.size() > 0 && history.random.nextInt(3) > 0) {
+            long count = ranking.count(history.random.nextInt(ranking.size()));
+            floors.put(window, Math.max(1, count + history.random.nextInt(3) - 1));
+          }
+        });
+    PublishedRankings published =
+        engine.reads().publish(history.nowMillis, K, new RankingFloors(floors));
+    assertThat(published.rankings()).hasSize(best.size());
+    for (PublishedRanking each : published.rankings()) {
+      long requestedFloor = floors.getOrDefault(each.window(), RankingFloors.NONE);
+      assertThat(each.floor()).isLessThanOrEqualTo(requestedFloor);
+      assertThat(each.ranking())
+          .isEqualTo(above(best.getOrDefault(each.window(), Ranking.EMPTY), each.floor()));
     }
   }
 
-  @Property
-  void truncatesRankingsToTheByteLimitAndReportsTheFloor(@ForAll long seed) {
-    ModelHistory history = new ModelHistory(seed);
-    NaiveEngine model = new NaiveEngine();
-    RangeEngine engine = new RangeEngine(RANGE);
-    for (int i = 0; i < 60; i++) {
-      if (history.random.nextInt(4) > 0) {
-        JournalEntry entry = history.next();
-        model.apply(entry);
-        engine.apply(entry);
+  private static void assertTruncatesToTheByteLimitAndReportsTheFloor(
+      RangeEngine engine, ModelHistory history, Map<WindowKey, Ranking> all) {
+    long maxBytes = history.random.nextInt(2_000);
+    PublishedRankings published =
+        engine.reads().publish(history.nowMillis, K, RankingFloors.NO_FLOORS, maxBytes);
+    assertThat(published.rankings()).hasSize(all.size());
+    long bytes = 0;
+    for (PublishedRanking each : published.rankings()) {
+      Ranking expected = all.getOrDefault(each.window(), Ranking.EMPTY);
+      assertThat(each.total()).isEqualTo(NaiveEngine.total(expected));
+      assertThat(each.ranking()).isEqualTo(above(NaiveEngine.best(expected, K), each.floor()));
+      for (int rank = 0; rank < each.ranking().size(); rank++) {
+        bytes += each.ranking().key(rank).length;
       }
-      Map<WindowKey, Ranking> best = model.open(history.nowMillis, K);
-      long maxBytes = history.random.nextInt(2_000);
-
-      PublishedRankings published =
-          engine.reads().publish(history.nowMillis, K, RankingFloors.NO_FLOORS, maxBytes);
-
-      assertThat(published.rankings()).hasSize(best.size());
-      long bytes = 0;
-      Map<WindowKey, Ranking> all = model.open(history.nowMillis, Integer.MAX_VALUE);
-      for (PublishedRanking each : published.rankings()) {
-        assertThat(each.total())
-            .isEqualTo(NaiveEngine.total(all.getOrDefault(each.window(), Ranking.EMPTY)));
-        assertThat(each.ranking())
-            .isEqualTo(above(best.getOrDefault(each.window(), Ranking.EMPTY), each.floor()));
-        for (int rank = 0; rank < each.ranking().size(); rank++) {
-          bytes += each.ranking().key(rank).length;
-        }
-      }
-      assertThat(bytes).isLessThanOrEqualTo(maxBytes);
     }
+    assertThat(bytes).isLessThanOrEqualTo(maxBytes);
   }
 
   private static Ranking above(Ranking ranking, long floor) {

@@ -154,8 +154,8 @@ class RangeEngineTest {
     assertThat(count(WindowLevel.MINUTE, NOON - 2 * HOUR - 1, "a")).isZero();
     assertThat(count(WindowLevel.HOUR, NOON - 2 * HOUR - 1, "a")).isZero();
     assertThat(count(WindowLevel.DAY, NOON, "a")).isEqualTo(2);
-    assertThat(engine.stats().beyondRetention(UID, METRIC)).isEqualTo(1);
-    assertThat(engine.stats().lateIncrements(UID, METRIC)).isEqualTo(1);
+    assertThat(Scans.of(engine).counters(UID, METRIC).beyondRetention()).isEqualTo(1);
+    assertThat(Scans.of(engine).counters(UID, METRIC).lateIncrements()).isEqualTo(1);
     assertThat(engine.stats().beyondRetention()).isEqualTo(1);
     assertThat(engine.stats().lateIncrements()).isEqualTo(1);
   }
@@ -170,7 +170,7 @@ class RangeEngineTest {
     for (RangeEngine each : new RangeEngine[] {engine, other}) {
       Interval minute = Interval.window(WindowLevel.MINUTE, old);
       assertThat(each.reads().count(UID, METRIC, minute, bytes("a"))).isZero();
-      assertThat(each.stats().beyondRetention(UID, METRIC)).isEqualTo(1);
+      assertThat(Scans.of(each).counters(UID, METRIC).beyondRetention()).isEqualTo(1);
     }
   }
 
@@ -183,7 +183,7 @@ class RangeEngineTest {
     engine.apply(batch().row(METRIC, "a", 1, NOON + 24 * HOUR).entry());
 
     assertThat(Scans.of(engine).keptFrom(UID, WindowLevel.MINUTE)).isEqualTo(NOON - HOUR);
-    assertThat(engine.stats().beyondRetention(UID, METRIC)).isEqualTo(1);
+    assertThat(Scans.of(engine).counters(UID, METRIC).beyondRetention()).isEqualTo(1);
     assertThat(count(WindowLevel.MINUTE, NOON, "a")).isEqualTo(1);
   }
 
@@ -441,7 +441,7 @@ class RangeEngineTest {
     engine.apply(batch().row("a", 1).entry());
 
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> ranked(0))
+        .isThrownBy(() -> engine.reads().publish(NOON, 0))
         .withMessage("k: 0 (expected: at least 1)");
   }
 }

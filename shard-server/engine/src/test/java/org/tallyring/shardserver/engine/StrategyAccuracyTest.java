@@ -36,7 +36,7 @@ import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.strategy.MorrisScale;
-import org.tallyring.shardserver.engine.strategy.UserSketch;
+import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -297,7 +297,10 @@ final class StrategyAccuracyTest {
     use(MetricDefinition.newBuilder().setDistinct(Distinct.getDefaultInstance()));
     Map<TypeWindow, Long> truths =
         set.equals(GENERATED) ? replayGeneratedUsers() : replayHiggsUsers();
-    double error = UserSketch.standardError(UserSketch.DEFAULT_LOG2_REGISTERS);
+    double error =
+        Strategy.of(
+                MetricDefinition.newBuilder().setDistinct(Distinct.getDefaultInstance()).build())
+            .standardError();
     double squares = 0;
     double worst = 0;
     for (Map.Entry<TypeWindow, Long> entry : truths.entrySet()) {

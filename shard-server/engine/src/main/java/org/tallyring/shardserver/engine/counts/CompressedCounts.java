@@ -15,7 +15,7 @@ import java.util.Arrays;
  *
  * <p>{@link #add} accepts no rows, like a full table, so the bucket switches to a writable layout.
  */
-public final class CompressedCounts implements ExactCounts {
+final class CompressedCounts implements ExactCounts {
 
   private static final int BLOCK = 64;
 

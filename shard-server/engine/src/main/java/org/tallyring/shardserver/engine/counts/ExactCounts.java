@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
 /** Counts by slot that are exact sums of their deltas. */
-public sealed interface ExactCounts extends SlotCounts
+sealed interface ExactCounts extends SlotCounts
     permits SparseCounts, PagedCounts, CompressedCounts {
 
   /**

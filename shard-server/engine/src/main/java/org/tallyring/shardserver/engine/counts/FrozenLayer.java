@@ -7,7 +7,7 @@ import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
 
 /** A former head of a bucket, which stays on the heap until a flush has written it to a file. */
-public final class FrozenLayer implements Layer {
+final class FrozenLayer implements Layer {
 
   private final ExactCounts counts;
   private final long total;

@@ -31,7 +31,7 @@ public final class RankingHeap implements SlotCounts.Consumer {
   private int[] slots;
   private int size;
 
-  public RankingHeap(KeyTable keys, int k) {
+  RankingHeap(KeyTable keys, int k) {
     if (k < 1) {
       throw new IllegalArgumentException("k: " + k + " (expected: at least 1)");
     }
@@ -50,7 +50,7 @@ public final class RankingHeap implements SlotCounts.Consumer {
    * @param likelyFloor a count that {@code k} counts are likely to reach
    * @param floor lower counts are omitted
    */
-  public static Ranking rank(
+  static Ranking rank(
       KeyTable keys, SlotCounts counts, long revision, int k, long likelyFloor, long floor) {
     RankingHeap heap = new RankingHeap(keys, k);
     int lower = counts.forEach(Math.max(likelyFloor, floor), heap);
@@ -98,7 +98,7 @@ public final class RankingHeap implements SlotCounts.Consumer {
   }
 
   /** Empties the heap into a ranking. */
-  public Ranking drain(long revision) {
+  Ranking drain(long revision) {
     int[] rankedSlots = new int[size];
     long[] rankedCounts = new long[size];
     drainTo(rankedSlots, rankedCounts);

@@ -65,12 +65,12 @@ public final class EventIdTable {
   }
 
   /** Ids with earlier ticks have expired. */
-  public int forgottenBefore() {
+  int forgottenBefore() {
     return forgottenBefore;
   }
 
   /** The value of {@link #forgottenBefore()} after a batch accepted at the given time. */
-  public int forgottenBefore(long journalTimeMillis, long horizonMillis) {
+  int forgottenBefore(long journalTimeMillis, long horizonMillis) {
     // Round up, so that a horizon that ends within a tick expires no id early.
     int horizonTicks = (int) ((horizonMillis + TICK_MILLIS - 1) / TICK_MILLIS);
     return Math.max(forgottenBefore, tickOf(journalTimeMillis) - horizonTicks);
@@ -81,13 +81,13 @@ public final class EventIdTable {
    *
    * @param ids the number of ids in the batch
    */
-  public void advance(long journalTimeMillis, long horizonMillis, int ids) {
+  void advance(long journalTimeMillis, long horizonMillis, int ids) {
     forgottenBefore = forgottenBefore(journalTimeMillis, horizonMillis);
     sweep(STEPS_PER_BATCH + STEPS_PER_ID * ids);
   }
 
   /** Runs a longer sweep, for an empty batch. */
-  public void sweepIdle() {
+  void sweepIdle() {
     sweep(STEPS_PER_EMPTY_BATCH);
   }
 
@@ -99,7 +99,7 @@ public final class EventIdTable {
    *
    * @return whether the increment should be counted
    */
-  public boolean add(EventId id, int slot, long payload, int tick) {
+  boolean add(EventId id, int slot, long payload, int tick) {
     long hash = EventIdSegment.hash(id, slot);
     EventIdSegment segment = segmentForWriting(hash);
     int at = segment.find(hash, id, slot);
@@ -115,7 +115,7 @@ public final class EventIdTable {
   }
 
   /** The number of ids, including expired ones that have not been swept. */
-  public long size() {
+  long size() {
     long size = 0;
     for (EventIdSegment segment : segments) {
       size += segment == null ? 0 : segment.size();
@@ -124,7 +124,7 @@ public final class EventIdTable {
   }
 
   /** The estimated heap usage. */
-  public long bytes() {
+  long bytes() {
     long bytes = 0;
     for (EventIdSegment segment : segments) {
       bytes += segment == null ? 0 : segment.bytes();
@@ -136,7 +136,7 @@ public final class EventIdTable {
    * Returns a copy-on-write view that another thread can read. Each segment is copied on its next
    * write.
    */
-  public EventIdTable frozen() {
+  EventIdTable frozen() {
     EventIdTable frozen = new EventIdTable();
     for (int i = 0; i < SEGMENTS; i++) {
       EventIdSegment segment = segments[i];
@@ -180,7 +180,7 @@ public final class EventIdTable {
   }
 
   /** Restores the expiry tick from a snapshot. */
-  public void restoreForgottenBefore(int restored) {
+  void restoreForgottenBefore(int restored) {
     forgottenBefore = restored;
   }
 
@@ -189,7 +189,7 @@ public final class EventIdTable {
    *
    * @return false if the id is already present
    */
-  public boolean restore(EventId id, int slot, long payload, int tick) {
+  boolean restore(EventId id, int slot, long payload, int tick) {
     long hash = EventIdSegment.hash(id, slot);
     EventIdSegment segment = segmentForWriting(hash);
     if (segment.find(hash, id, slot) != EventIdSegment.ABSENT) {

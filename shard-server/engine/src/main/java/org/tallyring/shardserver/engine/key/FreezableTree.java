@@ -156,7 +156,7 @@ public final class FreezableTree<V> {
   }
 
   private boolean isWithin(int number) {
-    return rootShift + FANOUT_BITS >= Integer.SIZE || number >>> rootShift + FANOUT_BITS == 0;
+    return rootShift + FANOUT_BITS >= Integer.SIZE || number >>> (rootShift + FANOUT_BITS) == 0;
   }
 
   private Node leafForWriting(int number) {

@@ -1,4 +1,4 @@
-/** Maps key bytes to dense slots. All counts are stored by slot. */
+/** Maps key bytes to dense slots, and slots to values. All counts are stored by slot. */
 @NullMarked
 package org.tallyring.shardserver.engine.key;
 

@@ -58,7 +58,7 @@ final class BaselineEvaluator extends WindowEvaluator {
     int size = 0;
     for (int week = 1; week <= weeks; week++) {
       Interval hour = time.weeksBefore(week);
-      long count = metric.keeps(hour) ? count(metric, hour, keySlot) : 0;
+      long count = metric.reads().keeps(hour) ? count(metric, hour, keySlot) : 0;
       if (count > 0) {
         found[size++] = count;
       }

@@ -48,7 +48,7 @@ public final class DeletedKeys {
     return addedAfter.frozen()::get;
   }
 
-  public int count() {
+  int count() {
     return count;
   }
 

@@ -65,7 +65,7 @@ public final class EngineState {
   }
 
   /** The namespaces that are served, then those that are being restored. */
-  public List<NamespaceCounts> all() {
+  List<NamespaceCounts> all() {
     List<NamespaceCounts> all = new ArrayList<>(namespaces.values());
     restores.all().forEach(restore -> all.add(restore.counts()));
     return all;

@@ -33,11 +33,6 @@ final class LabelValues {
     values.add(LabelRules.NONE);
   }
 
-  /** The number of values, including the absent one. They are numbered from 0. */
-  int size() {
-    return values.size();
-  }
-
   /** The number of a value, or null if it is unknown. */
   @Nullable Integer numberOf(String value) {
     return numbers.get(LabelRules.isNone(value) ? "" : value);

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine.state;
 
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,11 +25,6 @@ final class LabelledMetrics {
   /** The counts of a metric; null if it has no labels. */
   @Nullable LabelledCounts of(String metric) {
     return byName.get(metric);
-  }
-
-  /** In the order in which they were added. */
-  Collection<LabelledCounts> all() {
-    return byName.values();
   }
 
   /** Starts counting a metric by labels. */

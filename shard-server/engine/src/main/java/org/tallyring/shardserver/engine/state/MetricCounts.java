@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.BucketCursor;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
@@ -201,7 +200,7 @@ public final class MetricCounts {
       return bucket == null ? null : bucket.interval();
     }
     Interval window = buckets.width().window(level, cursor.startMillis(level));
-    return keeps(window) ? window : null;
+    return reads.keeps(window) ? window : null;
   }
 
   /** The finest resolution that queries can use. */
@@ -417,36 +416,6 @@ public final class MetricCounts {
     copy.since = since;
     copy.hasGaps = hasGaps();
     return copy;
-  }
-
-  /**
-   * The time from which a level is complete; {@link Long#MIN_VALUE} if nothing has been dropped.
-   *
-   * @param width the requested base resolution
-   * @param nextMillis a time after every event time so far
-   */
-  long keptFrom(WindowLevel level, BucketWidth width, long nextMillis) {
-    HitLog hitLog = log;
-    if (hitLog != null && level != WindowLevel.ALL) {
-      return hitLog.floorMillis();
-    }
-    if (level == WindowLevel.MINUTE && !strategy.bucketWidth().divides(width)) {
-      // Existing counts cannot serve this width. After a swap to it, later ones can.
-      return nextMillis;
-    }
-    return buckets.edge(level);
-  }
-
-  /** The time from which the base resolution is complete; {@link Long#MIN_VALUE} if always. */
-  long finestKeptFrom() {
-    return keptFrom(WindowLevel.MINUTE, bucketWidth(), Long.MAX_VALUE);
-  }
-
-  /** Whether all counts of an interval are retained. */
-  boolean keeps(Interval interval) {
-    // For a width that cannot be served this compares the start with the end, and is false.
-    return interval.startMillis()
-        >= keptFrom(interval.level(), interval.width(), interval.endMillis());
   }
 
   /** The approximate heap size of counts and hits. */

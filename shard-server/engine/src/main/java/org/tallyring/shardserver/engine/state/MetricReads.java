@@ -18,12 +18,12 @@ import org.tallyring.shardserver.engine.counts.TotalCount;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
-import org.tallyring.shardserver.engine.strategy.HitCounts;
 import org.tallyring.shardserver.engine.strategy.HitLog;
+import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Reads a metric's counts in intervals, which must be retained. */
+/** Reads a metric's counts in intervals. Counts are missing unless {@link #keeps} holds. */
 public final class MetricReads {
 
   private final MetricCounts metric;
@@ -71,7 +71,7 @@ public final class MetricReads {
     if (metric.strategy().kind() != MetricCells.Kind.ADDITIVE) {
       return OptionalLong.empty();
     }
-    HitCounts hits = hits(interval);
+    SlotCounts hits = hits(interval);
     if (hits != null) {
       return TotalCount.of(hits);
     }
@@ -97,7 +97,7 @@ public final class MetricReads {
 
   /** The parts that add up to an interval's counts. Valid only until the next batch. */
   public List<SlotCounts> parts(Interval interval) {
-    HitCounts hits = hits(interval);
+    SlotCounts hits = hits(interval);
     if (hits != null) {
       return List.of(hits);
     }
@@ -112,11 +112,11 @@ public final class MetricReads {
   }
 
   /** The counts of an interval if a sliding window's hits serve it; otherwise null. */
-  private @Nullable HitCounts hits(Interval interval) {
+  private @Nullable SlotCounts hits(Interval interval) {
     HitLog log = metric.log();
     return log == null || interval.level() == WindowLevel.ALL
         ? null
-        : new HitCounts(log, interval.startMillis(), interval.endMillis());
+        : log.between(interval.startMillis(), interval.endMillis());
   }
 
   /** The heavy hitters of an interval. The metric must use that strategy. */
@@ -159,5 +159,35 @@ public final class MetricReads {
     return sinceMillis == NOTHING_MISSING || (!isAllTime && interval.startMillis() >= sinceMillis)
         ? quality
         : quality.or(new CountQuality(0, 0, sinceMillis));
+  }
+
+  /**
+   * The time from which a level is complete; {@link Long#MIN_VALUE} if nothing has been dropped.
+   *
+   * @param width the requested base resolution
+   * @param nextMillis a time after every event time so far
+   */
+  long keptFrom(WindowLevel level, BucketWidth width, long nextMillis) {
+    HitLog hitLog = metric.log();
+    if (hitLog != null && level != WindowLevel.ALL) {
+      return hitLog.floorMillis();
+    }
+    if (level == WindowLevel.MINUTE && !metric.strategy().bucketWidth().divides(width)) {
+      // Existing counts cannot serve this width. After a swap to it, later ones can.
+      return nextMillis;
+    }
+    return buckets.edge(level);
+  }
+
+  /** The time from which the base resolution is complete; {@link Long#MIN_VALUE} if always. */
+  long finestKeptFrom() {
+    return keptFrom(WindowLevel.MINUTE, metric.bucketWidth(), Long.MAX_VALUE);
+  }
+
+  /** Whether all counts of an interval are retained. */
+  boolean keeps(Interval interval) {
+    // For a width that cannot be served this compares the start with the end, and is false.
+    return interval.startMillis()
+        >= keptFrom(interval.level(), interval.width(), interval.endMillis());
   }
 }

@@ -10,8 +10,6 @@ import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
-import org.tallyring.shardserver.engine.batch.BatchColumns;
-import org.tallyring.shardserver.engine.batch.EventIdColumn;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.StateSize;
@@ -324,24 +322,6 @@ public final class NamespaceCounts {
         id, keys.slotOfEventIds(key, 0, key.length), key, payload, expiredBefore, lookup);
   }
 
-  /** Prepares the lookup of a batch's event ids in history files; null if there are none. */
-  public @Nullable EventIdLookup lookup(BatchColumns columns) {
-    EventIdLookup lookup = eventIds == null ? null : eventIds.lookup();
-    if (lookup != null) {
-      EventIdColumn ids = new EventIdColumn(columns);
-      for (int row = 0; row < columns.rows(); row++) {
-        EventId id = ids.next();
-        if (id != null) {
-          int start = columns.keyStart(row);
-          int length = columns.keyLength(row);
-          lookup.add(
-              id, keys.slotOfEventIds(columns.bytes, start, length), columns.bytes, start, length);
-        }
-      }
-    }
-    return lookup;
-  }
-
   public History history() {
     return history;
   }
@@ -452,7 +432,9 @@ public final class NamespaceCounts {
     for (WindowLevel level : WindowLevel.values()) {
       if (level.compareTo(interval.level()) >= 0) {
         long from =
-            counts == null ? edges.of(level) : counts.keptFrom(level, interval.width(), next);
+            counts == null
+                ? edges.of(level)
+                : counts.reads().keptFrom(level, interval.width(), next);
         if (from != Long.MIN_VALUE) {
           kept = kept.butOf(level, interval.width().endAtOrAfter(level, from));
         }

@@ -54,7 +54,7 @@ public final class SpanEvaluator extends RuleEvaluator {
   @Override
   @Nullable Interval time(MetricCounts metric, long eventTimeMillis) {
     Interval span = spanOf(metric, eventTimeMillis);
-    return metric.keeps(span) ? span : null;
+    return metric.reads().keeps(span) ? span : null;
   }
 
   private Interval spanOf(MetricCounts metric, long timeMillis) {
@@ -68,7 +68,7 @@ public final class SpanEvaluator extends RuleEvaluator {
   boolean crosses(MetricCounts metric, Interval time, int keySlot, long before, long after) {
     long end = time.endMillis();
     Long firedAt = fired.get(keySlot);
-    if (firedAt != null && firedAt <= metric.finestKeptFrom()) {
+    if (firedAt != null && firedAt <= metric.reads().finestKeptFrom()) {
       firedAt = null;
     }
     if (firedAt != null && end < firedAt) {
@@ -90,7 +90,7 @@ public final class SpanEvaluator extends RuleEvaluator {
       return;
     }
     Interval span = spanOf(metric, namespace.watermarkMillis());
-    if (metric.keeps(span)) {
+    if (metric.reads().keeps(span)) {
       counts(metric, span)
           .forEach(
               Long.MIN_VALUE,
@@ -104,7 +104,7 @@ public final class SpanEvaluator extends RuleEvaluator {
 
   @Override
   void retire(MetricCounts metric) {
-    long keptFrom = metric.finestKeptFrom();
+    long keptFrom = metric.reads().finestKeptFrom();
     List<Integer> expired = new ArrayList<>();
     fired.forEach(
         (slot, end) -> {

@@ -100,7 +100,7 @@ public class WindowEvaluator extends RuleEvaluator {
   @Override
   void retire(MetricCounts metric) {
     BucketWidth width = metric.buckets().width();
-    fired.keySet().removeIf(start -> !metric.keeps(width.window(level, start)));
+    fired.keySet().removeIf(start -> !metric.reads().keeps(width.window(level, start)));
   }
 
   @Override

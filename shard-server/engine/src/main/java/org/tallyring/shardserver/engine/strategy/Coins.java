@@ -8,7 +8,7 @@ package org.tallyring.shardserver.engine.strategy;
  * Pseudorandom Number Generators, OOPSLA 2014; its constants are Stafford's variant 13), which
  * decorrelates consecutive inputs.
  */
-public final class Coins {
+final class Coins {
 
   private static final long GOLDEN = 0x9E3779B97F4A7C15L;
 
@@ -20,7 +20,7 @@ public final class Coins {
    * @param increment the number of increments that the range applied before this one
    * @param salt distinguishes the counters that one increment updates
    */
-  public static double flip(long increment, long salt) {
+  static double flip(long increment, long salt) {
     long bits = mix(mix(increment * GOLDEN + GOLDEN) + salt * GOLDEN);
     return (bits >>> 11) * 0x1.0p-53;
   }

@@ -29,14 +29,14 @@ import org.tallyring.shardserver.engine.key.FreezableTree;
  */
 public final class FrequentKeys {
 
-  public static final int DEFAULT_MAP_SIZE = 4096;
+  static final int DEFAULT_MAP_SIZE = 4096;
 
-  public static final int MIN_MAP_SIZE = 8;
+  static final int MIN_MAP_SIZE = 8;
 
   /**
    * Keeps the range's pause under 10 ms when one batch purges all five current buckets of a metric.
    */
-  public static final int MAX_MAP_SIZE = 1 << 16;
+  static final int MAX_MAP_SIZE = 1 << 16;
 
   /** Map entries per part, the unit of copy-on-write after a freeze. */
   private static final int KEYS_PER_PART = 64;
@@ -65,7 +65,7 @@ public final class FrequentKeys {
    *
    * @param mapSize a power of two, {@value #MIN_MAP_SIZE} to {@value #MAX_MAP_SIZE}
    */
-  public FrequentKeys(int mapSize) {
+  FrequentKeys(int mapSize) {
     if (Integer.bitCount(mapSize) != 1 || mapSize < MIN_MAP_SIZE || mapSize > MAX_MAP_SIZE) {
       throw new IllegalArgumentException(
           "mapSize: "
@@ -91,7 +91,7 @@ public final class FrequentKeys {
   }
 
   /** A view that later changes do not affect. Any thread may read it. */
-  public FrequentKeys frozen() {
+  FrequentKeys frozen() {
     return new FrequentKeys(this);
   }
 
@@ -101,21 +101,21 @@ public final class FrequentKeys {
     return (int) (Integer.toUnsignedLong(spread) * parts >>> Integer.SIZE);
   }
 
-  public int mapSize() {
+  int mapSize() {
     return mapSize;
   }
 
-  public int size() {
+  int size() {
     return size;
   }
 
   /** The bound on the absolute error of any count. */
-  public long maxError() {
+  long maxError() {
     return maxError;
   }
 
   /** The approximate heap size. */
-  public long bytes() {
+  long bytes() {
     long[] bytes = {counts.bytes() + (long) size * KEY_BYTES + keyBytes};
     counts.forEach((index, part) -> bytes[0] += part.bytes());
     return bytes[0];
@@ -128,7 +128,7 @@ public final class FrequentKeys {
    * @param delta ignored unless positive
    * @return the number of evicted keys
    */
-  public int add(ByteString key, long delta) {
+  int add(ByteString key, long delta) {
     if (delta <= 0) {
       return 0;
     }
@@ -140,7 +140,7 @@ public final class FrequentKeys {
   }
 
   /** Adds another sketch's counts and error bound. */
-  public void merge(FrequentKeys other) {
+  void merge(FrequentKeys other) {
     other.entries().forEach(entry -> add(entry.key, entry.count));
     maxError += other.maxError;
   }
@@ -156,7 +156,7 @@ public final class FrequentKeys {
   }
 
   /** A copy without the matching keys, or this object if none matches. */
-  public FrequentKeys without(Predicate<ByteString> keys) {
+  FrequentKeys without(Predicate<ByteString> keys) {
     Set<ByteString> removed = new HashSet<>();
     forEachKey(keys, removed::add);
     if (removed.isEmpty()) {
@@ -178,7 +178,7 @@ public final class FrequentKeys {
   }
 
   /** The top {@code k} keys in rank order, with the upper bounds of their counts. */
-  public List<Entry> best(int k) {
+  List<Entry> best(int k) {
     PriorityQueue<Entry> best = new PriorityQueue<>(RANK_ORDER.reversed());
     forEach(
         (key, count) -> {
@@ -203,7 +203,7 @@ public final class FrequentKeys {
   }
 
   /** Restores the error bound from a snapshot, before its entries are added. */
-  public void restore(long restoredMaxError) {
+  void restore(long restoredMaxError) {
     maxError = restoredMaxError;
   }
 

@@ -3,7 +3,7 @@ package org.tallyring.shardserver.engine.strategy;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 
 /** The sums of a sliding window's hits in one interval. */
-public record HitCounts(HitLog log, long startMillis, long endMillis) implements SlotCounts {
+record HitCounts(HitLog log, long startMillis, long endMillis) implements SlotCounts {
 
   @Override
   public long get(int slot) {

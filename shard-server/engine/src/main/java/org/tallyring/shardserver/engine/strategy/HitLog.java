@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.strategy;
 
+import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.FreezableTree;
 
 /**
@@ -15,7 +16,7 @@ import org.tallyring.shardserver.engine.key.FreezableTree;
  */
 public final class HitLog {
 
-  public static final long MAX_HORIZON_MILLIS = 3_600_000;
+  static final long MAX_HORIZON_MILLIS = 3_600_000;
 
   /** How far an event may be ahead of the clock. */
   static final long SLACK_MILLIS = 300_000;
@@ -37,7 +38,7 @@ public final class HitLog {
 
   /** Receives non-zero sums by slot. */
   @FunctionalInterface
-  public interface SumConsumer {
+  interface SumConsumer {
     void accept(int slot, long sum);
   }
 
@@ -52,7 +53,7 @@ public final class HitLog {
    *
    * @param horizonMillis 1 to {@value #MAX_HORIZON_MILLIS}
    */
-  public HitLog(long horizonMillis) {
+  HitLog(long horizonMillis) {
     if (horizonMillis < 1 || horizonMillis > MAX_HORIZON_MILLIS) {
       throw new IllegalArgumentException(
           "horizonMillis: " + horizonMillis + " (expected: 1.." + MAX_HORIZON_MILLIS + ")");
@@ -60,7 +61,7 @@ public final class HitLog {
     this.horizonMillis = horizonMillis;
   }
 
-  public long horizonMillis() {
+  long horizonMillis() {
     return horizonMillis;
   }
 
@@ -126,13 +127,13 @@ public final class HitLog {
   }
 
   /** The sum of a slot's retained hits in {@code [startMillis, endMillis)}. */
-  public long sum(int slot, long startMillis, long endMillis) {
+  long sum(int slot, long startMillis, long endMillis) {
     HitRun run = runs.get(slot);
     return run == null ? 0 : run.sum(startMillis, endMillis);
   }
 
   /** Visits each slot's non-zero sum over {@code [startMillis, endMillis)}, in slot order. */
-  public void forEachSum(long startMillis, long endMillis, SumConsumer consumer) {
+  void forEachSum(long startMillis, long endMillis, SumConsumer consumer) {
     runs.forEach(
         (slot, run) -> {
           long sum = run.sum(startMillis, endMillis);
@@ -226,5 +227,10 @@ public final class HitLog {
 
   private static int powerOfTwoAbove(int slot) {
     return Math.toIntExact(Long.highestOneBit(slot) * 2);
+  }
+
+  /** The sums of the hits in {@code [startMillis, endMillis)}. */
+  public SlotCounts between(long startMillis, long endMillis) {
+    return new HitCounts(this, startMillis, endMillis);
   }
 }

@@ -19,13 +19,13 @@ public final class MorrisScale {
   /** Gives a standard error of 1.4%, and counts up to 6 * 10^14. */
   public static final double DEFAULT_BASE = 1.0004;
 
-  public static final double MIN_BASE = 1.0003;
+  static final double MIN_BASE = 1.0003;
 
   /** The textbook counter has base 2. */
-  public static final double MAX_BASE = 16;
+  static final double MAX_BASE = 16;
 
   /** Counters saturate at this exponent. */
-  public static final int MAX_EXPONENT = Character.MAX_VALUE;
+  static final int MAX_EXPONENT = Character.MAX_VALUE;
 
   private final double base;
   private final double logOfBase;
@@ -44,7 +44,7 @@ public final class MorrisScale {
     this.logOfBase = StrictMath.log(base);
   }
 
-  public double base() {
+  double base() {
     return base;
   }
 
@@ -54,7 +54,7 @@ public final class MorrisScale {
   }
 
   /** The rounded count that an exponent represents, saturating at {@link Long#MAX_VALUE}. */
-  public long count(int exponent) {
+  long count(int exponent) {
     return Math.round(value(exponent));
   }
 
@@ -64,7 +64,7 @@ public final class MorrisScale {
    * @param delta may be negative; the count stops at 0
    * @param coin a uniform random number in {@code [0, 1)}
    */
-  public char add(char exponent, long delta, double coin) {
+  char add(char exponent, long delta, double coin) {
     if (delta == 1) {
       boolean raised = exponent < MAX_EXPONENT && coin < StrictMath.exp(-exponent * logOfBase);
       return raised ? (char) (exponent + 1) : exponent;

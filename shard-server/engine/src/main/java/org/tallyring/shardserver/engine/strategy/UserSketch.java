@@ -16,15 +16,15 @@ import org.tallyring.query.scan.Users;
  * <p>Registers have 8 bits, the type with the simplest state. Its serialized form is bit-identical
  * to its memory layout, so a replay from a snapshot reaches the same state as one without.
  */
-public final class UserSketch implements Users {
+final class UserSketch implements Users {
 
   /** Gives a standard error of 1.6%. */
-  public static final int DEFAULT_LOG2_REGISTERS = 12;
+  static final int DEFAULT_LOG2_REGISTERS = 12;
 
-  public static final int MIN_LOG2_REGISTERS = 4;
+  static final int MIN_LOG2_REGISTERS = 4;
 
   /** Takes 64 KiB of registers per key and bucket. */
-  public static final int MAX_LOG2_REGISTERS = 16;
+  static final int MAX_LOG2_REGISTERS = 16;
 
   /** The heap overhead of the objects, excluding their arrays. */
   private static final int OBJECT_BYTES = 120;
@@ -34,7 +34,7 @@ public final class UserSketch implements Users {
 
   private final HllSketch sketch;
 
-  public UserSketch(int log2Registers) {
+  UserSketch(int log2Registers) {
     this(new HllSketch(log2Registers, TgtHllType.HLL_8));
   }
 
@@ -43,16 +43,16 @@ public final class UserSketch implements Users {
   }
 
   /** A copy that behaves identically under further updates. */
-  public UserSketch copy() {
+  UserSketch copy() {
     return new UserSketch(sketch.copy());
   }
 
   /** The relative standard error of large estimates, including those of unions. */
-  public static double standardError(int log2Registers) {
+  static double standardError(int log2Registers) {
     return ERROR_FACTOR / StrictMath.sqrt(1 << log2Registers);
   }
 
-  public void add(byte[] user) {
+  void add(byte[] user) {
     sketch.update(user);
   }
 
@@ -67,7 +67,7 @@ public final class UserSketch implements Users {
   }
 
   /** Estimates the distinct users in the union of several sketches. */
-  public static long users(int log2Registers, List<UserSketch> sketches) {
+  static long users(int log2Registers, List<UserSketch> sketches) {
     if (sketches.size() == 1) {
       return sketches.get(0).users();
     }
@@ -78,11 +78,11 @@ public final class UserSketch implements Users {
   }
 
   /** The approximate heap size. */
-  public long bytes() {
+  long bytes() {
     return (long) OBJECT_BYTES + sketch.getUpdatableSerializationBytes();
   }
 
-  public ByteString toBytes() {
+  ByteString toBytes() {
     return ByteString.copyFrom(sketch.toUpdatableByteArray());
   }
 
@@ -91,7 +91,7 @@ public final class UserSketch implements Users {
    *
    * @throws IllegalArgumentException if the bytes are not a sketch
    */
-  public static UserSketch fromBytes(ByteString bytes) {
+  static UserSketch fromBytes(ByteString bytes) {
     try {
       return new UserSketch(HllSketch.heapify(Memory.wrap(bytes.toByteArray())));
     } catch (RuntimeException damaged) {

@@ -1,4 +1,6 @@
-/** The data structures of the counting strategies. They do not depend on ranges or buckets. */
+/**
+ * One {@link Strategy} class per counting strategy, their data structures, and swaps between them.
+ */
 @NullMarked
 package org.tallyring.shardserver.engine.strategy;
 

@@ -214,8 +214,9 @@ public class NamespaceSplitTest {
       }
     }
     for (String metric : METRICS) {
-      assertThat(sum(target, engine -> engine.stats().lateIncrements(NEW_UID, metric)))
-          .isEqualTo(sum(source, engine -> engine.stats().lateIncrements(UID, metric)));
+      assertThat(sum(target, engine -> Scans.of(engine).counters(NEW_UID, metric).lateIncrements()))
+          .isEqualTo(
+              sum(source, engine -> Scans.of(engine).counters(UID, metric).lateIncrements()));
       assertThat(sum(target, engine -> engine.stats().metric(NEW_UID, metric).hits()))
           .isEqualTo(sum(source, engine -> engine.stats().metric(UID, metric).hits()));
       Interval all = Interval.window(WindowLevel.ALL, 0);

@@ -1,7 +1,9 @@
-package org.tallyring.shardserver.engine.counts;
+package org.tallyring.shardserver.engine.state;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -9,20 +11,20 @@ import org.tallyring.topology.window.WindowLevel;
  * mostly in time order, so the cursor rarely moves. It is unpositioned before the first move and
  * after {@link #drop}.
  */
-public final class BucketCursor {
+final class BucketCursor {
 
   private static final WindowLevel[] LEVELS = WindowLevel.values();
 
   private final MetricBuckets buckets;
 
   /** Indexed by level; null where the bucket is not retained. */
-  public final @Nullable BucketCounts[] current = new BucketCounts[LEVELS.length];
+  final @Nullable BucketCounts[] current = new BucketCounts[LEVELS.length];
 
   private final long[] startMillis = new long[LEVELS.length];
   private final long[] endMillis = new long[LEVELS.length];
   private boolean isPositioned;
 
-  public BucketCursor(MetricBuckets buckets) {
+  BucketCursor(MetricBuckets buckets) {
     this.buckets = buckets;
   }
 
@@ -31,7 +33,7 @@ public final class BucketCursor {
    *
    * @param finest the finest level that the metric counts in buckets
    */
-  public void moveTo(long timeMillis, WindowLevel finest) {
+  void moveTo(long timeMillis, WindowLevel finest) {
     // Levels nest, so the search ends at the first level whose bucket still contains the time.
     for (int i = 0; i < LEVELS.length; i++) {
       if (isPositioned && timeMillis < endMillis[i] && timeMillis >= startMillis[i]) {
@@ -46,16 +48,16 @@ public final class BucketCursor {
   }
 
   /** The start of a level's current bucket, even if it is not retained. */
-  public long startMillis(WindowLevel level) {
+  long startMillis(WindowLevel level) {
     return startMillis[level.ordinal()];
   }
 
-  public long endMillis(WindowLevel level) {
+  long endMillis(WindowLevel level) {
     return endMillis[level.ordinal()];
   }
 
   /** Resets the cursor. Required after buckets have expired or been compressed. */
-  public void drop() {
+  void drop() {
     isPositioned = false;
     Arrays.fill(current, null);
   }
