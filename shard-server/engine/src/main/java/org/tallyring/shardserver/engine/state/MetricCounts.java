@@ -48,8 +48,9 @@ public final class MetricCounts {
   private final MetricReads reads;
   private Strategy strategy;
 
-  /** Caches {@link Strategy#isExact}, so that exact increments make no megamorphic call. */
+  // Cached from the strategy, so that exact increments and their rules make no megamorphic call.
   private boolean exact;
+  private BucketWidth bucketWidth;
 
   /** Null unless the strategy is a sliding window. */
   private @Nullable HitLog log;
@@ -92,6 +93,7 @@ public final class MetricCounts {
   private void setStrategy(Strategy newStrategy) {
     strategy = newStrategy;
     exact = newStrategy.isExact();
+    bucketWidth = newStrategy.bucketWidth().in(buckets.width().calendar());
     log = newStrategy.newLog();
   }
 
@@ -124,6 +126,10 @@ public final class MetricCounts {
   /** The strategy if it keeps cells; otherwise null. */
   public @Nullable CellStrategy cellStrategy() {
     return !exact && strategy instanceof CellStrategy cells ? cells : null;
+  }
+
+  boolean isExact() {
+    return exact;
   }
 
   int invalidations() {
@@ -205,7 +211,7 @@ public final class MetricCounts {
 
   /** The finest resolution that queries can use. */
   BucketWidth bucketWidth() {
-    return strategy.bucketWidth().in(buckets.width().calendar());
+    return bucketWidth;
   }
 
   /** Required after buckets have expired or been compressed. */
@@ -453,7 +459,6 @@ public final class MetricCounts {
     invalidations++;
     cursor.drop();
     events.strategySwapped(namespace, name, from.name(), to.name());
-
     pruned += oldLog == null ? 0 : oldLog.pruned();
     StrategySwap swap = new StrategySwap(from, to, buckets, keys);
     long freshMillis = watermarkMillis == Long.MIN_VALUE ? Long.MIN_VALUE : watermarkMillis + 1;

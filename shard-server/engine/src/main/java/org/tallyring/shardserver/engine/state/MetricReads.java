@@ -64,8 +64,8 @@ public final class MetricReads {
   }
 
   /**
-   * The sum over all keys in an interval. Empty if it overflows 64 bits, and for two strategies:
-   * distinct counts are not additive across keys, and heavy hitters omit keys.
+   * The sum over all keys in an interval. Empty if it overflows 64 bits, or if the strategy has no
+   * such sum: distinct counts are not additive across keys, and heavy hitters omit keys.
    */
   public OptionalLong total(Interval interval) {
     if (metric.strategy().kind() != MetricCells.Kind.ADDITIVE) {
@@ -102,13 +102,13 @@ public final class MetricReads {
       return List.of(hits);
     }
     List<BucketCounts> covering = buckets.covering(interval);
-    if (covering.size() > 1 && metric.strategy().isExact() && !metric.hasGaps()) {
-      List<SlotCounts> compactParts = BucketSum.of(buckets, interval);
-      if (compactParts != null) {
-        return LayeredCounts.combine(compactParts);
-      }
+    if (!metric.isExact()) {
+      return metric.strategy().parts(metric.name(), keys, covering);
     }
-    return metric.strategy().parts(metric.name(), keys, covering);
+    List<SlotCounts> compact =
+        covering.size() > 1 && !metric.hasGaps() ? BucketSum.of(buckets, interval) : null;
+    return LayeredCounts.combine(
+        compact != null ? compact : covering.stream().map(BucketCounts::counts).toList());
   }
 
   /** The counts of an interval if a sliding window's hits serve it; otherwise null. */
@@ -172,7 +172,7 @@ public final class MetricReads {
     if (hitLog != null && level != WindowLevel.ALL) {
       return hitLog.floorMillis();
     }
-    if (level == WindowLevel.MINUTE && !metric.strategy().bucketWidth().divides(width)) {
+    if (level == WindowLevel.MINUTE && !metric.bucketWidth().divides(width)) {
       // Existing counts cannot serve this width. After a swap to it, later ones can.
       return nextMillis;
     }

@@ -101,7 +101,7 @@ public interface Strategy {
   }
 
   /**
-   * Adds the rows in {@code [from, to)} to a bucket.
+   * Adds the rows in {@code [from, to)} to a bucket. The write path inlines the default.
    *
    * @return the number of entries that this evicted
    */
