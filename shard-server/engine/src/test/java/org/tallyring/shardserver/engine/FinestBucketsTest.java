@@ -124,7 +124,7 @@ class FinestBucketsTest {
     assertThat(keptFrom(TEN_SECONDS)).isEqualTo(NOON + 10 * SECOND);
     assertThat(count(Interval.window(WindowLevel.HOUR, NOON))).isEqualTo(1);
     hit(NOON + 9 * SECOND);
-    assertThat(engine.stats().beyondRetention(UID, "m")).isEqualTo(1);
+    assertThat(Scans.of(engine).counters(UID, "m").beyondRetention()).isEqualTo(1);
     hit(NOON + 10 * SECOND);
     assertThat(count(finest(TEN_SECONDS, NOON + 10 * SECOND, NOON + 20 * SECOND))).isEqualTo(1);
     assertThat(count(Interval.window(WindowLevel.HOUR, NOON))).isEqualTo(3);
@@ -171,7 +171,7 @@ class FinestBucketsTest {
     Interval span = finest(BucketWidth.MILLISECOND, NOON + 501, NOON + 2_000);
 
     assertThat(count(span)).isEqualTo(2);
-    assertThat(engine.reads().ranking(UID, "m", span, 1).count(0)).isEqualTo(2);
+    assertThat(Scans.of(engine).best(UID, "m", span, 1).count(0)).isEqualTo(2);
     assertThat(count(finest(BucketWidth.MILLISECOND, NOON + 500, NOON + 501))).isEqualTo(1);
     assertThat(keptFrom(BucketWidth.MILLISECOND)).isEqualTo(NOON + 2_000 - 15 * MINUTE);
   }

@@ -181,8 +181,7 @@ class HistoryTest {
                 .breakdown(UID, "sales", interval, "country", Map.of(), bytes(key)))
         .isEqualTo(
             new Breakdown(sums(ofKey, row -> row.labels().getOrDefault("country", "none")), 0));
-    Ranking ranking =
-        flushing.deferred(engine -> engine.reads().ranking(UID, "sales", interval, 100));
+    Ranking ranking = Scans.of(flushing.engine).best(UID, "sales", interval, 100);
     Map<String, Long> ranked = new HashMap<>();
     for (int i = 0; i < ranking.size(); i++) {
       ranked.put(new String(ranking.key(i), StandardCharsets.UTF_8), ranking.count(i));
@@ -229,21 +228,16 @@ class HistoryTest {
       flushing.step();
     }
 
-    assertThat(flushing.engine.snapshots().write(CHUNK_BYTES))
-        .containsExactlyElementsOf(plain.snapshots().write(CHUNK_BYTES));
-    assertThat(
-            flushing
-                .engine
-                .snapshots()
-                .differencesOf(plain.snapshots().write(CHUNK_BYTES), CHUNK_BYTES, 5)
-                .count())
+    List<byte[]> expected = plain.snapshots().write(CHUNK_BYTES);
+    assertThat(flushing.engine.snapshots().write(CHUNK_BYTES)).containsExactlyElementsOf(expected);
+    assertThat(flushing.engine.snapshots().differencesOf(expected, CHUNK_BYTES, 5).count())
         .isZero();
     List<byte[]> view = flushing.engine.history().view(CHUNK_BYTES).cut().write();
     assertThat(
             RangeEngine.restore(FlushingEngine.RANGE, view, flushing.files)
                 .snapshots()
                 .write(CHUNK_BYTES))
-        .containsExactlyElementsOf(plain.snapshots().write(CHUNK_BYTES));
+        .containsExactlyElementsOf(expected);
   }
 
   private static NamespaceDefinition.Builder changed(Random random, long revision) {

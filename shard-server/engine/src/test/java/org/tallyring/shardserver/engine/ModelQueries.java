@@ -106,7 +106,7 @@ final class ModelQueries {
             model.definitions.containsKey(uid) ? model.definitions.get(uid).getRevision() : -1);
     assertThat(engine.reads().definition(uid)).isEqualTo(model.definitions.get(uid));
     for (WindowLevel level : WindowLevel.values()) {
-      assertThat(engine.reads().keptFrom(uid, level)).isEqualTo(model.keptFrom(uid, level));
+      assertThat(Scans.of(engine).keptFrom(uid, level)).isEqualTo(model.keptFrom(uid, level));
     }
     for (String name : METRICS) {
       checkCounters(uid, name);
@@ -124,9 +124,9 @@ final class ModelQueries {
 
   private void checkCounters(long uid, String name) {
     NaiveEngine.Metric metric = new NaiveEngine.Metric(uid, name);
-    assertThat(engine.stats().lateIncrements(uid, name))
+    assertThat(Scans.of(engine).counters(uid, name).lateIncrements())
         .isEqualTo(model.lateIncrements.getOrDefault(metric, 0L));
-    assertThat(engine.stats().beyondRetention(uid, name))
+    assertThat(Scans.of(engine).counters(uid, name).beyondRetention())
         .isEqualTo(model.beyondRetention.getOrDefault(metric, 0L));
     MetricStats stats = engine.stats().metric(uid, name);
     assertThat(stats.hits()).isEqualTo(model.hits.getOrDefault(metric, 0L));
@@ -174,7 +174,7 @@ final class ModelQueries {
     Ranking all = model.ranking(uid, metric, interval, Integer.MAX_VALUE);
     assertThat(engine.reads().revision(uid, metric, interval)).isEqualTo(all.revision());
     for (int k : new int[] {1, K, Integer.MAX_VALUE}) {
-      assertThat(engine.reads().ranking(uid, metric, interval, k))
+      assertThat(Scans.of(engine).best(uid, metric, interval, k))
           .isEqualTo(NaiveEngine.best(all, k));
     }
     assertThat(Scans.of(engine).total(uid, metric, interval)).isEqualTo(NaiveEngine.total(all));

@@ -1,4 +1,4 @@
-package org.tallyring.shardserver.engine.strategy;
+package org.tallyring.shardserver.engine.key;
 
 import java.util.Arrays;
 import java.util.function.Supplier;
@@ -156,7 +156,7 @@ public final class FreezableTree<V> {
   }
 
   private boolean isWithin(int number) {
-    return rootShift + FANOUT_BITS >= Integer.SIZE || number >>> rootShift + FANOUT_BITS == 0;
+    return rootShift + FANOUT_BITS >= Integer.SIZE || number >>> (rootShift + FANOUT_BITS) == 0;
   }
 
   private Node leafForWriting(int number) {
