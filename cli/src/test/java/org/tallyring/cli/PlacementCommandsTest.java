@@ -148,9 +148,15 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void shardListIncludesGoneShardsWithTheirState() {
+  void shardListIncludesGoneShardsWithTheirStateAndVersion() {
     cluster.addGoneShard(
-        ShardMember.newBuilder().setId("shard-2").setState(MemberState.MEMBER_STATE_LEFT).build());
-    assertThat(run("shards").outLines()).last().asString().startsWith("shard-2").endsWith("LEFT");
+        ShardMember.newBuilder()
+            .setId("shard-2")
+            .setState(MemberState.MEMBER_STATE_LEFT)
+            .setVersion("0.4.0")
+            .build());
+    assertThat(run("shards", "--output", "tsv").outLines())
+        .last()
+        .isEqualTo("shard-2\t\t0\t\t0\tfalse\tLEFT\t0.4.0");
   }
 }

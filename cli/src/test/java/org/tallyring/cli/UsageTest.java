@@ -161,6 +161,7 @@ final class UsageTest {
         "bench --token-file some.token",
         "bench --ca ca.pem",
         "bench --server localhost:1 --metrics-url localhost:1",
+        "bench --server localhost:1 --metrics-url localhost/metrics",
         "standalone --shards 0",
         "standalone --shards 17",
         "standalone --ranges 0",

@@ -58,7 +58,8 @@ final class ClusterResource {
           .put("address", shard.getAddress())
           .put("weight", Integer.toUnsignedLong(shard.getWeight()))
           .put("zone", shard.getZone())
-          .put("state", shard.getState().name().replace("MEMBER_STATE_", ""));
+          .put("state", shard.getState().name().replace("MEMBER_STATE_", ""))
+          .put("version", shard.getVersion());
     }
     ArrayNode ranges = document.putArray("ranges");
     for (RangeOwnership range : topology.getRangesList()) {

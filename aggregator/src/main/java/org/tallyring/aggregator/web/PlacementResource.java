@@ -70,7 +70,8 @@ final class PlacementResource {
         .put("zone", shard.getZone())
         .put("ranges", serving.getOrDefault(shard.getId(), 0))
         .put("controller", shard.getId().equals(topology.getController()))
-        .put("state", shard.getState().name().replace("MEMBER_STATE_", ""));
+        .put("state", shard.getState().name().replace("MEMBER_STATE_", ""))
+        .put("version", shard.getVersion());
   }
 
   /** Starts draining a shard. {@code /v1/shards} shows the progress. */

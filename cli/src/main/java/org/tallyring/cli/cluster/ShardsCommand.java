@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "shards",
     description = {
-      "Shows the shard servers and their state: JOINING, ACTIVE or DRAINING.",
+      "Shows the shard servers, their state (JOINING, ACTIVE or DRAINING) and their version.",
       "A stopped shard is DEAD while ranges are still assigned to it, and LEFT after a drain."
     },
     footer = {"", "Examples:", "  tally shards", "  tally shards --output json"})
@@ -93,7 +93,15 @@ public final class ShardsCommand implements Callable<Integer> {
     }
     Listing listing =
         new Listing(
-            "shards", "shard", "address", "weight", "zone", "ranges", "controller", "state");
+            "shards",
+            "shard",
+            "address",
+            "weight",
+            "zone",
+            "ranges",
+            "controller",
+            "state",
+            "version");
     List<ShardMember> shards = new ArrayList<>(topology.getShardsList());
     shards.addAll(topology.getGoneShardsList());
     for (ShardMember shard : shards) {
@@ -104,7 +112,8 @@ public final class ShardsCommand implements Callable<Integer> {
           shard.getZone(),
           serving.getOrDefault(shard.getId(), 0),
           shard.getId().equals(topology.getController()),
-          shard.getState().name().replace("MEMBER_STATE_", ""));
+          shard.getState().name().replace("MEMBER_STATE_", ""),
+          shard.getVersion());
     }
     listing.print(output.format(), console.out());
   }

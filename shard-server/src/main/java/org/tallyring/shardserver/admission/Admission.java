@@ -59,7 +59,7 @@ public final class Admission {
             sessions,
             this::checkSize,
             rate,
-            new RowCheck(validator, dryRun, pipeline),
+            new RowCheck(validator, dryRun),
             new EventIdLookupCheck(engine.history()),
             new MemoryCheck(dryRun, pipeline, memory),
             // A definition can change counts, as a restore does, so it precedes the checks of

@@ -3,21 +3,17 @@ package org.tallyring.shardserver.admission;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
-import org.tallyring.shardserver.engine.batch.Format2Limits;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /** Decodes a batch, and validates its rows and source parts. */
 final class RowCheck implements Check {
 
   private final BatchValidator validator;
   private final DryRun dryRun;
-  private final WritePipeline pipeline;
 
-  RowCheck(BatchValidator validator, DryRun dryRun, WritePipeline pipeline) {
+  RowCheck(BatchValidator validator, DryRun dryRun) {
     this.validator = validator;
     this.dryRun = dryRun;
-    this.pipeline = pipeline;
   }
 
   @Override
@@ -28,9 +24,7 @@ final class RowCheck implements Check {
     if (violation == null) {
       violation = dryRun.sourcesViolation(batch.namespace.getUid(), batch.columns);
     }
-    if (violation == null && pipeline.format() < StorageFormat.V3) {
-      violation = Format2Limits.violation(batch.columns);
-    }
+
     return violation == null ? null : batch.reject(violation);
   }
 }

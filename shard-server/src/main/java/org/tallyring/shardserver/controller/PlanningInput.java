@@ -54,7 +54,13 @@ record PlanningInput(
 
   private static List<Shard> shards(ClusterView view) {
     List<Shard> shards = new ArrayList<>();
+    List<String> outdated = view.outdated();
     for (Member member : view.members().values()) {
+      if (outdated.contains(member.getId())) {
+        log.error(
+            "Shard {} is assigned no ranges: its release is too old. Stop it.", member.getId());
+        continue;
+      }
       try {
         // A member registered without a weight has the same share as any other.
         shards.add(new Shard(member.getId(), Math.max(1, member.getWeight()), member.getZone()));

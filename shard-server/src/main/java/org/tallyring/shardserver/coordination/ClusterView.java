@@ -58,21 +58,22 @@ public record ClusterView(
 
   /** The ids of the live shards that could take a shard's ranges. */
   public Set<String> otherEligibleShards(String shardId) {
-    Set<String> takers = new TreeSet<>(members.keySet());
-    takers.remove(shardId);
-    takers.removeAll(draining());
-    return takers;
+    Set<String> eligible = new TreeSet<>(members.keySet());
+    eligible.remove(shardId);
+    eligible.removeAll(draining());
+    outdated().forEach(eligible::remove);
+    return eligible;
   }
 
   /** Counts the ranges that a shard owns or is assigned. At 0 it can stop safely. */
   public int rangesOwnedOrAssigned(String shardId) {
-    int naming = 0;
+    int count = 0;
     for (int rangeId = 0; rangeId < ranges.size(); rangeId++) {
       if (assigned(rangeId).equals(shardId) || ranges.get(rangeId).getOwner().equals(shardId)) {
-        naming++;
+        count++;
       }
     }
-    return naming;
+    return count;
   }
 
   /** Whether a shard has at least one assigned range and has announced that it serves them all. */
@@ -93,14 +94,18 @@ public record ClusterView(
   /** The newest storage format that every live shard reads, and this release too. */
   public int readableFormat() {
     // An empty view says nothing about members that are about to register again.
-    return members.values().stream()
-        .mapToInt(ClusterView::formatOf)
-        .min()
-        .orElse(StorageFormat.INITIAL);
+    int announced = members.values().stream().mapToInt(Member::getStorageFormat).min().orElse(0);
+    return Math.min(Math.max(announced, StorageFormat.OLDEST_WRITTEN), StorageFormat.LATEST);
   }
 
-  private static int formatOf(Member member) {
-    int implied = member.getReadsHistoryFiles() ? StorageFormat.V3 : StorageFormat.INITIAL;
-    return Math.min(Math.max(implied, member.getStorageFormat()), StorageFormat.LATEST);
+  /**
+   * The ids of the live shards whose release is too old to run next to this one. They must get no
+   * range: they would skip parts of its journal, or apply them differently.
+   */
+  public List<String> outdated() {
+    return members.values().stream()
+        .filter(member -> !member.getReadsHistoryFiles())
+        .map(Member::getId)
+        .toList();
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -81,6 +82,7 @@ public final class CuratorCoordination implements Coordination {
       guard.expect(new ClusterFingerprint(paths, created));
       watch =
           CuratorClusterWatch.start(client, paths, executor, guard, config, CONNECT_TIMEOUT_MILLIS);
+      OutdatedShards.requireNone(watch, Duration.ofMillis(settings.sessionTimeoutMillis()));
       watch.listen(membership::onView);
       watch.listen(view -> access.follow(view, client, paths.root()));
       session.listen(membership::onSession);
@@ -100,7 +102,8 @@ public final class CuratorCoordination implements Coordination {
    * complete.
    *
    * @throws CoordinationException if ZooKeeper does not respond
-   * @throws IllegalStateException if the cluster uses a different key hash than this process
+   * @throws IllegalStateException if the cluster uses a different key hash than this process, or
+   *     has a live shard that is too old
    */
   public static CuratorCoordination connect(CoordinationSettings settings) {
     try {

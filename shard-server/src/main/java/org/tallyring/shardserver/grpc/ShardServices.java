@@ -151,7 +151,7 @@ final class ShardServices implements AutoCloseable {
                 clock,
                 security.audit());
     FormatGate formats = new FormatGate(() -> coordination.watch().view().readableFormat());
-    NamespaceEditor editor = new NamespaceEditor(coordination.namespaces(), formats);
+    NamespaceEditor editor = new NamespaceEditor(coordination.namespaces());
     services =
         List.of(
             new CounterBinding(
@@ -172,7 +172,7 @@ final class ShardServices implements AutoCloseable {
                 coordination.watch(),
                 namespaces,
                 editor,
-                new Corrections(table, namespaces, formats, ownerCalls, snapshotCalls),
+                new Corrections(table, namespaces, ownerCalls, snapshotCalls),
                 new WebhookEditor(editor, namespaces, coordination.deliveries(), clock),
                 ranges,
                 peers,
@@ -186,7 +186,7 @@ final class ShardServices implements AutoCloseable {
                     snapshots,
                     new SnapshotCreation(table, snapshots, namespaces, ownerCalls, clock),
                     new SnapshotRestoration(
-                        table, snapshots, coordination.namespaces(), formats, ownerCalls, clock),
+                        table, snapshots, coordination.namespaces(), ownerCalls, clock),
                     snapshotCalls),
                 bookies,
                 guard,

@@ -92,9 +92,7 @@ final class SourcePositionsReader {
             all -> {
               GetSourcePositionsResponse.Builder found = GetSourcePositionsResponse.newBuilder();
               found.setNamespaceUid(namespace.getUid());
-              // Assigned times and history files were both introduced with storage format 3.
-              found.setReadsAssignedTimes(
-                  watch.view().members().values().stream().allMatch(Member::getReadsHistoryFiles));
+              found.setReadsAssignedTimes(true);
               int included = 0;
               for (CompletableFuture<GetSourcePositionsResponse> part : parts) {
                 // Positions from a namespace that a restore has replaced would be too high.

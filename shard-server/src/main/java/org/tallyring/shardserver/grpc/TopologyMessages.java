@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
+import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -15,6 +16,9 @@ import org.tallyring.shardserver.coordination.SessionState;
 
 /** Converts a cluster view to the topology that clients receive. */
 final class TopologyMessages {
+
+  private static final String OUTDATED =
+      "its release is too old for this cluster, so it gets no ranges. Stop it, and upgrade it";
 
   private TopologyMessages() {}
 
@@ -33,9 +37,9 @@ final class TopologyMessages {
             .setController(view.controller())
             .setOutOfTouch(session != SessionState.CONNECTED)
             .setOneProcess(!neighbours.isEmpty() && neighbours.equals(view.members().keySet()))
-            .setReadsCompactBatches(
-                view.members().values().stream().allMatch(Member::getReadsCompactBatches));
+            .setReadsCompactBatches(true);
     Set<String> draining = view.draining();
+    List<String> outdated = view.outdated();
     for (Member member : view.members().values()) {
       topology.addShards(
           ShardMember.newBuilder()
@@ -44,7 +48,8 @@ final class TopologyMessages {
               .setWeight(member.getWeight())
               .setZone(member.getZone())
               .setState(state(member, draining))
-              .setWarning(member.getWarning())
+              .setVersion(member.getVersion())
+              .setWarning(outdated.contains(member.getId()) ? OUTDATED : member.getWarning())
               .setCertificateEndMillis(member.getCertificateEndMillis()));
     }
     gone(view).forEach((id, state) -> topology.addGoneShards(gone(id, state)));

@@ -69,7 +69,7 @@ public interface RangeJournal {
 
   /** The newest storage format that every live shard reads. */
   default int allowedFormat() {
-    return StorageFormat.INITIAL;
+    return StorageFormat.OLDEST_WRITTEN;
   }
 
   /** Reads history files. */

@@ -36,9 +36,6 @@ public interface RangeJournals extends AutoCloseable {
    */
   JournalFollower follow(int rangeId, String owner, JournalReplay replay, Executor executor);
 
-  /** Enables shared ledgers once every cluster member can recover a range from one. */
-  default void shareLedgers(boolean understoodByAll) {}
-
   /** Sets the newest storage format that every live shard reads. */
   default void allowFormat(int format) {}
 

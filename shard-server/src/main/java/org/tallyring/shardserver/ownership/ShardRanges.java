@@ -163,13 +163,8 @@ public final class ShardRanges {
     all().forEach(range -> range.redefineNamespaces(view.namespaces().values()));
   }
 
-  private static String assigned(ClusterView view, int rangeId) {
-    List<String> owners = view.assignment().value().getOwnersList();
-    return rangeId < owners.size() ? owners.get(rangeId) : "";
-  }
-
   private void releaseIfUnwanted(int rangeId, ClusterView view) {
-    String assigned = assigned(view, rangeId);
+    String assigned = view.assigned(rangeId);
     HandOff pendingHandOff = incoming.get(rangeId);
     if (pendingHandOff != null && !assigned.equals(shardId)) {
       incoming.remove(rangeId);
@@ -210,7 +205,7 @@ public final class ShardRanges {
 
   private void fetchMissing(ClusterView view) {
     for (int rangeId = 0; rangeId < table.rangeCount(); rangeId++) {
-      if (assigned(view, rangeId).equals(shardId)
+      if (view.assigned(rangeId).equals(shardId)
           && !held.containsKey(rangeId)
           && !lost.isResting(rangeId)) {
         fetch(rangeId, view);
@@ -368,7 +363,13 @@ public final class ShardRanges {
           .map(Map.Entry::getValue)
           .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
     }
-    String assigned = latest == null ? "" : assigned(latest, rangeId);
+    if (latest != null && latest.outdated().contains(to)) {
+      // Only an outdated controller assigns a range to such a shard.
+      return CompletableFuture.failedFuture(
+          new HandOffRefusedException(
+              "cannot hand off range " + rangeId + ": the release of " + to + " is too old"));
+    }
+    String assigned = latest == null ? "" : latest.assigned(rangeId);
     if (range.state() != RangeState.SERVING || range.epoch() != epoch || !assigned.equals(to)) {
       return CompletableFuture.failedFuture(
           new HandOffRefusedException(

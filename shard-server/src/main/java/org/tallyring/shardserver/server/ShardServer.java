@@ -6,6 +6,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -57,6 +58,10 @@ import org.tallyring.topology.range.RangeTable;
 public final class ShardServer implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ShardServer.class);
+
+  /** From the jar's manifest; empty if the class is not in a jar. */
+  private static final String VERSION =
+      Objects.requireNonNullElse(ShardServer.class.getPackage().getImplementationVersion(), "");
 
   private static final long RELEASE_SECONDS = 10;
 
@@ -244,9 +249,11 @@ public final class ShardServer implements AutoCloseable {
                         .setWeight(settings.weight())
                         .setZone(settings.zone())
                         .setIncarnation(new SecureRandom().nextLong())
+                        .setVersion(VERSION)
+                        .setStorageFormat(StorageFormat.LATEST)
+                        // Shards of the previous release read these flags.
                         .setReadsSharedLedgers(true)
                         .setReadsHistoryFiles(true)
-                        .setStorageFormat(StorageFormat.LATEST)
                         .setReadsCompactBatches(true)
                         .setWarning(settings.security().warning(settings.host()).orElse(""))
                         .build()),
@@ -339,7 +346,7 @@ public final class ShardServer implements AutoCloseable {
   }
 
   private void changed(ClusterView view) {
-    journals.shareLedgers(view.members().values().stream().allMatch(Member::getReadsSharedLedgers));
+
     journals.allowFormat(view.readableFormat());
     ranges.reconcile(view);
     endpoint.healthy(servesItsShare(view));

@@ -61,6 +61,7 @@ final class ControllerTest {
           .membership()
           .join(
               Member.newBuilder()
+                  .setReadsHistoryFiles(true)
                   .setId(id)
                   .setWeight(weight)
                   .setIncarnation(++incarnations)
@@ -376,7 +377,12 @@ final class ControllerTest {
       InMemoryCoordination coordination = fresh.connect(RANGES, time);
       coordination
           .membership()
-          .join(Member.newBuilder().setId("shard-1").setIncarnation(1).build());
+          .join(
+              Member.newBuilder()
+                  .setReadsHistoryFiles(true)
+                  .setId("shard-1")
+                  .setIncarnation(1)
+                  .build());
       controller("shard-1", coordination, 1).start();
       fresh.nextAssignmentGoesWrong(fault);
       time.settle();
@@ -755,5 +761,16 @@ final class ControllerTest {
       case 5 -> cluster.nextAssignmentGoesWrong(InjectedFault.values()[random.nextInt(3)]);
       default -> cluster.happensBeforeNextAssignment(() -> cluster.assign(allTo("shard-0")));
     }
+  }
+
+  @Test
+  void assignsNoRangeToAnOutdatedShard() {
+    Process first = shard("shard-1");
+    first.control(1);
+    cluster.connect(RANGES, time).membership().join(Member.newBuilder().setId("old").build());
+    time.advance(GRACE.multipliedBy(2));
+
+    assertThat(load()).isEqualTo(Map.of("shard-1", RANGES));
+    assertThat(first.coordination.watch().view().otherEligibleShards("shard-1")).isEmpty();
   }
 }

@@ -55,6 +55,7 @@ abstract class CoordinationFixture {
 
   static Member member(String id, long incarnation) {
     return Member.newBuilder()
+        .setReadsHistoryFiles(true)
         .setId(id)
         .setAddress(id + ":" + incarnation)
         .setWeight(1)

@@ -10,9 +10,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
@@ -29,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
+import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
@@ -40,6 +43,8 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
 
   /** The property for how often the server deletes empty containers, in milliseconds. */
   private static final String CONTAINER_CHECK = "znode.container.checkIntervalMs";
+
+  private static final Member OUTDATED = Member.newBuilder().setId("old").build();
 
   @TempDir static Path directory;
 
@@ -330,5 +335,36 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     assertThatThrownBy(() -> get(shard.assignment().read()))
         .isInstanceOf(CoordinationException.class)
         .hasMessageContaining("cannot decode");
+  }
+
+  @Test
+  void aStartingShardRejectsALiveOutdatedOneAndARunningShardDoesNot() {
+    Coordination running = connect();
+    connect().membership().join(OUTDATED);
+    until(() -> members(running).contains("old"));
+    CoordinationSettings shortTimeout =
+        new CoordinationSettings(server.getConnectString(), cluster, 1_000, RANGES);
+
+    assertThatThrownBy(() -> CuratorCoordination.connect(shortTimeout).close())
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContainingAll("[old]", "Stop all shards", "23e4e49f");
+    assertThat(running.sessionState()).isEqualTo(SessionState.CONNECTED);
+  }
+
+  @Test
+  void aStartingShardWaitsForTheSessionOfAKilledOutdatedOne() throws Exception {
+    Coordination killed = connect();
+    killed.membership().join(OUTDATED);
+    FutureTask<Coordination> connecting = new FutureTask<>(this::connect);
+    Thread thread = new Thread(connecting);
+    thread.start();
+    until(
+        () ->
+            Stream.of(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(OutdatedShards.class.getName())));
+
+    killed.close();
+
+    assertThat(members(connecting.get(30, TimeUnit.SECONDS))).isEmpty();
   }
 }

@@ -191,6 +191,7 @@ final class ShardCluster {
                     }));
     join(
         Member.newBuilder()
+            .setReadsHistoryFiles(true)
             .setId(id)
             .setAddress(address)
             .setWeight(1)

@@ -23,18 +23,13 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
-import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.MapStore;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
-import org.tallyring.shardserver.history.StorageFormat;
 
 class ThresholdRulesTest {
 
   private final MapStore store = new MapStore();
-  private boolean upgraded = true;
-  private final NamespaceEditor editor =
-      new NamespaceEditor(
-          store, new FormatGate(() -> upgraded ? StorageFormat.LATEST : StorageFormat.INITIAL));
+  private final NamespaceEditor editor = new NamespaceEditor(store);
 
   private static ThresholdRule.Builder rule(String name) {
     return ThresholdRule.newBuilder()
@@ -99,10 +94,7 @@ class ThresholdRulesTest {
         .hasMessageContaining("control character");
     assertThat(failureOf(() -> setFiltered("sales", "country!=DE,".repeat(99) + "country=FR")))
         .hasMessageContaining("at most 1024");
-    upgraded = false;
-    assertThat(failureOf(() -> setFiltered("sales", "country=DE")))
-        .hasMessageContaining("need storage format 3");
-    upgraded = true;
+
     assertThat(setFiltered("sales", "country=DE").join().getRules(0).getWhereList()).hasSize(1);
   }
 

@@ -73,15 +73,16 @@ final class RangeFlushTest {
   }
 
   @Test
-  void nothingIsWrittenInTheNewFormatUntilEveryShardReadsIt() {
+  void aRangeOfFormat2SwitchesWithItsFirstNewEntry() {
+    // As an earlier release wrote it.
     harness.journals.allowFormat(StorageFormat.INITIAL);
+    sendEvents(harness.open(), 1, 3);
+    harness.journals.allowFormat(StorageFormat.OLDEST_WRITTEN);
     OwnedRange range = harness.open();
-    sendEvents(range, 1, 3);
     assertThat(harness.<Integer>ask(range, engine -> engine.history().format()))
         .isEqualTo(StorageFormat.INITIAL);
     assertThat(files.files()).isEmpty();
 
-    harness.journals.allowFormat(StorageFormat.LATEST);
     sendEvents(range, 4, 4);
 
     assertThat(files.files()).hasSize(1);

@@ -47,6 +47,7 @@ final class ShardRangesTest {
 
   private static final String ME = "shard-1";
   private static final String OTHER = "shard-2";
+  private static final String OUTDATED = "shard-3";
 
   private static final JournalReplay NOTHING =
       new JournalReplay() {
@@ -98,7 +99,11 @@ final class ShardRangesTest {
   private ClusterView view(
       List<String> owners, List<String> members, NamespaceDefinition... definitions) {
     TreeMap<String, Member> live = new TreeMap<>();
-    members.forEach(id -> live.put(id, Member.newBuilder().setId(id).build()));
+    members.forEach(
+        id ->
+            live.put(
+                id,
+                Member.newBuilder().setId(id).setReadsHistoryFiles(!id.equals(OUTDATED)).build()));
     List<RangeRecord> records = new ArrayList<>();
     for (int i = 0; i < owners.size(); i++) {
       records.add(store.record(i));
@@ -718,5 +723,19 @@ final class ShardRangesTest {
 
     awaitState(waiting, RangeState.RELEASED);
     assertThat(clicks(waiting)).isNull();
+  }
+
+  @Test
+  void keepsServingARangeThatIsAssignedToAnOutdatedShard() {
+    ShardRanges ranges = ranges(1, journals);
+    ranges.reconcile(view(List.of(ME)));
+    OwnedRange range = serving(ranges, 0);
+    ranges.reconcile(view(List.of(OUTDATED), List.of(ME, OUTDATED)));
+
+    assertThat(ranges.handOff(0, range.epoch(), OUTDATED))
+        .failsWithin(Duration.ZERO)
+        .withThrowableThat()
+        .withCauseInstanceOf(HandOffRefusedException.class);
+    assertThat(range.state()).isEqualTo(RangeState.SERVING);
   }
 }

@@ -7,7 +7,7 @@ package org.tallyring.shardserver.history;
  */
 public final class StorageFormat {
 
-  /** The format of a range that no entry has switched. */
+  /** The format of a range that no entry has switched. Only earlier releases wrote it. */
   public static final int INITIAL = 2;
 
   /** Adds history files, corrections and decimals. */
@@ -15,6 +15,9 @@ public final class StorageFormat {
 
   /** Changes how deletions, key TTLs and strategy swaps apply, and journals final rejections. */
   public static final int V4 = 4;
+
+  /** The oldest format that this release writes. Every supported live shard reads it. */
+  public static final int OLDEST_WRITTEN = V3;
 
   /** The newest format that this release reads. */
   public static final int LATEST = V4;

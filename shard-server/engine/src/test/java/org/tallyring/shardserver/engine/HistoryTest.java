@@ -38,9 +38,6 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.query.scan.RangeScan;
 import org.tallyring.shardserver.engine.Rows.Row;
 import org.tallyring.shardserver.engine.Scans.Breakdown;
-import org.tallyring.shardserver.engine.batch.BatchViolation;
-import org.tallyring.shardserver.engine.batch.Format2Limits;
-import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
@@ -388,7 +385,7 @@ class HistoryTest {
   }
 
   @Test
-  void theLongestKeysAndLabelValuesNeedFormat3AndSurviveASnapshot() {
+  void theLongestKeysAndLabelValuesSurviveASnapshot() {
     String key = "k".repeat(KeyRules.MAX_LENGTH);
     String value = "v".repeat(LabelRules.MAX_LENGTH);
     JournalEntry entry =
@@ -406,11 +403,6 @@ class HistoryTest {
 
     assertThat(Scans.of(restored).breakdown(UID, "sales", ALL, "device", Map.of(), bytes(key)))
         .isEqualTo(new Breakdown(Map.of(value, 2L), 0));
-    BatchViolation violation =
-        Format2Limits.violation(Batches.columns(entry.getBatches().getBatches(0)));
-    assertThat(Objects.requireNonNull(violation).rows())
-        .extracting(RowViolation::row)
-        .containsExactly(1, 2);
   }
 
   @Test

@@ -23,7 +23,6 @@ import org.tallyring.proto.v1.ResetUndoneSourceRequest;
 import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.KeyMatches;
-import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.topology.hash.KeyHash;
@@ -41,7 +40,6 @@ public final class Corrections {
 
   private final RangeTable table;
   private final NamespaceDirectory namespaces;
-  private final FormatGate formats;
   private final OwnerCalls owners;
   private final Executor executor;
 
@@ -51,21 +49,15 @@ public final class Corrections {
    * @param executor must provide a thread per call
    */
   public Corrections(
-      RangeTable table,
-      NamespaceDirectory namespaces,
-      FormatGate formats,
-      OwnerCalls owners,
-      Executor executor) {
+      RangeTable table, NamespaceDirectory namespaces, OwnerCalls owners, Executor executor) {
     this.table = table;
     this.namespaces = namespaces;
-    this.formats = formats;
     this.owners = owners;
     this.executor = executor;
   }
 
   public CompletableFuture<DeleteKeysResponse> deleteKeys(DeleteKeysRequest request) {
     check(request);
-    formats.require("deleting keys");
     return find(request.getNamespace())
         .thenApplyAsync(namespace -> deleteKeys(namespace, request), executor);
   }
@@ -143,7 +135,6 @@ public final class Corrections {
   public CompletableFuture<ResetUndoneSourceResponse> reset(ResetUndoneSourceRequest request) {
     checkKey("source", request.getSourceBytes());
     checkKey("part", request.getPartBytes());
-    formats.require("undoing an import");
     return find(request.getNamespace())
         .thenApplyAsync(namespace -> reset(namespace.getUid(), request), executor);
   }

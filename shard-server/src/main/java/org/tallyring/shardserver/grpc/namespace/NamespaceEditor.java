@@ -31,12 +31,10 @@ public final class NamespaceEditor {
   private static final String DEFAULT_METRIC = "clicks";
 
   private final NamespaceStore store;
-  private final FormatGate formats;
   private final Random random = new SecureRandom();
 
-  public NamespaceEditor(NamespaceStore store, FormatGate formats) {
+  public NamespaceEditor(NamespaceStore store) {
     this.store = store;
-    this.formats = formats;
   }
 
   /** Creates a namespace. Idempotent: returns the stored definition if it matches the request. */
@@ -59,7 +57,6 @@ public final class NamespaceEditor {
     check(definition.build());
     wanted.getWebhooksList().forEach(webhook -> WebhookChecks.checkRules(webhook, wanted));
     LimitChecks.checkMetricLimit(definition.build());
-    formats.check(NamespaceDefinition.getDefaultInstance(), definition.build());
     return Calls.reaching(store.compareAndSet(Versioned.ABSENT, definition.build()))
         .thenApply(Versioned::value)
         .exceptionallyCompose(
@@ -261,13 +258,7 @@ public final class NamespaceEditor {
     if (!dryRun) {
       return change(namespace, edit);
     }
-    return change(namespace, stored -> stored)
-        .thenApply(
-            stored -> {
-              NamespaceDefinition changed = edit.apply(stored);
-              formats.check(stored, changed);
-              return changed;
-            });
+    return change(namespace, stored -> stored).thenApply(edit);
   }
 
   /**
@@ -364,7 +355,6 @@ public final class NamespaceEditor {
               if (changed.equals(stored.value())) {
                 return CompletableFuture.completedFuture(stored.value());
               }
-              formats.check(stored.value(), changed);
               NamespaceDefinition next =
                   changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();
               return Calls.reaching(store.compareAndSet(stored.version(), next))

@@ -26,7 +26,6 @@ import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.topology.name.NameRules;
@@ -55,7 +54,6 @@ public final class SnapshotRestoration {
   private final RangeTable table;
   private final NamedSnapshots snapshots;
   private final NamespaceStore namespaces;
-  private final FormatGate formats;
   private final OwnerCalls owners;
   private final InstantSource clock;
   private final Random random = new SecureRandom();
@@ -64,14 +62,12 @@ public final class SnapshotRestoration {
       RangeTable table,
       NamedSnapshots snapshots,
       NamespaceStore namespaces,
-      FormatGate formats,
       OwnerCalls owners,
       InstantSource clock) {
     this.clock = clock;
     this.table = table;
     this.snapshots = snapshots;
     this.namespaces = namespaces;
-    this.formats = formats;
     this.owners = owners;
   }
 
@@ -88,7 +84,6 @@ public final class SnapshotRestoration {
     }
     Versioned<NamespaceDefinition> stored = Calls.reaching(namespaces.read(name)).join();
     NamespaceDefinition wanted = wanted(snapshot.getNamespace(), name, stored);
-    formats.check(NamespaceDefinition.getDefaultInstance(), wanted);
     long keys;
     try {
       keys = stage(snapshot, wanted, stored, progress);

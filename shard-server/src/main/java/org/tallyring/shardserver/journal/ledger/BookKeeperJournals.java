@@ -108,11 +108,6 @@ public final class BookKeeperJournals implements RangeJournals {
   }
 
   @Override
-  public void shareLedgers(boolean understoodByAll) {
-    sharedLedgers.allow(understoodByAll);
-  }
-
-  @Override
   public void allowFormat(int format) {
     history.allowFormat(format);
   }

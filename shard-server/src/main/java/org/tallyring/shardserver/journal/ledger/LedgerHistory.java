@@ -68,7 +68,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
               })
           .build();
 
-  private volatile int allowedFormat = StorageFormat.INITIAL;
+  private volatile int allowedFormat = StorageFormat.OLDEST_WRITTEN;
   private @Nullable BookKeeper client;
   private boolean closed;
 

@@ -71,10 +71,10 @@ final class SharedLedgers implements AutoCloseable {
   private long agingSinceMillis;
 
   private @Nullable CompletableFuture<SharedLedger> current;
-  private boolean allowed;
+  private boolean closed;
 
   /**
-   * Starts with sharing disabled.
+   * Creates no ledger before the first {@link #use}.
    *
    * @param fullBytes the size at which a ledger is retired
    */
@@ -85,28 +85,11 @@ final class SharedLedgers implements AutoCloseable {
     this.fullBytes = fullBytes;
   }
 
-  /** Enables or disables sharing. Disabling it retires the current ledger. */
-  void allow(boolean sharing) {
-    CompletableFuture<SharedLedger> former;
-    synchronized (this) {
-      allowed = sharing;
-      former = current;
-    }
-    if (!sharing && former != null) {
-      former.thenAccept(this::retire);
-    }
-  }
-
-  synchronized boolean isAllowed() {
-    return allowed;
-  }
-
   /** Returns the current ledger, creating it if needed, and registers the journal as a user. */
   synchronized CompletableFuture<SharedLedger> use(SmallEntryWriter journal) {
     CompletableFuture<SharedLedger> ledger = current;
-    if (!allowed) {
-      return CompletableFuture.failedFuture(
-          new IllegalStateException("shared ledgers are disabled"));
+    if (closed) {
+      return CompletableFuture.failedFuture(new IllegalStateException("the journals are closed"));
     }
     if (ledger == null || ledger.isCompletedExceptionally()) {
       ledger = create();
@@ -296,7 +279,14 @@ final class SharedLedgers implements AutoCloseable {
   /** Retires the current ledger and waits briefly for unused ledgers to be deleted. */
   @Override
   public void close() {
-    allow(false);
+    CompletableFuture<SharedLedger> last;
+    synchronized (this) {
+      closed = true;
+      last = current;
+    }
+    if (last != null) {
+      var unused = last.thenAccept(this::retire);
+    }
     try {
       CompletableFuture.allOf(cleanups.toArray(CompletableFuture[]::new))
           .get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);

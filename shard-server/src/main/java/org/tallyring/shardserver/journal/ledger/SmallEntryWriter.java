@@ -157,7 +157,7 @@ final class SmallEntryWriter {
     if (ledger != null && shared != null) {
       return share(shared, ledger);
     }
-    if (small && ledgers.isAllowed()) {
+    if (small) {
       startSharing();
     }
     return requireNonNull(written).whenComplete((position, failure) -> alone.decrementAndGet());

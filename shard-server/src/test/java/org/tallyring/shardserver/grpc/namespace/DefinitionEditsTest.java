@@ -12,7 +12,6 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Retention;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
-import org.tallyring.shardserver.history.StorageFormat;
 
 class DefinitionEditsTest {
 
@@ -71,15 +70,9 @@ class DefinitionEditsTest {
   }
 
   @Test
-  void rejectsEditsUntilEveryShardReadsTheFormat() {
-    FormatGate closed = new FormatGate(() -> StorageFormat.INITIAL);
+  void addingALabelIsIdempotent() {
     NamespaceDefinition labelled = DefinitionEdits.addLabel(VIEWS, "views", "country");
 
     assertThat(DefinitionEdits.addLabel(labelled, "views", "country")).isEqualTo(labelled);
-    assertRejected(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED, () -> closed.check(VIEWS, labelled));
-    assertRejected(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED, () -> closed.check(SHOP, VIEWS));
-    assertRejected(
-        ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-        () -> closed.check(VIEWS, DefinitionEdits.update(VIEWS, ttl(DAY))));
   }
 }

@@ -20,7 +20,6 @@ import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.Webhook;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Calendar;
 
 class NamespaceEditorTest {
@@ -28,10 +27,7 @@ class NamespaceEditorTest {
   private static final long HOUR = 3_600_000;
 
   private final MapStore store = new MapStore();
-  private boolean upgraded = true;
-  private final NamespaceEditor editor =
-      new NamespaceEditor(
-          store, new FormatGate(() -> upgraded ? StorageFormat.LATEST : StorageFormat.INITIAL));
+  private final NamespaceEditor editor = new NamespaceEditor(store);
 
   private static NamespaceDefinition.Builder shop() {
     return NamespaceDefinition.newBuilder().setName("shop");
@@ -166,40 +162,15 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void labelsOfADistinctMetricWaitUntilEveryShardIsUpgraded() {
+  void aDistinctMetricWithLabelsCannotBeSwapped() {
     editor.create(shop().build()).join();
     MetricDefinition.Builder people = metric("people", "country");
     people.getDistinctBuilder();
-    upgraded = false;
-
-    assertThatThrownBy(() -> editor.addMetric("shop", people.build()).join())
-        .hasMessageContaining("distinct metric people need storage format 3");
-    assertThatThrownBy(
-            () -> editor.create(shop().setName("other").addMetrics(people).build()).join())
-        .hasMessageContaining("need storage format 3");
-
-    upgraded = true;
     editor.addMetric("shop", people.build()).join();
-    upgraded = false;
-    assertThat(editor.addMetric("shop", metric("views", "country").build()).join().getMetricsList())
-        .as("other changes do not wait")
-        .hasSize(3);
     MetricDefinition.Builder events = metric("people");
     events.getFixedWindowBuilder();
     assertThatThrownBy(() -> editor.swapMetric("shop", events.build()).join())
         .hasMessageContaining("cannot be swapped from distinct to fixed_window");
-  }
-
-  @Test
-  void aScaleAndAMinimumWaitUntilEveryShardIsUpgraded() {
-    editor.create(shop().build()).join();
-    upgraded = false;
-
-    for (MetricDefinition.Builder metric :
-        List.of(metric("m").setScale(2), metric("m").setMinimum(0))) {
-      assertThatThrownBy(() -> editor.addMetric("shop", metric.build()).join())
-          .hasMessageContaining("the scale and minimum of metric m need storage format 3");
-    }
   }
 
   @Test

@@ -62,8 +62,6 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     }
     journals = BookKeeperJournals.connect(cluster.settings(), store);
     othersJournals = BookKeeperJournals.connect(cluster.settings(), store);
-    journals.shareLedgers(true);
-    othersJournals.shareLedgers(true);
   }
 
   @Override

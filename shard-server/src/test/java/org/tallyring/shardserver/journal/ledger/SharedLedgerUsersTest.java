@@ -50,7 +50,6 @@ final class SharedLedgerUsersTest {
             bookies,
             new InMemoryRangeStore(),
             1 << 20);
-    ledgers.allow(true);
   }
 
   /** A writer that never appends, and so needs no queue. */
@@ -98,6 +97,11 @@ final class SharedLedgerUsersTest {
                 }));
   }
 
+  private void retire() {
+    ledgers.expire(0);
+    ledgers.expire(SharedLedgers.MAX_AGE_MILLIS);
+  }
+
   private SharedLedger used() {
     SharedLedger ledger = ledgers.use(one).join();
     assertThat(ledgers.use(other).join()).isSameAs(ledger);
@@ -107,7 +111,7 @@ final class SharedLedgerUsersTest {
   @Test
   void isDeletedWhenTheLastUserLeaves() {
     SharedLedger ledger = used();
-    ledgers.allow(false);
+    retire();
     ledgers.left(ledger, one);
     assertThat(calls).isEmpty();
     ledgers.left(ledger, other);
@@ -137,7 +141,7 @@ final class SharedLedgerUsersTest {
   @Test
   void staysForTheNextOwnerOfALostJournalAlthoughAnotherLeavesItTwice() {
     SharedLedger ledger = used();
-    ledgers.allow(false);
+    retire();
     ledgers.lost(ledger, one);
     ledgers.lost(ledger, other);
     assertThat(calls).containsExactly("close");
@@ -167,7 +171,7 @@ final class SharedLedgerUsersTest {
   @Test
   void lostJournalEndsOnlyWhenAllAppendsComplete() {
     BookKeeperJournal journal = sharingJournal();
-    ledgers.allow(false);
+    retire();
     CompletableFuture<Position> unanswered = journal.append(entry());
     CompletableFuture<Position> failed = journal.append(entry());
     lastAppend().completeExceptionally(new IllegalStateException("no bookies"));

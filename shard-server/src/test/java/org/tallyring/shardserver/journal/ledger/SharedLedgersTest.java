@@ -68,11 +68,8 @@ final class SharedLedgersTest {
 
   /** A process of its own. */
   private BookKeeperJournals process() {
-    BookKeeperJournals journals =
-        BookKeeperJournals.connect(
-            cluster.settings().withSingleMachine(true).withRollBytes(64 << 10), store);
-    journals.shareLedgers(true);
-    return journals;
+    return BookKeeperJournals.connect(
+        cluster.settings().withSingleMachine(true).withRollBytes(64 << 10), store);
   }
 
   private RangeJournal open(RangeJournals journals, int range, RecordingReplay replay) {
@@ -208,21 +205,6 @@ final class SharedLedgersTest {
 
     assertThat(taken(heir, busy)).isEqualTo(entries);
     assertThat(taken(heir, idle)).isEqualTo(ofIdle);
-  }
-
-  @Test
-  void sharesNothingUntilAllShardsSupportIt() {
-    int range = newRange();
-    List<String> entries = new ArrayList<>();
-    RangeJournal journal = sharing(owner, range, entries);
-    appendTo(journal, entries, "shared");
-    owner.shareLedgers(false);
-    await().until(() -> !store.record(range).hasSharedLedger());
-    appendTo(journal, entries, "alone");
-
-    assertThat(store.record(range).hasSharedLedger()).isFalse();
-    assertThat(taken(owner, range)).isEqualTo(entries);
-    owner.shareLedgers(true);
   }
 
   @Test
