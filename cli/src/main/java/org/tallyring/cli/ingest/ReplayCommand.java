@@ -239,9 +239,9 @@ public final class ReplayCommand implements Callable<Integer> {
   }
 
   private int report(@Nullable Preview previewResult, Replay.Totals totals, Rejections rejections) {
-    @Nullable String doubt = totals.doubt();
-    if (doubt != null) {
-      console.note(doubt);
+    @Nullable String timeWarning = totals.timeWarning();
+    if (timeWarning != null) {
+      console.note(timeWarning);
     }
     new ReplayPrinter(output.format(), console).print(previewResult, totals, rejections.count());
     @Nullable String failure = totals.failure();

@@ -61,18 +61,18 @@ final class ImportRetention {
   NamespaceDefinition prepare(Replay replay, @Nullable NamespaceDefinition existing) {
     NamespaceDefinition.Builder template = NamespaceDefinition.newBuilder();
     long cutoff = now - DEFAULT_MILLIS;
-    if (!target.create() || !replay.mayHaveTimes()) {
+    if (!target.create() || !replay.files().mayHaveTimes()) {
       return template.build();
     }
     if (existing == null) {
-      provisional = replay.readsPipe();
-      raised = provisional || replay.hasTimeBefore(cutoff);
+      provisional = replay.files().readsPipe();
+      raised = provisional || replay.files().hasTimeBefore(cutoff);
       if (raised) {
         template.getRetentionBuilder().setDayMillis(MAX_RETENTION_MILLIS);
       }
     } else if (Namespaces.dayRetentionMillis(existing) == DEFAULT_MILLIS
         && !hasExpired(existing, Window.WINDOW_DAY, cutoff - 2 * DAY_MILLIS)
-        && replay.hasTimeBefore(cutoff)) {
+        && replay.files().hasTimeBefore(cutoff)) {
       raised = setDays(MAX_RETENTION_MILLIS);
     }
     return template.build();

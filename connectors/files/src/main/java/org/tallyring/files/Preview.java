@@ -79,7 +79,7 @@ public final class Preview implements IncrementSink {
   public Replay.Totals of(Replay replay) {
     Set<String> labels = replay.plan().columns().labels().keySet();
     NewScales scales = replay.newScales();
-    replay.inspectDeltas(scales);
+    replay.files().inspectDeltas(scales);
     Metrics metrics =
         new NamespaceMetrics(
             NamespaceDefinition.getDefaultInstance(),

@@ -26,26 +26,15 @@ import org.tallyring.topology.name.LabelRules;
 /** Imports files: reads them in order and records their rows. */
 public final class Replay {
 
-  /** The number of Parquet rows to inspect before the import, in place of a text file's head. */
-  private static final int PARQUET_SAMPLE = 1_000;
-
-  /**
-   * Bounds the notes about the contents of one file, which may have a summary row for each group.
-   */
-  private static final int MAX_FILE_NOTES = 10;
-
   private final ReplayPlan plan;
   private final Rejections rejections;
   private final Progress progress;
   private final Consumer<String> notes;
-  private final Instant now;
   private final EventTimes times;
   private final TextNormalizer normalizer;
-  private final Map<InputFile, FileForm> forms = new LinkedHashMap<>();
+  private final CheckedFiles files;
   private final Map<String, List<String>> emptyFiles = new LinkedHashMap<>();
 
-  /** The start of a file is read twice, and must not produce its notes twice. */
-  private final Map<InputFile, Set<String>> noted = new HashMap<>();
 
   private long leftOut;
 
@@ -66,10 +55,15 @@ public final class Replay {
     this.rejections = rejections;
     this.progress = progress;
     this.notes = notes;
-    this.now = now;
+    this.files = new CheckedFiles(plan, now, notes);
     this.times = new EventTimes(now);
     this.normalizer = new TextNormalizer(plan.exactKeys());
   }
+
+
+
+
+
 
   /**
    * Inspects the head of each file and detects its format, so that missing columns and ambiguous
@@ -77,113 +71,9 @@ public final class Replay {
    *
    * @throws CliException if a column is missing, or a file is ambiguous or unreadable
    */
-  public void check(List<InputFile> files) {
-    int labels = plan.columns().labels().size();
-    if (labels > LabelRules.MAX_LABELS) {
-      throw CliException.failed(
-          "--label: " + labels + " labels (expected: at most " + LabelRules.MAX_LABELS + ")");
-    }
-    Map<String, List<String>> found = new LinkedHashMap<>();
-    for (InputFile file : files) {
-      try {
-        Content content = file.content(bytes -> {});
-        FileForm form;
-        try {
-          form = detectForm(file, content);
-        } finally {
-          file.endInspection(content);
-        }
-        forms.put(file, form);
-        if (!form.description().isEmpty()) {
-          found.computeIfAbsent(form.description(), message -> new ArrayList<>()).add(file.name());
-        }
-        OptionEffects.noteIgnored(
-            plan,
-            form.format(),
-            note -> found.computeIfAbsent(note, message -> new ArrayList<>()).add(file.name()));
-      } catch (IOException e) {
-        throw unreadable(file, 0, e);
-      }
-    }
-    reportByFinding(found);
-  }
-
-  private void noteOnce(InputFile file, String note) {
-    Set<String> before = noted.computeIfAbsent(file, key -> new HashSet<>());
-    if (before.size() <= MAX_FILE_NOTES && before.add(note)) {
-      notes.accept(
-          before.size() <= MAX_FILE_NOTES
-              ? note
-              : file.name() + ": only the first " + MAX_FILE_NOTES + " notes are shown");
-    }
-  }
-
-  /** Reports each finding once for all the files that share it. */
-  private void reportByFinding(Map<String, List<String>> found) {
-    found.forEach(
-        (message, names) -> {
-          int others = names.size() - 1;
-          String more = others == 0 ? "" : " and " + others + " more";
-          notes.accept(names.get(0) + more + ": " + message);
-        });
-  }
-
-  private FileForm detectForm(InputFile file, Content content) throws IOException {
-    FileForm form = FileFormatDetector.of(plan, file.name(), content);
-    TimeInspector inspector =
-        new TimeInspector(
-            file.name(),
-            plan.newTimeFormat(form),
-            now,
-            plan.timeFormat() != null,
-            note -> noteOnce(file, note));
-    try (RowSource rows =
-        form.opener().open(new ByteArrayInputStream(FileFormatDetector.head(content)))) {
-      readAll(
-          rows,
-          new KeyInspector(inspector),
-          content.isWhole() || content.workbook() != null,
-          read -> content.parquet() != null && read == PARQUET_SAMPLE);
-    }
-    boolean hasMore = content.parquet() != null || (file.isRegular() && !content.isWhole());
-    if (!inspector.orders().isSettled() && hasMore) {
-      try (RowSource rows =
-          form.opener()
-              .open(content.parquet() == null ? file.open() : InputStream.nullInputStream())) {
-        rows.begin(inspector);
-        while (!inspector.orders().isSettled() && rows.readNext(inspector)) {
-          // Search for a day above 12, which determines the date order.
-        }
-      }
-    }
-    inspector.requireReadable();
-    inspector.orders().requireSettled();
-    boolean dateHours = inspector.dateHours().isDetected(now);
-    if (dateHours) {
-      noteOnce(
-          file,
-          file.name() + ": times are read as " + DateHours.PATTERN + ", not as seconds since 1970");
-    }
-    return form.withTimes(inspector.orders().order(), dateHours);
-  }
-
-  /**
-   * Reads rows until the input ends or {@code enough} holds. Unless the input is the whole file, it
-   * may end inside a row, so read errors are ignored.
-   */
-  private static void readAll(
-      RowSource rows, RowHandler handler, boolean whole, LongPredicate enough) throws IOException {
-    try {
-      rows.begin(handler);
-      for (long read = 0; !enough.test(read) && rows.readNext(handler); read++) {
-        // The handler receives the rows.
-      }
-    } catch (IOException e) {
-      if (whole) {
-        throw e;
-      }
-    }
-  }
+  public void check(List<InputFile> inputs) {
+files.check(inputs);
+}
 
   /**
    * Ensures that the metric exists, if all rows have the same one.
@@ -191,99 +81,26 @@ public final class Replay {
    * @throws CliException if the metric is unusable
    */
   void requireMetric(Metrics metrics) {
-    String violation = hasOneMetric() ? metrics.require(plan.defaultMetric()) : null;
+    String violation = files.hasOneMetric() ? metrics.require(plan.defaultMetric()) : null;
     if (violation != null) {
       throw CliException.failed(violation);
     }
-    if (hasOneMetric()) {
+    if (files.hasOneMetric()) {
       plan.requireScale(metrics);
     }
   }
 
-  /**
-   * Inspects the deltas of the checked files, before a metric is created. A file is read to its
-   * end, a stream only at its start.
-   *
-   * @throws CliException if a stream has decimals
-   */
-  void inspectDeltas(NewScales scales) {
-    if (!scales.dependOnRows()) {
-      return;
-    }
-    forEachFile(
-        (file, form, content) -> {
-          long before = scales.fractions();
-          inspect(file, form, content, scales, () -> false);
-          if (!file.isRegular() && scales.fractions() > before) {
-            throw CliException.usage(
-                "--delta has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
-          }
-        });
-  }
 
-  /** Whether the rows of some file have event times. */
-  boolean mayHaveTimes() {
-    return plan.columns().time() != null
-        || forms.values().stream().anyMatch(form -> form.format().isLog());
-  }
 
-  /** Whether some input is a finite stream that can be read only once. */
-  boolean readsPipe() {
-    return forms.keySet().stream().anyMatch(file -> !file.isRegular() && !file.isFollowed());
-  }
 
-  /** Whether a row is older than a time. Only the start of a stream is searched. */
-  boolean hasTimeBefore(long millis) {
-    OldRowFinder finder = new OldRowFinder(millis);
-    forEachFile(
-        (file, form, content) ->
-            inspect(file, form, content, finder.reading(plan.newTimeFormat(form)), finder::found));
-    return finder.found();
-  }
 
-  /** Reads a file before the import. It must not consume content that is a stream. */
-  interface Inspection {
-    void accept(InputFile file, FileForm form, Content content) throws IOException;
-  }
 
-  /** Inspects the checked files in order. */
-  void forEachFile(Inspection inspection) {
-    forms.forEach(
-        (file, form) -> {
-          try {
-            Content content = file.content(bytes -> {});
-            try {
-              inspection.accept(file, form, content);
-            } finally {
-              file.endInspection(content);
-            }
-          } catch (IOException e) {
-            throw unreadable(file, 0, e);
-          }
-        });
-  }
 
-  private static void inspect(
-      InputFile file, FileForm form, Content content, RowHandler handler, BooleanSupplier done)
-      throws IOException {
-    InputStream in =
-        file.isRegular()
-            ? content.in()
-            : new ByteArrayInputStream(FileFormatDetector.head(content));
-    try (RowSource rows = form.opener().open(in)) {
-      // The import reports a file that cannot be read to its end.
-      readAll(rows, handler, /* whole= */ false, read -> done.getAsBoolean());
-    }
-  }
 
   NewScales newScales() {
     return new NewScales(plan, notes);
   }
 
-  /** Whether all rows add to one metric. */
-  boolean hasOneMetric() {
-    return forms.values().stream().noneMatch(FileForm::hasMetrics);
-  }
 
   /**
    * The result of an import. {@link Rejections} counts the rejected rows.
@@ -294,7 +111,7 @@ public final class Replay {
    * @param changedKeys keys that normalization changed
    * @param failure why the import is incomplete; null if it is complete
    * @param replaced whether the reason is that a snapshot replaced the counts
-   * @param doubt a warning about implausible event times; null if there is none
+   * @param timeWarning a warning about implausible event times; null if there is none
    */
   public record Totals(
       long recorded,
@@ -303,11 +120,11 @@ public final class Replay {
       long changedKeys,
       @Nullable String failure,
       boolean replaced,
-      @Nullable String doubt) {
+      @Nullable String timeWarning) {
 
     /** Clears the failure, after a retry has recorded the remaining rows. */
     public Totals withoutFailure() {
-      return new Totals(recorded, duplicate, leftOut, changedKeys, null, false, doubt);
+      return new Totals(recorded, duplicate, leftOut, changedKeys, null, false, timeWarning);
     }
 
     /** Adds up consecutive imports. The last failure and the last warning win. */
@@ -322,7 +139,7 @@ public final class Replay {
                 sum.changedKeys + each.changedKeys,
                 each.failure == null ? sum.failure : each.failure,
                 sum.replaced || each.replaced,
-                each.doubt == null ? sum.doubt : each.doubt);
+                each.timeWarning == null ? sum.timeWarning : each.timeWarning);
       }
       return sum;
     }
@@ -342,7 +159,7 @@ public final class Replay {
     } catch (CliException e) {
       unreadable = e;
     }
-    reportByFinding(emptyFiles);
+    files.reportByFinding(emptyFiles);
     IncrementSink.Outcome outcome = sink.finish();
     String failure = unreadable == null ? null : unreadable.getMessage();
     if (outcome.failure() != null) {
@@ -362,6 +179,10 @@ public final class Replay {
         times.warning());
   }
 
+  CheckedFiles files() {
+return files;
+}
+
   ReplayPlan plan() {
     return plan;
   }
@@ -373,7 +194,7 @@ public final class Replay {
   private void readAll(
       Metrics metrics, MetricNames metricNames, IncrementSink sink, OptionEffects effects) {
     long before = 0;
-    for (Map.Entry<InputFile, FileForm> entry : forms.entrySet()) {
+    for (Map.Entry<InputFile, FileForm> entry : files.forms().entrySet()) {
       InputFile file = entry.getKey();
       if (!readFile(file, entry.getValue(), before, metrics, metricNames, sink, effects)) {
         return;
@@ -383,7 +204,7 @@ public final class Replay {
         // A ZIP archive is not read sequentially, so its progress may stop short of its size.
         progress.readTo(before);
       } catch (IOException e) {
-        throw unreadable(file, 0, e);
+        throw CheckedFiles.unreadable(file, 0, e);
       }
     }
   }
@@ -401,7 +222,7 @@ public final class Replay {
             effects,
             effects.timesOf(file.name(), form),
             plan.columns().rows().dropQuery(),
-            note -> noteOnce(file, file.name() + ": " + note));
+            note -> files.noteOnce(file, file.name() + ": " + note));
     try (Content content = file.content(bytes -> progress.readTo(before + bytes))) {
       if (sink.tracksPositions() && form.format().hasTypedCells()) {
         throw CliException.usage(
@@ -447,7 +268,7 @@ public final class Replay {
         return true;
       }
     } catch (IOException e) {
-      throw unreadable(file, handler.lastLine(), e);
+      throw CheckedFiles.unreadable(file, handler.lastLine(), e);
     }
   }
 
@@ -502,12 +323,4 @@ public final class Replay {
     return incomplete;
   }
 
-  private static CliException unreadable(InputFile file, long line, IOException e) {
-    String message =
-        e instanceof EOFException || e instanceof ZipException
-            ? "the compressed data is damaged or truncated"
-            : String.valueOf(e.getMessage());
-    String where = line == 0 ? "" : " after line " + line;
-    return CliException.failed("cannot read " + file.name() + where + ": " + message, e);
-  }
 }

@@ -89,8 +89,8 @@ public record ReplayTarget(
       NewScales scales = replay.newScales();
       NamespaceMetrics metrics =
           metrics(connection, scales, existing, retention.prepare(replay, existing));
-      if (create && !(replay.hasOneMetric() && metrics.existed(replay.plan().defaultMetric()))) {
-        replay.inspectDeltas(scales);
+      if (create && !(replay.files().hasOneMetric() && metrics.existed(replay.plan().defaultMetric()))) {
+        replay.files().inspectDeltas(scales);
       }
       replay.requireMetric(metrics);
       noteUncountedUsers(replay, metrics.distinct());
@@ -128,11 +128,11 @@ public record ReplayTarget(
 
   private void noteUncountedUsers(Replay replay, Set<String> distinct) {
     String metric = replay.plan().defaultMetric();
-    boolean counted = replay.hasOneMetric() ? distinct.contains(metric) : !distinct.isEmpty();
+    boolean counted = replay.files().hasOneMetric() ? distinct.contains(metric) : !distinct.isEmpty();
     if (replay.plan().columns().user() != null && !counted) {
       notes.accept(
           "--user has no effect on counts: "
-              + (replay.hasOneMetric()
+              + (replay.files().hasOneMetric()
                   ? "metric " + metric + " counts"
                   : "all metrics of " + namespace + " count")
               + " events, not users. To count users, run `tally metric create NAME --namespace "

@@ -73,7 +73,7 @@ final class SourceCheck {
   LogPositions check(Replay replay) {
     boolean hasIds = replay.plan().columns().eventId() != null;
     List<Compared> files = new ArrayList<>();
-    replay.forEachFile(
+    replay.files().forEachFile(
         (file, form, content) -> {
           Charset charset = form.charset();
           if (charset != null) {
@@ -107,7 +107,7 @@ final class SourceCheck {
     // Event ids deduplicate an overlap, and a stream cannot be searched before it is counted.
     if (!stored.isEmpty() && !added.isEmpty() && !hasIds) {
       OverlapDetector overlaps = new OverlapDetector(stored);
-      replay.forEachFile(
+      replay.files().forEachFile(
           (file, form, content) -> {
             Compared each = added.get(file);
             if (each != null && file.isRegular()) {

@@ -65,8 +65,6 @@ public final class ShardServer implements AutoCloseable {
 
   private static final long RELEASE_SECONDS = 10;
 
-  /** The timeout for registering a drain request. */
-  private static final long DRAIN_REQUEST_SECONDS = 5;
 
   private final ShardServerSettings settings;
   private final Coordination coordination;
@@ -83,6 +81,7 @@ public final class ShardServer implements AutoCloseable {
   private final Alerts alerts;
   private final ClockSkewMonitor clocks;
   private final WriteOutages outages;
+private final ShardDrain drain;
 
   /** Null before the start. */
   private volatile @Nullable MemberLifecycle lifecycle;
@@ -153,9 +152,10 @@ public final class ShardServer implements AutoCloseable {
             scheduler,
             settings.security(),
             settings.limits());
+this.drain = new ShardDrain(settings.shardId(), coordination);
     this.clocks =
         new ClockSkewMonitor(
-            settings.shardId(), coordination.watch(), peers, clock, this::requestDrain);
+            settings.shardId(), coordination.watch(), peers, clock, drain::request);
     this.alerts =
         new Alerts(
             settings.cluster(),
@@ -331,19 +331,6 @@ public final class ShardServer implements AutoCloseable {
     }
   }
 
-  /** Requests a drain. Like an operator's request, it lasts until this process exits. */
-  private void requestDrain() {
-    new Drains(coordination)
-        .add(settings.shardId())
-        .exceptionally(
-            failure -> {
-              log.warn(
-                  "{}: cannot drain its ranges: {}",
-                  settings.shardId(),
-                  Errors.unwrap(failure).getMessage());
-              return 0;
-            });
-  }
 
   private void changed(ClusterView view) {
 
@@ -418,49 +405,15 @@ public final class ShardServer implements AutoCloseable {
     return endpoint.port();
   }
 
+
   /**
    * Hands off all ranges, on request or before shutdown. Returns when the shard neither owns nor is
    * assigned a range, when no other shard can take them, or on timeout. Remaining ranges move after
    * it is closed.
    */
-  public void drain(Duration timeout) {
-    CountDownLatch done = new CountDownLatch(1);
-    try {
-      new Drains(coordination).add(settings.shardId()).get(DRAIN_REQUEST_SECONDS, TimeUnit.SECONDS);
-      log.info("{}: handing off its ranges before stopping", settings.shardId());
-      coordination.listenToSession(
-          state -> {
-            if (state == SessionState.LOST) {
-              done.countDown();
-            }
-          });
-      coordination
-          .watch()
-          .listen(
-              view -> {
-                if (view.rangesOwnedOrAssigned(settings.shardId()) == 0
-                    || view.otherEligibleShards(settings.shardId()).isEmpty()) {
-                  done.countDown();
-                }
-              });
-      if (!done.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        log.warn(
-            "{}: stopping with {} ranges not handed off after"
-                + " {} s; other shards will recover them",
-            settings.shardId(),
-            coordination.watch().view().rangesOwnedOrAssigned(settings.shardId()),
-            timeout.toSeconds());
-      }
-    } catch (ExecutionException e) {
-      // Expected for the last shard of a cluster, and for one without a ZooKeeper session.
-      log.info(
-          "{}: stopping without a drain: {}", settings.shardId(), String.valueOf(e.getCause()));
-    } catch (TimeoutException e) {
-      log.warn("{}: stopping without a drain: ZooKeeper did not respond", settings.shardId());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
+public void drain(Duration timeout) {
+drain.await(timeout);
+}
 
   /** Stops the controller; for a process that stops several shards at once. */
   public void resign() {

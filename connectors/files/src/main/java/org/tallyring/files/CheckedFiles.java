@@ -1,0 +1,250 @@
+package org.tallyring.files;
+
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.zip.ZipException;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.files.content.Content;
+import org.tallyring.files.time.DateHours;
+import org.tallyring.topology.name.LabelRules;
+
+/** The input files of an import with their detected formats. Inspects them before the import. */
+final class CheckedFiles {
+
+  /** The number of Parquet rows to inspect before the import, in place of a text file's head. */
+  private static final int PARQUET_SAMPLE = 1_000;
+
+  /**
+   * Bounds the notes about the contents of one file, which may have a summary row for each group.
+   */
+  private static final int MAX_FILE_NOTES = 10;
+
+private final ReplayPlan plan;
+private final Instant now;
+private final Consumer<String> notes;
+  private final Map<InputFile, FileForm> forms = new LinkedHashMap<>();
+
+  /** The start of a file is read twice, and must not produce its notes twice. */
+  private final Map<InputFile, Set<String>> noted = new HashMap<>();
+
+CheckedFiles(ReplayPlan plan, Instant now, Consumer<String> notes) {
+this.plan = plan; this.now = now; this.notes = notes; }
+
+/** The format of each file, in input order. */
+Map<InputFile, FileForm> forms() { return forms; }
+
+/** See {@link Replay#check}. */
+void check(List<InputFile> files) {
+    int labels = plan.columns().labels().size();
+    if (labels > LabelRules.MAX_LABELS) {
+      throw CliException.failed(
+          "--label: " + labels + " labels (expected: at most " + LabelRules.MAX_LABELS + ")");
+    }
+    Map<String, List<String>> found = new LinkedHashMap<>();
+    for (InputFile file : files) {
+      try {
+        Content content = file.content(bytes -> {});
+        FileForm form;
+        try {
+          form = detectForm(file, content);
+        } finally {
+          file.endInspection(content);
+        }
+        forms.put(file, form);
+        if (!form.description().isEmpty()) {
+          found.computeIfAbsent(form.description(), message -> new ArrayList<>()).add(file.name());
+        }
+        OptionEffects.noteIgnored(
+            plan,
+            form.format(),
+            note -> found.computeIfAbsent(note, message -> new ArrayList<>()).add(file.name()));
+      } catch (IOException e) {
+        throw unreadable(file, 0, e);
+      }
+    }
+    reportByFinding(found);
+  }
+
+  void noteOnce(InputFile file, String note) {
+    Set<String> before = noted.computeIfAbsent(file, key -> new HashSet<>());
+    if (before.size() <= MAX_FILE_NOTES && before.add(note)) {
+      notes.accept(
+          before.size() <= MAX_FILE_NOTES
+              ? note
+              : file.name() + ": only the first " + MAX_FILE_NOTES + " notes are shown");
+    }
+  }
+
+  /** Reports each finding once for all the files that share it. */
+  void reportByFinding(Map<String, List<String>> found) {
+    found.forEach(
+        (message, names) -> {
+          int others = names.size() - 1;
+          String more = others == 0 ? "" : " and " + others + " more";
+          notes.accept(names.get(0) + more + ": " + message);
+        });
+  }
+
+  private FileForm detectForm(InputFile file, Content content) throws IOException {
+    FileForm form = FileFormatDetector.of(plan, file.name(), content);
+    TimeInspector inspector =
+        new TimeInspector(
+            file.name(),
+            plan.newTimeFormat(form),
+            now,
+            plan.timeFormat() != null,
+            note -> noteOnce(file, note));
+    try (RowSource rows =
+        form.opener().open(new ByteArrayInputStream(FileFormatDetector.head(content)))) {
+      readAll(
+          rows,
+          new KeyInspector(inspector),
+          content.isWhole() || content.workbook() != null,
+          read -> content.parquet() != null && read == PARQUET_SAMPLE);
+    }
+    boolean hasMore = content.parquet() != null || (file.isRegular() && !content.isWhole());
+    if (!inspector.orders().isSettled() && hasMore) {
+      try (RowSource rows =
+          form.opener()
+              .open(content.parquet() == null ? file.open() : InputStream.nullInputStream())) {
+        rows.begin(inspector);
+        while (!inspector.orders().isSettled() && rows.readNext(inspector)) {
+          // Search for a day above 12, which determines the date order.
+        }
+      }
+    }
+    inspector.requireReadable();
+    inspector.orders().requireSettled();
+    boolean dateHours = inspector.dateHours().isDetected(now);
+    if (dateHours) {
+      noteOnce(
+          file,
+          file.name() + ": times are read as " + DateHours.PATTERN + ", not as seconds since 1970");
+    }
+    return form.withTimes(inspector.orders().order(), dateHours);
+  }
+
+  /**
+   * Reads rows until the input ends or {@code enough} holds. Unless the input is the whole file, it
+   * may end inside a row, so read errors are ignored.
+   */
+  private static void readAll(
+      RowSource rows, RowHandler handler, boolean whole, LongPredicate enough) throws IOException {
+    try {
+      rows.begin(handler);
+      for (long read = 0; !enough.test(read) && rows.readNext(handler); read++) {
+        // The handler receives the rows.
+      }
+    } catch (IOException e) {
+      if (whole) {
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Inspects the deltas of the checked files, before a metric is created. A file is read to its
+   * end, a stream only at its start.
+   *
+   * @throws CliException if a stream has decimals
+   */
+  void inspectDeltas(NewScales scales) {
+    if (!scales.dependOnRows()) {
+      return;
+    }
+    forEachFile(
+        (file, form, content) -> {
+          long before = scales.fractions();
+          inspect(file, form, content, scales, () -> false);
+          if (!file.isRegular() && scales.fractions() > before) {
+            throw CliException.usage(
+                "--delta has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
+          }
+        });
+  }
+
+  /** Whether the rows of some file have event times. */
+  boolean mayHaveTimes() {
+    return plan.columns().time() != null
+        || forms.values().stream().anyMatch(form -> form.format().isLog());
+  }
+
+  /** Whether some input is a finite stream that can be read only once. */
+  boolean readsPipe() {
+    return forms.keySet().stream().anyMatch(file -> !file.isRegular() && !file.isFollowed());
+  }
+
+  /** Whether a row is older than a time. Only the start of a stream is searched. */
+  boolean hasTimeBefore(long millis) {
+    OldRowFinder finder = new OldRowFinder(millis);
+    forEachFile(
+        (file, form, content) ->
+            inspect(file, form, content, finder.reading(plan.newTimeFormat(form)), finder::found));
+    return finder.found();
+  }
+
+  /** Reads a file before the import. It must not consume content that is a stream. */
+  interface Inspection {
+    void accept(InputFile file, FileForm form, Content content) throws IOException;
+  }
+
+  /** Inspects the checked files in order. */
+  void forEachFile(Inspection inspection) {
+    forms.forEach(
+        (file, form) -> {
+          try {
+            Content content = file.content(bytes -> {});
+            try {
+              inspection.accept(file, form, content);
+            } finally {
+              file.endInspection(content);
+            }
+          } catch (IOException e) {
+            throw unreadable(file, 0, e);
+          }
+        });
+  }
+
+  private static void inspect(
+      InputFile file, FileForm form, Content content, RowHandler handler, BooleanSupplier done)
+      throws IOException {
+    InputStream in =
+        file.isRegular()
+            ? content.in()
+            : new ByteArrayInputStream(FileFormatDetector.head(content));
+    try (RowSource rows = form.opener().open(in)) {
+      // The import reports a file that cannot be read to its end.
+      readAll(rows, handler, /* whole= */ false, read -> done.getAsBoolean());
+    }
+  }
+
+  /** Whether all rows add to one metric. */
+  boolean hasOneMetric() {
+    return forms.values().stream().noneMatch(FileForm::hasMetrics);
+  }
+
+  static CliException unreadable(InputFile file, long line, IOException e) {
+    String message =
+        e instanceof EOFException || e instanceof ZipException
+            ? "the compressed data is damaged or truncated"
+            : String.valueOf(e.getMessage());
+    String where = line == 0 ? "" : " after line " + line;
+    return CliException.failed("cannot read " + file.name() + where + ": " + message, e);
+  }
+
+}
