@@ -15,9 +15,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
-import java.util.function.Predicate;
 import java.util.zip.ZipException;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.time.DateHours;
@@ -34,22 +32,27 @@ final class CheckedFiles {
    */
   private static final int MAX_FILE_NOTES = 10;
 
-private final ReplayPlan plan;
-private final Instant now;
-private final Consumer<String> notes;
+  private final ReplayPlan plan;
+  private final Instant now;
+  private final Consumer<String> notes;
   private final Map<InputFile, FileForm> forms = new LinkedHashMap<>();
 
   /** The start of a file is read twice, and must not produce its notes twice. */
   private final Map<InputFile, Set<String>> noted = new HashMap<>();
 
-CheckedFiles(ReplayPlan plan, Instant now, Consumer<String> notes) {
-this.plan = plan; this.now = now; this.notes = notes; }
+  CheckedFiles(ReplayPlan plan, Instant now, Consumer<String> notes) {
+    this.plan = plan;
+    this.now = now;
+    this.notes = notes;
+  }
 
-/** The format of each file, in input order. */
-Map<InputFile, FileForm> forms() { return forms; }
+  /** The format of each file, in input order. */
+  Map<InputFile, FileForm> forms() {
+    return forms;
+  }
 
-/** See {@link Replay#check}. */
-void check(List<InputFile> files) {
+  /** See {@link Replay#check}. */
+  void check(List<InputFile> files) {
     int labels = plan.columns().labels().size();
     if (labels > LabelRules.MAX_LABELS) {
       throw CliException.failed(
@@ -246,5 +249,4 @@ void check(List<InputFile> files) {
     String where = line == 0 ? "" : " after line " + line;
     return CliException.failed("cannot read " + file.name() + where + ": " + message, e);
   }
-
 }

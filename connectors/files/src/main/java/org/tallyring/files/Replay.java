@@ -1,27 +1,16 @@
 package org.tallyring.files;
 
-import java.io.ByteArrayInputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongPredicate;
 import java.util.function.Predicate;
-import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.content.Content;
-import org.tallyring.files.time.DateHours;
-import org.tallyring.topology.name.LabelRules;
 
 /** Imports files: reads them in order and records their rows. */
 public final class Replay {
@@ -34,7 +23,6 @@ public final class Replay {
   private final TextNormalizer normalizer;
   private final CheckedFiles files;
   private final Map<String, List<String>> emptyFiles = new LinkedHashMap<>();
-
 
   private long leftOut;
 
@@ -60,11 +48,6 @@ public final class Replay {
     this.normalizer = new TextNormalizer(plan.exactKeys());
   }
 
-
-
-
-
-
   /**
    * Inspects the head of each file and detects its format, so that missing columns and ambiguous
    * times fail before anything is recorded.
@@ -72,8 +55,8 @@ public final class Replay {
    * @throws CliException if a column is missing, or a file is ambiguous or unreadable
    */
   public void check(List<InputFile> inputs) {
-files.check(inputs);
-}
+    files.check(inputs);
+  }
 
   /**
    * Ensures that the metric exists, if all rows have the same one.
@@ -90,17 +73,9 @@ files.check(inputs);
     }
   }
 
-
-
-
-
-
-
-
   NewScales newScales() {
     return new NewScales(plan, notes);
   }
-
 
   /**
    * The result of an import. {@link Rejections} counts the rejected rows.
@@ -180,8 +155,8 @@ files.check(inputs);
   }
 
   CheckedFiles files() {
-return files;
-}
+    return files;
+  }
 
   ReplayPlan plan() {
     return plan;
@@ -322,5 +297,4 @@ return files;
     }
     return incomplete;
   }
-
 }

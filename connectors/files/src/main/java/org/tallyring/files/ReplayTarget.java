@@ -89,7 +89,8 @@ public record ReplayTarget(
       NewScales scales = replay.newScales();
       NamespaceMetrics metrics =
           metrics(connection, scales, existing, retention.prepare(replay, existing));
-      if (create && !(replay.files().hasOneMetric() && metrics.existed(replay.plan().defaultMetric()))) {
+      if (create
+          && !(replay.files().hasOneMetric() && metrics.existed(replay.plan().defaultMetric()))) {
         replay.files().inspectDeltas(scales);
       }
       replay.requireMetric(metrics);
@@ -128,7 +129,8 @@ public record ReplayTarget(
 
   private void noteUncountedUsers(Replay replay, Set<String> distinct) {
     String metric = replay.plan().defaultMetric();
-    boolean counted = replay.files().hasOneMetric() ? distinct.contains(metric) : !distinct.isEmpty();
+    boolean counted =
+        replay.files().hasOneMetric() ? distinct.contains(metric) : !distinct.isEmpty();
     if (replay.plan().columns().user() != null && !counted) {
       notes.accept(
           "--user has no effect on counts: "

@@ -73,13 +73,15 @@ final class SourceCheck {
   LogPositions check(Replay replay) {
     boolean hasIds = replay.plan().columns().eventId() != null;
     List<Compared> files = new ArrayList<>();
-    replay.files().forEachFile(
-        (file, form, content) -> {
-          Charset charset = form.charset();
-          if (charset != null) {
-            files.add(compare(file, form, charset, content, hasIds));
-          }
-        });
+    replay
+        .files()
+        .forEachFile(
+            (file, form, content) -> {
+              Charset charset = form.charset();
+              if (charset != null) {
+                files.add(compare(file, form, charset, content, hasIds));
+              }
+            });
     Map<String, Compared> unchanged = new HashMap<>();
     Map<String, Integer> sharingFirstRow = new HashMap<>();
     for (Compared each : files) {
@@ -107,13 +109,15 @@ final class SourceCheck {
     // Event ids deduplicate an overlap, and a stream cannot be searched before it is counted.
     if (!stored.isEmpty() && !added.isEmpty() && !hasIds) {
       OverlapDetector overlaps = new OverlapDetector(stored);
-      replay.files().forEachFile(
-          (file, form, content) -> {
-            Compared each = added.get(file);
-            if (each != null && file.isRegular()) {
-              requireNoOverlap(each, content, overlaps);
-            }
-          });
+      replay
+          .files()
+          .forEachFile(
+              (file, form, content) -> {
+                Compared each = added.get(file);
+                if (each != null && file.isRegular()) {
+                  requireNoOverlap(each, content, overlaps);
+                }
+              });
     }
     return positions;
   }

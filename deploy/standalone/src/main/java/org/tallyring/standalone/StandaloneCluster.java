@@ -173,7 +173,7 @@ public final class StandaloneCluster implements AutoCloseable {
               InstantSource.system(),
               metrics.join()));
     }
-    ShardServer.introduce(shards);
+    ShardServer.connectColocated(shards);
     journals.register(metrics.join());
     AggregatorServer started = requireNonNull(aggregator.join());
     awaitReady(started);

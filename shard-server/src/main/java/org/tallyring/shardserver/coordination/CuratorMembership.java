@@ -65,7 +65,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
   }
 
   @Override
-  public Member introduced(Member member) {
+  public Member withLoginFingerprint(Member member) {
     return access.withLoginFingerprint(member);
   }
 

@@ -9,7 +9,7 @@ public interface Membership {
    * Adds to a registration what other shards need to know about this process's access to the
    * coordination service. By default, returns it unchanged.
    */
-  default Member introduced(Member member) {
+  default Member withLoginFingerprint(Member member) {
     return member;
   }
 

@@ -53,9 +53,11 @@ final class RangeRankings {
     }
     Duration timeout = Duration.ofMillis(Integer.toUnsignedLong(request.getPatienceMillis()));
     // Subscribe before reading, or a change in between would be missed.
-    long latest = ranges.news().latest();
+    long latest = ranges.notifier().latest();
     CompletableFuture<Boolean> news =
-        ranges.news().next(timeout.compareTo(MAX_POLL_TIMEOUT) > 0 ? MAX_POLL_TIMEOUT : timeout);
+        ranges
+            .notifier()
+            .next(timeout.compareTo(MAX_POLL_TIMEOUT) > 0 ? MAX_POLL_TIMEOUT : timeout);
     IdleResponse before = idleResponse;
     return (before != null && before.latest() == latest && before.request().equals(request)
             ? CompletableFuture.completedFuture(before.response())
@@ -68,7 +70,7 @@ final class RangeRankings {
                       // Read the clock first, so that no change before this timestamp is missed.
                       long now = clock.millis();
                       if (changed
-                          || ranges.news().latest() != latest
+                          || ranges.notifier().latest() != latest
                           || !isOfSameMinute(response, now)) {
                         idleResponse = null;
                         return collectNow(request);

@@ -124,8 +124,8 @@ public final class ShardEndpoint implements AutoCloseable {
   }
 
   /** Registers the shards of this process, including this one. */
-  public void meet(List<ShardEndpoint> neighbours) {
-    services.meet(neighbours.stream().map(each -> each.services).toList());
+  public void setColocated(List<ShardEndpoint> neighbours) {
+    services.setColocated(neighbours.stream().map(each -> each.services).toList());
   }
 
   /** Serves CollectTopK to an aggregator in this process, bypassing gRPC. */

@@ -198,9 +198,9 @@ final class ShardServices implements AutoCloseable {
   }
 
   /** Registers the shards of this process, including this one. */
-  void meet(List<ShardServices> neighbours) {
-    router.meet(neighbours.stream().map(each -> each.router).toList());
-    topology.meet(neighbours.stream().map(each -> each.shardId).toList());
+  void setColocated(List<ShardServices> neighbours) {
+    router.setColocated(neighbours.stream().map(each -> each.router).toList());
+    topology.setColocated(neighbours.stream().map(each -> each.shardId).toList());
   }
 
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {

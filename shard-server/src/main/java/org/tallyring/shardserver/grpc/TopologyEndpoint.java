@@ -29,7 +29,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
   }
 
   /** Registers the shards of this process and notifies the watchers. */
-  void meet(List<String> shardIds) {
+  void setColocated(List<String> shardIds) {
     neighbours = Set.copyOf(shardIds);
     watchers.forEach(Watcher::offer);
   }

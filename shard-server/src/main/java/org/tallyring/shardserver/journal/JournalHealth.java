@@ -3,9 +3,9 @@ package org.tallyring.shardserver.journal;
 /**
  * The replication status of a journal.
  *
- * @param copies the number of replicas of each new entry
+ * @param replicas the number of replicas of each new entry
  */
-public record JournalHealth(State state, int copies) {
+public record JournalHealth(State state, int replicas) {
 
   public enum State {
     /** Fully replicated for the size of the cluster. */

@@ -196,7 +196,7 @@ public final class StateMemory {
   }
 
   /** Releases a term's memory. */
-  public synchronized void letGo(Object term) {
+  public synchronized void release(Object term) {
     StateSize before = held.remove(term);
     if (before != null) {
       replace(before, StateSize.NONE);

@@ -42,7 +42,7 @@ public final class StateReservation {
   /** Measures after an applied entry, if that is due. */
   public void applied(RangeEngine engine, long nowMillis) {
     if (isDue(engine, nowMillis)) {
-      look(engine, nowMillis);
+      measure(engine, nowMillis);
     }
   }
 
@@ -53,7 +53,7 @@ public final class StateReservation {
    */
   public void replayed(RangeEngine engine, long nowMillis) {
     if (isDue(engine, nowMillis)) {
-      look(engine, nowMillis);
+      measure(engine, nowMillis);
       if (memory.isOver()) {
         StateSize size = engine.stats().size();
         memory.outgrown(shardId, rangeId, size);
@@ -69,7 +69,7 @@ public final class StateReservation {
   }
 
   /** Measures the state now. */
-  public synchronized void look(RangeEngine engine, long nowMillis) {
+  public synchronized void measure(RangeEngine engine, long nowMillis) {
     keys = engine.stats().keys();
     measuredAtMillis = nowMillis;
     if (!ended) {
@@ -80,6 +80,6 @@ public final class StateReservation {
   /** Releases the reservation permanently. */
   public synchronized void end() {
     ended = true;
-    memory.letGo(this);
+    memory.release(this);
   }
 }

@@ -26,7 +26,7 @@ public final class ChangeNotifier {
   }
 
   /** Records a change and wakes all waiters. */
-  void tell() {
+  void signal() {
     changedAtNanos = nanoTime.getAsLong();
     if (!waiting.isEmpty()) {
       waiting.forEach(each -> each.complete(true));

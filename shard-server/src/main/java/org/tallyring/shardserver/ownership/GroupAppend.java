@@ -134,13 +134,13 @@ final class GroupAppend {
 
   private void append(Appended appended) {
     inFlight.add(appended);
-    Timer.Sample begun = meters.begin();
+    Timer.Sample started = meters.begin();
     journal
         .append(EntryBytes.of(appended.entry))
         .whenComplete(
             (position, failure) -> {
               if (failure == null) {
-                meters.appended(begun);
+                meters.appended(started);
               }
               loop.execute(() -> completed(appended, position, failure));
             });

@@ -197,7 +197,7 @@ final class HandOff {
 
   private void take(Optional<HandOffResult> handedOff) {
     String from = owner;
-    long answeredNanos = meters.nanos();
+    long respondedNanos = meters.nanos();
     taking
         .apply(this, handedOff)
         .thenRun(
@@ -207,7 +207,7 @@ final class HandOff {
                     "range {}: handed off by {}, unavailable for {} ms",
                     range.rangeId(),
                     from,
-                    meters.handedOff(handedOff.get().stoppedMillis(), answeredNanos));
+                    meters.handedOff(handedOff.get().stoppedMillis(), respondedNanos));
               }
             });
   }

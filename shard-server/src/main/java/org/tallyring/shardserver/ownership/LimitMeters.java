@@ -57,8 +57,8 @@ final class LimitMeters {
   }
 
   /** Counts a rejected batch if a limit caused the rejection. */
-  void refused(String namespace, long increments, RecordStreamResponse answer) {
-    String limit = Errors.metadataOf(Errors.fromProto(answer.getError())).get("limit");
+  void refused(String namespace, long increments, RecordStreamResponse response) {
+    String limit = Errors.metadataOf(Errors.fromProto(response.getError())).get("limit");
     if (limit != null) {
       refused
           .computeIfAbsent(

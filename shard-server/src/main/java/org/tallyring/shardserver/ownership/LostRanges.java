@@ -64,12 +64,12 @@ final class LostRanges {
   }
 
   /** Whether a range must wait for the retry. */
-  boolean isResting(int rangeId) {
+  boolean isBackingOff(int rangeId) {
     return backingOff.contains(rangeId);
   }
 
   /** Ends the backoff when the retry runs. */
-  void wake() {
+  void endBackoff() {
     retryScheduled = false;
     backingOff.clear();
   }

@@ -49,7 +49,7 @@ public final class OwnedRange implements EventSource {
   private final Quotas quotas;
   private final ShardMeters meters;
   private final OwnershipTerm term;
-  private final QueryDispatcher questions;
+  private final QueryDispatcher dispatcher;
   private final EventListeners eventListeners;
 
   OwnedRange(
@@ -89,7 +89,7 @@ public final class OwnedRange implements EventSource {
             meters,
             notifier,
             () -> onLost.accept(this));
-    this.questions = term.questions();
+    this.dispatcher = term.dispatcher();
     this.eventListeners = term.eventListeners();
   }
 
@@ -116,7 +116,7 @@ public final class OwnedRange implements EventSource {
    * have ended it is this term's, because a response may be in flight; 0 if there was none.
    */
   public long readEpoch() {
-    RangeQueries open = questions.present();
+    RangeQueries open = dispatcher.target();
     return open == null ? epoch() : open.epoch();
   }
 
@@ -187,17 +187,17 @@ public final class OwnedRange implements EventSource {
               ErrorReason.ERROR_REASON_TOO_MANY_KEYS,
               "cannot restore the snapshot while new keys are rejected: " + memory.fill()));
     }
-    CompletableFuture<@Nullable T> answer = new CompletableFuture<>();
+    CompletableFuture<@Nullable T> result = new CompletableFuture<>();
     loop.execute(
         () -> {
           ServedRange open = term.serving();
           if (open == null) {
-            answer.complete(null);
+            result.complete(null);
             return;
           }
           if (control.hasNamespaceRestored() && term.holdsRestoreBack(open)) {
             // Earlier releases retry a piece only after UNAVAILABLE.
-            answer.completeExceptionally(
+            result.completeExceptionally(
                 Errors.retryable(
                     Code.UNAVAILABLE,
                     ErrorReason.ERROR_REASON_OVERLOADED,
@@ -211,13 +211,13 @@ public final class OwnedRange implements EventSource {
               .whenComplete(
                   (applied, failure) -> {
                     try {
-                      answer.complete(failure == null ? reader.apply(open.engine()) : null);
+                      result.complete(failure == null ? reader.apply(open.engine()) : null);
                     } catch (RuntimeException | Error error) {
-                      answer.completeExceptionally(error);
+                      result.completeExceptionally(error);
                     }
                   });
         });
-    return answer;
+    return result;
   }
 
   void deleteNamespace(long namespaceUid) {
@@ -253,7 +253,7 @@ public final class OwnedRange implements EventSource {
    * @param maxChunkBytes the maximum chunk size
    * @return null if the range is not serving
    */
-  public CompletableFuture<@Nullable NamespaceCut> cut(
+  public CompletableFuture<@Nullable CapturedNamespace> capture(
       NamespaceDefinition namespace, int maxChunkBytes) {
     long uid = namespace.getUid();
     return readServed(engine -> engine.reads().definitionRevision(uid))
@@ -269,7 +269,7 @@ public final class OwnedRange implements EventSource {
                                 NamespaceDefined.newBuilder().setDefinition(namespace))
                             .build(),
                         engine -> engine.reads().definitionRevision(uid)))
-        .thenCompose(revision -> queryServed(open -> open.cut(uid, maxChunkBytes)));
+        .thenCompose(revision -> queryServed(open -> open.capture(uid, maxChunkBytes)));
   }
 
   /**
@@ -277,7 +277,7 @@ public final class OwnedRange implements EventSource {
    * readable.
    */
   public <T> CompletableFuture<@Nullable T> read(Function<RangeEngine, T> reader) {
-    return questions.ask(open -> open.ask(reader));
+    return dispatcher.dispatch(open -> open.query(reader));
   }
 
   /**
@@ -286,7 +286,7 @@ public final class OwnedRange implements EventSource {
    * @param floors the counts below which keys may be omitted
    */
   public CompletableFuture<@Nullable PublishedRankings> published(RankingFloors floors) {
-    return questions.ask(open -> CompletableFuture.completedFuture(open.published(floors)));
+    return dispatcher.dispatch(open -> CompletableFuture.completedFuture(open.published(floors)));
   }
 
   @Override
@@ -334,13 +334,13 @@ public final class OwnedRange implements EventSource {
    * Captures the state for use on another thread. Completes once the journal is readable up to it;
    * null if the range is not serving.
    */
-  CompletableFuture<@Nullable RangeCut> cut() {
-    return querySettled(ServedRange::cut);
+  CompletableFuture<@Nullable CapturedRange> capture() {
+    return querySettled(ServedRange::capture);
   }
 
   /**
-   * The last applied entry (see {@link RangeCut}). Completes once the journal is readable up to it;
-   * null if the range is not serving.
+   * The last applied entry (see {@link CapturedRange}). Completes once the journal is readable up
+   * to it; null if the range is not serving.
    */
   CompletableFuture<@Nullable Position> applied() {
     return querySettled(ServedRange::applied);
@@ -352,7 +352,7 @@ public final class OwnedRange implements EventSource {
   }
 
   private <T> CompletableFuture<@Nullable T> queryServed(Function<ServedRange, T> reader) {
-    return questions.onLoop(
+    return dispatcher.onLoop(
         () -> {
           ServedRange open = term.serving();
           return CompletableFuture.completedFuture(open == null ? null : reader.apply(open));
@@ -361,14 +361,14 @@ public final class OwnedRange implements EventSource {
 
   /** Completes once the journal is readable up to the state that the query saw. */
   private <T> CompletableFuture<@Nullable T> querySettled(Function<ServedRange, T> reader) {
-    return questions.onLoop(
+    return dispatcher.onLoop(
         () -> {
           ServedRange open = term.serving();
           if (open == null) {
             return CompletableFuture.completedFuture(null);
           }
-          T answer = reader.apply(open);
-          return open.journal().settle().thenApply(done -> answer);
+          T result = reader.apply(open);
+          return open.journal().settle().thenApply(done -> result);
         });
   }
 }

@@ -50,7 +50,7 @@ final class OwnershipTerm {
   private final StateReservation reservation;
   private final SnapshotSchedule snapshots;
   private final RangeOpening opening;
-  private final QueryDispatcher questions;
+  private final QueryDispatcher dispatcher;
   private final EventListeners eventListeners = new EventListeners();
 
   private volatile RangeState state = RangeState.RECOVERING;
@@ -99,7 +99,7 @@ final class OwnershipTerm {
             meters,
             () -> state == RangeState.SERVING);
     this.opening = new RangeOpening(rangeId, shardId, clock, replayer, reservation, snapshots);
-    this.questions = new QueryDispatcher(loop);
+    this.dispatcher = new QueryDispatcher(loop);
   }
 
   /** The current state, which can change concurrently. */
@@ -113,8 +113,8 @@ final class OwnershipTerm {
   }
 
   /** Dispatches queries, which can be available before and after the range serves. */
-  QueryDispatcher questions() {
-    return questions;
+  QueryDispatcher dispatcher() {
+    return dispatcher;
   }
 
   /** Confined to the loop. */
@@ -152,8 +152,8 @@ final class OwnershipTerm {
    * The queries that stay available after a loss without fencing, for the next term to use until it
    * serves; null if there are none.
    */
-  @Nullable RangeQueries queriesLeft() {
-    return state == RangeState.LOST ? questions.present() : null;
+  @Nullable RangeQueries remainingQueries() {
+    return state == RangeState.LOST ? dispatcher.target() : null;
   }
 
   /**
@@ -195,7 +195,7 @@ final class OwnershipTerm {
    * @return completes as {@link #open} does, or fails if no segment could be prepared
    */
   CompletableFuture<Void> reopen(RangeJournals journals, RangeQueries before) {
-    questions.borrow(before);
+    dispatcher.borrow(before);
     state = RangeState.FOLLOWING;
     opening.follow(journals);
     return opening
@@ -303,7 +303,7 @@ final class OwnershipTerm {
             this::lost);
     served = new ServedRange(opened, intake, clock, meters);
     snapshots.serve(served);
-    questions.begin(
+    dispatcher.begin(
         new RangeQueries(
             engine,
             journal.epoch(),
@@ -311,9 +311,9 @@ final class OwnershipTerm {
             loop,
             journal.history().queries(),
             memory.publishedBytes() / Math.max(1, table.rangeCount())));
-    reservation.look(engine, clock.millis());
+    reservation.measure(engine, clock.millis());
     state = state.to(RangeState.SERVING);
-    notifier.tell();
+    notifier.signal();
     eventListeners.attend(engine);
     log.debug(
         "range {}: serving at epoch {}, {} keys", rangeId, journal.epoch(), engine.stats().keys());
@@ -324,12 +324,12 @@ final class OwnershipTerm {
     RangeEngine engine = open.engine();
     open.applied(position);
     if (entry.hasNamespaceRestored() || entry.hasKeysDeleted()) {
-      reservation.look(engine, clock.millis());
+      reservation.measure(engine, clock.millis());
     } else {
       reservation.applied(engine, clock.millis());
     }
     eventListeners.wake(engine.reads().eventCount());
-    notifier.tell();
+    notifier.signal();
     snapshots.applied(open, entry);
   }
 
@@ -381,7 +381,7 @@ final class OwnershipTerm {
       ServedRange open, CompletableFuture<Optional<HandOffResult>> released) {
     state = state.to(RangeState.HANDING_OFF);
     long stoppedAtMillis = clock.millis();
-    questions.end();
+    dispatcher.end();
     eventListeners.wake();
     open.journal().expectClose();
     open.intake()
@@ -409,7 +409,7 @@ final class OwnershipTerm {
 
   private void abortOpening(CompletableFuture<Optional<HandOffResult>> released) {
     stopFollowing();
-    questions.end();
+    dispatcher.end();
     releaseResources();
     if (state.next().contains(RangeState.RELEASED)) {
       state = state.to(RangeState.RELEASED);
@@ -439,7 +439,7 @@ final class OwnershipTerm {
     RangeState end = JournalLostException.isFenced(cause) ? RangeState.FENCED : RangeState.LOST;
     state = state.to(state.next().contains(end) ? end : RangeState.LOST);
     if (end == RangeState.FENCED || !(wasOpening || cause instanceof JournalLostException)) {
-      questions.end();
+      dispatcher.end();
     }
     eventListeners.wake();
     if (open != null) {
@@ -451,10 +451,10 @@ final class OwnershipTerm {
   /** Releases the state's memory reservation and key quotas. */
   private void releaseResources() {
     reservation.end();
-    notifier.tell();
+    notifier.signal();
     ServedRange open = served;
     if (open != null) {
-      quotas.letGo(open.engine());
+      quotas.release(open.engine());
     }
   }
 

@@ -42,12 +42,12 @@ final class QueryDispatcher {
   }
 
   /** The query target; null if there is none. */
-  @Nullable RangeQueries present() {
+  @Nullable RangeQueries target() {
     return open;
   }
 
   /** Runs a query; null if the range is not readable. */
-  <T> CompletableFuture<@Nullable T> ask(
+  <T> CompletableFuture<@Nullable T> dispatch(
       Function<RangeQueries, CompletableFuture<@Nullable T>> query) {
     return onLoop(
         () -> {

@@ -101,17 +101,17 @@ public final class RangeAudit {
         .thenCompose(
             stored ->
                 range
-                    .cut()
-                    .thenCompose(cut -> replay(range, stored, cut))
+                    .capture()
+                    .thenCompose(captured -> replay(range, stored, captured))
                     .whenComplete((done, failure) -> stored.close()))
         .whenComplete((done, failure) -> pin.close());
   }
 
   private CompletableFuture<@Nullable RangeVerification> replay(
-      OwnedRange range, StoredJournal stored, @Nullable RangeCut cut) {
-    return cut == null
+      OwnedRange range, StoredJournal stored, @Nullable CapturedRange captured) {
+    return captured == null
         ? CompletableFuture.completedFuture(null)
-        : new RangeReplay(range.rangeId(), stored, cut, journals.history(), executor)
+        : new RangeReplay(range.rangeId(), stored, captured, journals.history(), executor)
             .run()
             .thenApply(done -> done);
   }
@@ -129,6 +129,6 @@ public final class RangeAudit {
   }
 
   private static @Nullable AppliedJournal upTo(Position applied, StoredJournal stored) {
-    return new AppliedJournal(stored, RangeCut.reached(applied, stored));
+    return new AppliedJournal(stored, CapturedRange.reached(applied, stored));
   }
 }

@@ -135,7 +135,7 @@ final class RangeOpening {
       engine = RangeEngine.restore(rangeId, chunks, files);
       discards.forEach(engine::apply);
       snapshots.restored(chunks);
-      reservation.look(engine, clock.millis());
+      reservation.measure(engine, clock.millis());
     }
 
     @Override

@@ -70,7 +70,7 @@ final class RangeQueries {
   }
 
   /** Runs a query, which may be retried; null if this ends first. */
-  <T> CompletableFuture<@Nullable T> ask(Function<RangeEngine, T> query) {
+  <T> CompletableFuture<@Nullable T> query(Function<RangeEngine, T> query) {
     return queries.run(() -> query.apply(engine));
   }
 

@@ -44,7 +44,7 @@ final class RangeReplay {
 
   private final int rangeId;
   private final StoredJournal stored;
-  private final RangeCut cut;
+  private final CapturedRange captured;
   private final HistoryStore history;
   private final Executor executor;
   private final List<Mismatch> mismatches = new ArrayList<>();
@@ -55,23 +55,27 @@ final class RangeReplay {
   private long mismatchCount;
 
   RangeReplay(
-      int rangeId, StoredJournal stored, RangeCut cut, HistoryStore history, Executor executor) {
+      int rangeId,
+      StoredJournal stored,
+      CapturedRange captured,
+      HistoryStore history,
+      Executor executor) {
     this.history = history;
     this.rangeId = rangeId;
     this.stored = stored;
-    this.cut = cut;
+    this.captured = captured;
     this.executor = executor;
     this.engine = new RangeEngine(rangeId, history);
   }
 
   CompletableFuture<RangeVerification> run() {
-    Position upTo = RangeCut.reached(cut.applied(), stored);
+    Position upTo = CapturedRange.reached(captured.applied(), stored);
     List<Position> oldestFirst = new ArrayList<>(stored.snapshots());
     Collections.reverse(oldestFirst);
     // A replay flushes nothing, so it would hold on the heap all that is in history files.
     boolean fromStart =
         stored.beginning().equals(Position.START)
-            && (cut.historyFiles().isEmpty() || oldestFirst.isEmpty());
+            && (captured.historyFiles().isEmpty() || oldestFirst.isEmpty());
     if (!fromStart && oldestFirst.isEmpty()) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
@@ -80,15 +84,15 @@ final class RangeReplay {
     }
     Position from = fromStart ? Position.START : oldestFirst.remove(0);
     // Serialize the live state first, so that the range need not copy on write during the replay.
-    return CompletableFuture.supplyAsync(() -> cut.state().write(), executor)
+    return CompletableFuture.supplyAsync(() -> captured.state().write(), executor)
         .thenCompose(
             live ->
                 begin(from)
-                    .thenCompose(begun -> compareSnapshots(oldestFirst, upTo))
+                    .thenCompose(started -> compareSnapshots(oldestFirst, upTo))
                     .thenCompose(compared -> advance(upTo))
                     .thenApplyAsync(
                         arrived -> {
-                          cut.historyFiles().forEach(history::check);
+                          captured.historyFiles().forEach(history::check);
                           compare(Optional.empty(), live);
                           return result(from, upTo);
                         },
@@ -166,7 +170,7 @@ final class RangeReplay {
     int room = RangeVerification.MAX_LISTED_MISMATCHES - mismatches.size();
     StateDifferences differences;
     try {
-      differences = engine.snapshots().differencesOf(chunks, cut.maxChunkBytes(), room);
+      differences = engine.snapshots().differencesOf(chunks, captured.maxChunkBytes(), room);
     } catch (IllegalArgumentException e) {
       throw unreadable(at, e);
     }
@@ -186,11 +190,11 @@ final class RangeReplay {
   private RangeVerification result(Position from, Position upTo) {
     return new RangeVerification(
         rangeId,
-        cut.epoch(),
+        captured.epoch(),
         from,
         upTo,
         entries,
-        cut.keys(),
+        captured.keys(),
         snapshots,
         mismatchCount,
         List.copyOf(mismatches));

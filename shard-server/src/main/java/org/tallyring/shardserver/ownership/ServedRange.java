@@ -77,16 +77,16 @@ final class ServedRange {
             .setLateIncrements(engine.stats().lateIncrements())
             .setBeyondRetention(engine.stats().beyondRetention())
             .setJournalBytes(journal.bytesSinceSnapshot())
-            .setCopies(health.copies())
+            .setCopies(health.replicas())
             .setDegraded(health.state() == JournalHealth.State.DEGRADED);
     usage.writeTo(engine.stats().increments(), clock.millis(), status);
     return status;
   }
 
   /** Captures the current state. */
-  RangeCut cut() {
+  CapturedRange capture() {
     int maxChunkBytes = journal.maxEntryBytes();
-    return new RangeCut(
+    return new CapturedRange(
         journal.epoch(),
         applied,
         engine.stats().keys(),
@@ -96,13 +96,13 @@ final class ServedRange {
   }
 
   /** Captures a namespace, to be serialized on another thread. */
-  NamespaceCut cut(long namespaceUid, int maxChunkBytes) {
-    CapturedSnapshot cut = engine.snapshots().captureNamespace(namespaceUid, maxChunkBytes);
-    return new NamespaceCut(
+  CapturedNamespace capture(long namespaceUid, int maxChunkBytes) {
+    CapturedSnapshot captured = engine.snapshots().captureNamespace(namespaceUid, maxChunkBytes);
+    return new CapturedNamespace(
         applied,
         journal.epoch(),
         engine.reads().definitionRevision(namespaceUid),
         engine.stats().keys(namespaceUid),
-        cut);
+        captured);
   }
 }

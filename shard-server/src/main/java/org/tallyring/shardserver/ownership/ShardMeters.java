@@ -148,14 +148,14 @@ public final class ShardMeters {
 
   /** Wraps a submission so that its response is recorded before it is sent. */
   Submission counting(Submission submission) {
-    Timer.Sample begun = begin();
+    Timer.Sample started = begin();
     return new Submission(
         submission.sessionId(),
         submission.batch(),
         submission.namespace(),
         response -> {
           countResponse(submission.batch(), response);
-          begun.stop(Objects.requireNonNull(records.get(response.getOutcome())));
+          started.stop(Objects.requireNonNull(records.get(response.getOutcome())));
           submission.reply().accept(response);
         });
   }

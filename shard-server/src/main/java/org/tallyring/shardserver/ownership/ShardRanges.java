@@ -63,7 +63,7 @@ public final class ShardRanges {
   private final InFlightBudget budget;
   private final StateMemory memory;
   private final Quotas quotas = new Quotas(System::nanoTime);
-  private final ChangeNotifier news = new ChangeNotifier(System::nanoTime);
+  private final ChangeNotifier notifier = new ChangeNotifier(System::nanoTime);
   private final NamespaceCleaner namespaceCleaner;
   private final RangeAudit audit;
   private final HistoryRepair repair;
@@ -207,7 +207,7 @@ public final class ShardRanges {
     for (int rangeId = 0; rangeId < table.rangeCount(); rangeId++) {
       if (view.assigned(rangeId).equals(shardId)
           && !held.containsKey(rangeId)
-          && !lost.isResting(rangeId)) {
+          && !lost.isBackingOff(rangeId)) {
         fetch(rangeId, view);
       }
     }
@@ -297,7 +297,7 @@ public final class ShardRanges {
         memory,
         quotas,
         meters,
-        news,
+        notifier,
         this::afterLoss);
   }
 
@@ -392,7 +392,7 @@ public final class ShardRanges {
 
   /** Schedules the reopening of a lost range. One that is still readable stays held until then. */
   private synchronized void afterLoss(OwnedRange range) {
-    if (range.term().queriesLeft() == null || closed) {
+    if (range.term().remainingQueries() == null || closed) {
       held.remove(range.rangeId(), range);
     }
     incoming.values().removeIf(handOff -> handOff.range() == range);
@@ -403,7 +403,7 @@ public final class ShardRanges {
   }
 
   private synchronized void reconcileAgain() {
-    lost.wake();
+    lost.endBackoff();
     if (latest != null) {
       reconcile(latest);
       all().forEach(this::reopen);
@@ -412,7 +412,7 @@ public final class ShardRanges {
 
   /** Tries to make a read-only range writable again. */
   private void reopen(OwnedRange range) {
-    RangeQueries left = range.term().queriesLeft();
+    RangeQueries left = range.term().remainingQueries();
     if (left != null && !closed) {
       OwnedRange next = newRange(range.rangeId());
       held.put(range.rangeId(), next);
@@ -426,8 +426,8 @@ public final class ShardRanges {
   }
 
   /** Signals changes in this shard's ranges. */
-  public ChangeNotifier news() {
-    return news;
+  public ChangeNotifier notifier() {
+    return notifier;
   }
 
   /** The number of ranges in the cluster. */

@@ -198,14 +198,14 @@ final class SnapshotSchedule {
 
   /** Takes a snapshot in the range's turn. */
   private void take(ServedRange range) {
-    CompletableFuture<Checkpoint> cut = new CompletableFuture<>();
+    CompletableFuture<Checkpoint> captured = new CompletableFuture<>();
     CompletableFuture<List<byte[]>> written =
         throttle.write(
             () -> {
-              cut.complete(checkpoint(range));
-              return cut.join().cut();
+              captured.complete(checkpoint(range));
+              return captured.join().cut();
             });
-    store(range, cut.join(), written);
+    store(range, captured.join(), written);
   }
 
   private Checkpoint checkpoint(ServedRange range) {
@@ -248,7 +248,7 @@ final class SnapshotSchedule {
     entries = 0;
     deletions = range.engine().deletions();
     begunAtMillis = clock.millis();
-    Timer.Sample begun = meters.begin();
+    Timer.Sample started = meters.begin();
     written
         .thenComposeAsync(
             chunks -> {
@@ -273,7 +273,7 @@ final class SnapshotSchedule {
         .whenCompleteAsync(
             (bytes, failure) -> {
               inProgress = false;
-              meters.snapshotted(begun, failure == null);
+              meters.snapshotted(started, failure == null);
               if (failure == null) {
                 snapshotBytes = bytes;
                 storedAtMillis = clock.millis();

@@ -122,14 +122,14 @@ final class SnapshotThrottle {
    * @return the chunks for {@link #store}, which is not part of the turn
    */
   CompletableFuture<List<byte[]>> write(Supplier<CapturedSnapshot> capture) {
-    CapturedSnapshot cut;
+    CapturedSnapshot captured;
     try {
-      cut = capture.get();
+      captured = capture.get();
     } catch (RuntimeException | Error e) {
       pass();
       throw e;
     }
-    return CompletableFuture.supplyAsync(() -> written(cut), writer);
+    return CompletableFuture.supplyAsync(() -> written(captured), writer);
   }
 
   /** Stores the chunks, counting them against the memory budget until that completes. */
@@ -146,13 +146,13 @@ final class SnapshotThrottle {
             });
   }
 
-  private List<byte[]> written(CapturedSnapshot cut) {
-    long begun = nanoTime.getAsLong();
+  private List<byte[]> written(CapturedSnapshot captured) {
+    long started = nanoTime.getAsLong();
     try {
-      return cut.write();
+      return captured.write();
     } finally {
       long ended = nanoTime.getAsLong();
-      end(ended, ended - begun);
+      end(ended, ended - started);
     }
   }
 

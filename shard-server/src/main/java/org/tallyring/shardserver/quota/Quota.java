@@ -99,7 +99,7 @@ public final class Quota {
   }
 
   /** Removes a range that has left this shard. */
-  synchronized void letGo(Object range) {
+  synchronized void release(Object range) {
     keys.remove(range);
   }
 
@@ -144,7 +144,7 @@ public final class Quota {
   }
 
   /** Updates the usage that the other shards last reported. */
-  public synchronized void hear(Collection<NamespaceUse> reported) {
+  public synchronized void setPeerUsage(Collection<NamespaceUse> reported) {
     others = List.copyOf(reported);
     if (bucket != null) {
       share(bucket, nanoTime.getAsLong());

@@ -29,8 +29,8 @@ public final class Quotas {
   }
 
   /** Removes a range that has left this shard from all quotas. */
-  public void letGo(Object range) {
-    quotas.values().forEach(quota -> quota.letGo(range));
+  public void release(Object range) {
+    quotas.values().forEach(quota -> quota.release(range));
   }
 
   /** Retains only the quotas of these namespaces. */

@@ -86,7 +86,7 @@ final class ClockSkewMonitor {
     return error;
   }
 
-  boolean isWrong() {
+  boolean isSkewed() {
     return error.abs().compareTo(WARNING) >= 0;
   }
 
@@ -95,7 +95,7 @@ final class ClockSkewMonitor {
    *
    * @throws IllegalStateException if the skew is too large for the shard to own ranges
    */
-  void requireRight() {
+  void requireSynchronized() {
     Comparison comparison = compare().join();
     for (int i = 1; i < ATTEMPTS_AT_START && !comparison.isKnown; i++) {
       comparison = compare().join();
@@ -111,7 +111,7 @@ final class ClockSkewMonitor {
   }
 
   /** Sets the shards in this process, which share its clock and need no probe. */
-  void meet(Collection<String> shardIds) {
+  void setColocated(Collection<String> shardIds) {
     neighbours = Set.copyOf(shardIds);
   }
 
@@ -125,7 +125,7 @@ final class ClockSkewMonitor {
   }
 
   private synchronized void update(Duration skew) {
-    boolean wasWrong = isWrong();
+    boolean wasSkewed = isSkewed();
     boolean wasOverLimit = error.abs().compareTo(MAX_SKEW) >= 0;
     error = skew;
     if (!wasOverLimit && skew.abs().compareTo(MAX_SKEW) >= 0) {
@@ -135,9 +135,9 @@ final class ClockSkewMonitor {
           shardId,
           describe(skew));
       onLimitExceeded.run();
-    } else if (!wasWrong && isWrong()) {
+    } else if (!wasSkewed && isSkewed()) {
       log.warn("{}: the clock is {}. Synchronize the clock", shardId, describe(skew));
-    } else if (wasWrong && !isWrong()) {
+    } else if (wasSkewed && !isSkewed()) {
       log.info("{}: the clock is synchronized again", shardId);
     }
   }

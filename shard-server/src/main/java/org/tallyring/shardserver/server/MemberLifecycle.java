@@ -52,7 +52,7 @@ final class MemberLifecycle {
    * Whether the shard has finished joining and is not leaving. After a lost session, it keeps
    * serving the ranges that it has.
    */
-  synchronized boolean hasItsPart() {
+  synchronized boolean hasJoined() {
     return state == MemberState.ACTIVE || state == MemberState.DEAD;
   }
 

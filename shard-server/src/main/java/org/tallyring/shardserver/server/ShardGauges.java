@@ -32,7 +32,7 @@ final class ShardGauges {
         server,
         "tallyring.coordination.connected",
         "1 while the shard has a live session with ZooKeeper",
-        s -> s.isInTouch() ? 1 : 0);
+        s -> s.isConnected() ? 1 : 0);
     gauge(
         registry,
         shard,

@@ -5,16 +5,16 @@ public enum ShardHealth implements Health {
   /** Serves every assigned range, with full replication. */
   SERVING("serving"),
   /** Serves every range, but new entries are under-replicated. */
-  FEWER_COPIES("degraded: new entries are under-replicated, because bookies are missing"),
+  UNDER_REPLICATED("degraded: new entries are under-replicated, because bookies are missing"),
   /** Disconnected from ZooKeeper: accepts increments but rejects reads, and ranges cannot move. */
-  OUT_OF_TOUCH(
+  DISCONNECTED(
       "degraded: no ZooKeeper session; increments are"
           + " accepted, reads are rejected, ranges cannot move"),
   /** Serves reads, but has been rejecting writes for several seconds. */
   REJECTS_WRITES(
       "degraded: writes are rejected, because the heap is full or a flush to the bookies is stuck"),
   /** Serves every range, but its clock is skewed. */
-  WRONG_CLOCK("degraded: the clock differs from the other shards by more than 1 s"),
+  CLOCK_SKEW("degraded: the clock differs from the other shards by more than 1 s"),
   /** Some assigned range is not served, or no range is assigned. */
   NOT_SERVING("not serving");
 

@@ -8,7 +8,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,14 +20,12 @@ import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.alert.Alerts;
 import org.tallyring.shardserver.controller.Controller;
 import org.tallyring.shardserver.controller.ControllerSettings;
-import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.SessionState;
@@ -65,7 +62,6 @@ public final class ShardServer implements AutoCloseable {
 
   private static final long RELEASE_SECONDS = 10;
 
-
   private final ShardServerSettings settings;
   private final Coordination coordination;
   private final RangeTable table;
@@ -81,7 +77,7 @@ public final class ShardServer implements AutoCloseable {
   private final Alerts alerts;
   private final ClockSkewMonitor clocks;
   private final WriteOutages outages;
-private final ShardDrain drain;
+  private final ShardDrain drain;
 
   /** Null before the start. */
   private volatile @Nullable MemberLifecycle lifecycle;
@@ -152,7 +148,7 @@ private final ShardDrain drain;
             scheduler,
             settings.security(),
             settings.limits());
-this.drain = new ShardDrain(settings.shardId(), coordination);
+    this.drain = new ShardDrain(settings.shardId(), coordination);
     this.clocks =
         new ClockSkewMonitor(
             settings.shardId(), coordination.watch(), peers, clock, drain::request);
@@ -205,12 +201,12 @@ this.drain = new ShardDrain(settings.shardId(), coordination);
    *
    * @param neighbours shards with the same cluster, clock and access rules
    */
-  public static void introduce(List<ShardServer> neighbours) {
+  public static void connectColocated(List<ShardServer> neighbours) {
     List<ShardEndpoint> endpoints = neighbours.stream().map(each -> each.endpoint).toList();
     List<String> ids = neighbours.stream().map(each -> each.settings.shardId()).toList();
     for (ShardServer shard : neighbours) {
-      shard.endpoint.meet(endpoints);
-      shard.clocks.meet(ids);
+      shard.endpoint.setColocated(endpoints);
+      shard.clocks.setColocated(ids);
     }
   }
 
@@ -236,13 +232,13 @@ this.drain = new ShardDrain(settings.shardId(), coordination);
   private void start() throws IOException {
     int port = endpoint.start();
     requireUniqueId(settings.host() + ":" + port);
-    clocks.requireRight();
+    clocks.requireSynchronized();
     MemberLifecycle starting =
         new MemberLifecycle(
             coordination.membership(),
             coordination
                 .membership()
-                .introduced(
+                .withLoginFingerprint(
                     Member.newBuilder()
                         .setId(settings.shardId())
                         .setAddress(settings.host() + ":" + port)
@@ -331,7 +327,6 @@ this.drain = new ShardDrain(settings.shardId(), coordination);
     }
   }
 
-
   private void changed(ClusterView view) {
 
     journals.allowFormat(view.readableFormat());
@@ -363,13 +358,13 @@ this.drain = new ShardDrain(settings.shardId(), coordination);
     if (!outages.unwritable().isEmpty()) {
       return ShardHealth.REJECTS_WRITES;
     }
-    if (!isInTouch()) {
-      return ShardHealth.OUT_OF_TOUCH;
+    if (!isConnected()) {
+      return ShardHealth.DISCONNECTED;
     }
-    if (clocks.isWrong()) {
-      return ShardHealth.WRONG_CLOCK;
+    if (clocks.isSkewed()) {
+      return ShardHealth.CLOCK_SKEW;
     }
-    return degradedRanges() > 0 ? ShardHealth.FEWER_COPIES : ShardHealth.SERVING;
+    return degradedRanges() > 0 ? ShardHealth.UNDER_REPLICATED : ShardHealth.SERVING;
   }
 
   /**
@@ -379,10 +374,10 @@ this.drain = new ShardDrain(settings.shardId(), coordination);
    */
   public boolean isReady() {
     MemberLifecycle started = lifecycle;
-    return started != null && started.hasItsPart() && health().isServing();
+    return started != null && started.hasJoined() && health().isServing();
   }
 
-  boolean isInTouch() {
+  boolean isConnected() {
     return coordination.sessionState() == SessionState.CONNECTED;
   }
 
@@ -405,15 +400,14 @@ this.drain = new ShardDrain(settings.shardId(), coordination);
     return endpoint.port();
   }
 
-
   /**
    * Hands off all ranges, on request or before shutdown. Returns when the shard neither owns nor is
    * assigned a range, when no other shard can take them, or on timeout. Remaining ranges move after
    * it is closed.
    */
-public void drain(Duration timeout) {
-drain.await(timeout);
-}
+  public void drain(Duration timeout) {
+    drain.await(timeout);
+  }
 
   /** Stops the controller; for a process that stops several shards at once. */
   public void resign() {

@@ -384,7 +384,7 @@ final class ControllerTest {
                   .setIncarnation(1)
                   .build());
       controller("shard-1", coordination, 1).start();
-      fresh.nextAssignmentGoesWrong(fault);
+      fresh.failNextAssignment(fault);
       time.settle();
 
       assertThat(fresh.assignment().version()).as(fault.name()).isZero();
@@ -403,7 +403,7 @@ final class ControllerTest {
     List.of(shards.get(1), shards.get(2)).forEach(shard -> shard.coordination.close());
     // The leader disconnects between planning and the response to its write.
     cluster.happensBeforeNextAssignment(leader::suspend);
-    cluster.nextAssignmentGoesWrong(InjectedFault.NEITHER_APPLIED_NOR_ANSWERED);
+    cluster.failNextAssignment(InjectedFault.REQUEST_LOST);
     time.advance(Duration.ofSeconds(5));
     assertThat(version()).isZero();
 
@@ -758,7 +758,7 @@ final class ControllerTest {
       case 2 -> coordination.suspend();
       case 3 -> coordination.expire();
       case 4 -> coordination.resume();
-      case 5 -> cluster.nextAssignmentGoesWrong(InjectedFault.values()[random.nextInt(3)]);
+      case 5 -> cluster.failNextAssignment(InjectedFault.values()[random.nextInt(3)]);
       default -> cluster.happensBeforeNextAssignment(() -> cluster.assign(allTo("shard-0")));
     }
   }

@@ -136,7 +136,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
   }
 
   private static void join(Coordination shard, String id, long incarnation) {
-    shard.membership().join(shard.membership().introduced(member(id, incarnation)));
+    shard.membership().join(shard.membership().withLoginFingerprint(member(id, incarnation)));
   }
 
   private static boolean isOpen(CuratorFramework client, String path) throws Exception {

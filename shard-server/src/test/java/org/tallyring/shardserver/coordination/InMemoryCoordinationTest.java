@@ -87,7 +87,7 @@ final class InMemoryCoordinationTest extends CoordinationContractTest {
     int version = Versioned.ABSENT;
     for (InjectedFault fault : InjectedFault.values()) {
       int before = version;
-      service.nextAssignmentGoesWrong(fault);
+      service.failNextAssignment(fault);
       assertThatThrownBy(
               () -> get(store.compareAndSet(before, AssignmentTarget.getDefaultInstance())))
           .isInstanceOf(
@@ -97,7 +97,7 @@ final class InMemoryCoordinationTest extends CoordinationContractTest {
       version = get(store.read()).version();
       assertThat(version)
           .as(fault.name())
-          .isEqualTo(fault == InjectedFault.NEITHER_APPLIED_NOR_ANSWERED ? before : before + 1);
+          .isEqualTo(fault == InjectedFault.REQUEST_LOST ? before : before + 1);
     }
   }
 }

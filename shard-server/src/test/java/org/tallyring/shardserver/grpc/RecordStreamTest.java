@@ -124,7 +124,7 @@ final class RecordStreamTest {
 
   @Test
   void batchesReachTheRangeOfANeighbourWithoutACall() throws Exception {
-    cluster.introduce();
+    cluster.connectColocated();
     cluster.unplug(ShardCluster.SECOND);
 
     stream.onNext(batch(2, 1));
@@ -137,7 +137,7 @@ final class RecordStreamTest {
 
   @Test
   void batchesFollowARangeFromNeighbourToNeighbour() throws Exception {
-    cluster.introduce();
+    cluster.connectColocated();
     stream.onNext(batch(0, 1));
     awaitAnswers(1);
     cluster.assign(0, ShardCluster.SECOND);

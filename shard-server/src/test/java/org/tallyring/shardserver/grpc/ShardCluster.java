@@ -301,8 +301,8 @@ final class ShardCluster {
   }
 
   /** Registers both shards as running in one process. */
-  void introduce() {
-    services.values().forEach(each -> each.meet(List.copyOf(services.values())));
+  void connectColocated() {
+    services.values().forEach(each -> each.setColocated(List.copyOf(services.values())));
   }
 
   ShardServices services(String id) {

@@ -80,8 +80,8 @@ final class TopologyTest {
   void reportsOneProcessOnlyIfItHostsAllShards() {
     watch();
 
-    cluster.introduce();
-    cluster.services(FIRST).meet(List.of(cluster.services(FIRST)));
+    cluster.connectColocated();
+    cluster.services(FIRST).setColocated(List.of(cluster.services(FIRST)));
 
     await()
         .untilAsserted(

@@ -424,7 +424,7 @@ public abstract class RangeJournalsContractTest {
       int range = newRange();
       RangeJournal journal = open(range);
       Position position = append(journal, "entry");
-      store.nextGoesWrong(mishap);
+      store.failNext(mishap);
       get(journal.snapshot(position, RecordingReplay.snapshotOf(List.of("entry"))));
       append(journal, "later");
 

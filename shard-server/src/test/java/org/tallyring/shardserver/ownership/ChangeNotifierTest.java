@@ -13,39 +13,39 @@ final class ChangeNotifierTest {
   private static final Duration SHORT = Duration.ofMillis(1);
 
   private long nanos;
-  private final ChangeNotifier news = new ChangeNotifier(() -> nanos);
+  private final ChangeNotifier notifier = new ChangeNotifier(() -> nanos);
 
   @Test
   void notifiesAWaiterOfTheNextChange() {
     nanos += LONG.toNanos();
-    CompletableFuture<Boolean> next = news.next(LONG);
+    CompletableFuture<Boolean> next = notifier.next(LONG);
     assertThat(next).isNotDone();
 
-    news.tell();
+    notifier.signal();
 
     assertThat(next).isCompletedWithValue(true);
-    assertThat(news.waiting()).isZero();
+    assertThat(notifier.waiting()).isZero();
   }
 
   @Test
   void timesOutWithoutAChange() {
     nanos += LONG.toNanos();
-    assertThat(news.next(SHORT)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(false);
-    Awaitility.await().untilAsserted(() -> assertThat(news.waiting()).isZero());
+    assertThat(notifier.next(SHORT)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(false);
+    Awaitility.await().untilAsserted(() -> assertThat(notifier.waiting()).isZero());
   }
 
   @Test
   void reportsARecentChangeOnceItIsPublished() {
     nanos += LONG.toNanos();
-    news.tell();
+    notifier.signal();
 
-    assertThat(news.next(LONG)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(true);
+    assertThat(notifier.next(LONG)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(true);
   }
 
   @Test
   void removesACompletedWaiter() {
     nanos += LONG.toNanos();
-    news.next(LONG).complete(false);
-    assertThat(news.waiting()).isZero();
+    notifier.next(LONG).complete(false);
+    assertThat(notifier.waiting()).isZero();
   }
 }

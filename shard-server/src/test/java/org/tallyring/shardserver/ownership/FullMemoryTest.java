@@ -86,7 +86,7 @@ final class FullMemoryTest {
   void acceptsNewKeysAgainWhenMemoryIsFree() {
     fill();
     harness.submit(range, A, batch(1, "new"));
-    memory.letGo(other);
+    memory.release(other);
     harness.submit(range, A, batch(1, "new"));
     harness.settle();
     assertThat(harness.takeAnswers()).containsExactly("1:TOO_MANY_KEYS", "1:APPLIED");

@@ -76,7 +76,7 @@ final class RangeHarness {
   StateMemory memory = StateMemory.ofProcess();
   long nanos;
   final Quotas quotas = new Quotas(() -> nanos);
-  final ChangeNotifier news = new ChangeNotifier(() -> nanos);
+  final ChangeNotifier notifier = new ChangeNotifier(() -> nanos);
   long now = NOON;
 
   OwnedRange newRange() {
@@ -93,7 +93,7 @@ final class RangeHarness {
         memory,
         quotas,
         meters,
-        news,
+        notifier,
         lost::add);
   }
 

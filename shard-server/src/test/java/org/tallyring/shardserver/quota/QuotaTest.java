@@ -64,7 +64,7 @@ final class QuotaTest {
           others.add(other.use().build());
         }
       }
-      shard.hear(others);
+      shard.setPeerUsage(others);
     }
   }
 
@@ -143,14 +143,14 @@ final class QuotaTest {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxKeys(10).build();
     Quota quota = new Quota(() -> now);
     Object range = new Object();
-    quota.hear(List.of(NamespaceUse.newBuilder().setKeys(3).build()));
+    quota.setPeerUsage(List.of(NamespaceUse.newBuilder().setKeys(3).build()));
     quota.holdKeys(new Object(), 2);
 
     assertThat(quota.takeKeys(limits, range, 0, 4)).isEqualTo(5);
     assertThat(quota.takeKeys(limits, range, 4, 2)).isEqualTo(1);
     assertThat(quota.takeKeys(limits, range, 4, 1)).isEqualTo(1);
     assertThat(quota.takeKeys(limits, range, 5, 1)).isZero();
-    quota.letGo(range);
+    quota.release(range);
     assertThat(quota.takeKeys(limits, range, 0, 1)).isEqualTo(5);
   }
 }

@@ -85,7 +85,7 @@ final class MetricsServerTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"FEWER_COPIES", "OUT_OF_TOUCH"})
+  @EnumSource(names = {"UNDER_REPLICATED", "DISCONNECTED"})
   void healthzReturns200WithTheReasonWhenDegraded(ShardHealth degraded) throws Exception {
     health = degraded;
     HttpResponse<String> response = send("GET", "/healthz");

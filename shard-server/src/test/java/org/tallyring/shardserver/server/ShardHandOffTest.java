@@ -125,7 +125,7 @@ final class ShardHandOffTest {
                 + "\\. Synchronize the clock, then start the shard again");
 
     ShardServer third = start("shard-3", () -> Instant.now().plusSeconds(5));
-    await().atMost(Duration.ofSeconds(30)).until(() -> third.health() == ShardHealth.WRONG_CLOCK);
+    await().atMost(Duration.ofSeconds(30)).until(() -> third.health() == ShardHealth.CLOCK_SKEW);
     assertThat(first.health()).isEqualTo(ShardHealth.SERVING);
     assertThat(registry.get("tallyring.clock.error").tag("shard", "shard-3").gauge().value())
         .isBetween(4.5, 5.5);

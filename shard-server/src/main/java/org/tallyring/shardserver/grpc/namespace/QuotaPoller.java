@@ -63,7 +63,7 @@ public final class QuotaPoller {
       if (!limited.isEmpty()) {
         var unused =
             NamespaceUsageReader.fromPeers(shardId, watch, peers, limited)
-                .thenAccept(responses -> hear(limited, responses));
+                .thenAccept(responses -> update(limited, responses));
       }
     } catch (RuntimeException e) {
       // An exception would cancel the periodic task.
@@ -71,7 +71,7 @@ public final class QuotaPoller {
     }
   }
 
-  private void hear(List<Long> limited, Map<String, TellUseResponse> responses) {
+  private void update(List<Long> limited, Map<String, TellUseResponse> responses) {
     responses.forEach(
         (shard, response) -> {
           Map<Long, NamespaceUse> uses = new ConcurrentHashMap<>();
@@ -85,7 +85,7 @@ public final class QuotaPoller {
       for (Map<Long, NamespaceUse> uses : reports.values()) {
         others.add(uses.getOrDefault(uid, NamespaceUse.getDefaultInstance()));
       }
-      quotas.of(uid).hear(others);
+      quotas.of(uid).setPeerUsage(others);
     }
   }
 }

@@ -46,7 +46,7 @@ public final class BatchRouter {
   }
 
   /** Sets the other shards in this process, whose ranges then receive batches directly. */
-  public void meet(List<BatchRouter> neighbours) {
+  public void setColocated(List<BatchRouter> neighbours) {
     this.neighbours = List.copyOf(neighbours);
   }
 

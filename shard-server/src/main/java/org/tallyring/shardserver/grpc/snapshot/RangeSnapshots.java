@@ -24,7 +24,7 @@ import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotArchive;
-import org.tallyring.shardserver.ownership.NamespaceCut;
+import org.tallyring.shardserver.ownership.CapturedNamespace;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
@@ -69,13 +69,13 @@ public final class RangeSnapshots {
       throw RangeOwners.unavailable(request.getRangeId());
     }
     return range
-        .cut(request.getNamespace(), CHUNK_BYTES)
+        .capture(request.getNamespace(), CHUNK_BYTES)
         .thenApplyAsync(cut -> store(request, cut, call), ranges.scanner())
         .whenComplete((part, failure) -> pin.close());
   }
 
   private NamedSnapshotPart store(
-      CutNamespaceRequest request, @Nullable NamespaceCut cut, Context call) {
+      CutNamespaceRequest request, @Nullable CapturedNamespace cut, Context call) {
     int rangeId = request.getRangeId();
     if (cut == null) {
       throw RangeOwners.unavailable(rangeId);

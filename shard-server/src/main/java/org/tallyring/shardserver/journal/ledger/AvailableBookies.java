@@ -57,7 +57,7 @@ final class AvailableBookies implements AutoCloseable {
 
   /** Whether a quorum has the replica count expected for the registered bookies. */
   boolean suffices(Quorum quorum) {
-    return quorum.copies() >= Quorum.targetReplicas(counts.registered());
+    return quorum.replicas() >= Quorum.targetReplicas(counts.registered());
   }
 
   /** Summarizes bookie availability for log and error messages. */
@@ -117,13 +117,13 @@ final class AvailableBookies implements AutoCloseable {
       log.warn(
           "{}: new segments get {} replicas instead of {}. Start the missing bookies",
           describe(),
-          quorum.get().copies(),
+          quorum.get().replicas(),
           Quorum.targetReplicas(counts.registered()));
-    } else if (quorum.get().copies() == 1) {
+    } else if (quorum.get().replicas() == 1) {
       log.info(
           "One replica: data survives a process or system crash, but not the loss of the disk");
     } else {
-      log.info("{}: new segments get {} replicas", describe(), quorum.get().copies());
+      log.info("{}: new segments get {} replicas", describe(), quorum.get().replicas());
     }
   }
 

@@ -157,7 +157,7 @@ final class BookKeeperJournal implements RangeJournal {
     Quorum quorum = queue.segment().quorum();
     return new JournalHealth(
         bookies.suffices(quorum) ? JournalHealth.State.OK : JournalHealth.State.DEGRADED,
-        quorum.copies());
+        quorum.replicas());
   }
 
   /** Marks the journal as lost if appends have stalled for the given number of checks. */
@@ -167,8 +167,8 @@ final class BookKeeperJournal implements RangeJournal {
 
   /** Rolls if the available bookies allow more replicas than the current segment has. */
   void bookiesChanged() {
-    int copies = queue.segment().quorum().copies();
-    if (bookies.quorum().filter(better -> better.copies() > copies).isPresent()) {
+    int replicas = queue.segment().quorum().replicas();
+    if (bookies.quorum().filter(better -> better.replicas() > replicas).isPresent()) {
       roll();
     }
   }
@@ -199,7 +199,7 @@ final class BookKeeperJournal implements RangeJournal {
 
   private void switchTo(Segment next) {
     Segment old = queue.segment();
-    boolean begun =
+    boolean started =
         entries.afterTail(
             () ->
                 queue.switchTo(
@@ -209,7 +209,7 @@ final class BookKeeperJournal implements RangeJournal {
                       rolling.set(false);
                       end(old);
                     }));
-    if (!begun) {
+    if (!started) {
       end(next);
     }
   }

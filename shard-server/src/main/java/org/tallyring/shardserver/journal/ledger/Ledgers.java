@@ -75,7 +75,7 @@ final class Ledgers {
     return client
         .newCreateLedgerOp()
         .withEnsembleSize(quorum.ensemble())
-        .withWriteQuorumSize(quorum.copies())
+        .withWriteQuorumSize(quorum.replicas())
         .withAckQuorumSize(quorum.acks())
         .withDigestType(DigestType.CRC32C)
         .withPassword(NO_PASSWORD)

@@ -11,10 +11,10 @@ import java.util.Optional;
  * within 0.2 s, while 2/2/2 on three and 3/3/2 on four continued.
  *
  * @param ensemble the ensemble size
- * @param copies the write quorum: the number of replicas of each entry
+ * @param replicas the write quorum: the number of replicas of each entry
  * @param acks the ack quorum: the replicas that must be durable before an entry is acknowledged
  */
-record Quorum(int ensemble, int copies, int acks) {
+record Quorum(int ensemble, int replicas, int acks) {
 
   private static final Quorum ONE = new Quorum(1, 1, 1);
   private static final Quorum TWO = new Quorum(2, 2, 2);

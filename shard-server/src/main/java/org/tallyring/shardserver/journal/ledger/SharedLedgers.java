@@ -170,7 +170,7 @@ final class SharedLedgers implements AutoCloseable {
   void bookiesChanged() {
     SharedLedger ledger = currentLedger();
     if (ledger != null
-        && bookies.quorum().filter(q -> q.copies() > ledger.quorum().copies()).isPresent()) {
+        && bookies.quorum().filter(q -> q.replicas() > ledger.quorum().replicas()).isPresent()) {
       retire(ledger);
     }
   }

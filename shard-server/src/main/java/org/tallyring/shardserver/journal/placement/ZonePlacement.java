@@ -73,7 +73,11 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
 
   @Override
   public PlacementResult<List<BookieId>> newEnsemble(
-      int ensembleSize, int copies, int acks, Map<String, byte[]> metadata, Set<BookieId> excluded)
+      int ensembleSize,
+      int replicas,
+      int acks,
+      Map<String, byte[]> metadata,
+      Set<BookieId> excluded)
       throws BKNotEnoughBookiesException {
     List<BookieId> ensemble = choose(excluded, List.of(), ensembleSize);
     return PlacementResult.of(ensemble, adherence(ensemble));
@@ -82,7 +86,7 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
   @Override
   public PlacementResult<BookieId> replaceBookie(
       int ensembleSize,
-      int copies,
+      int replicas,
       int acks,
       Map<String, byte[]> metadata,
       List<BookieId> ensemble,
@@ -117,7 +121,7 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
 
   @Override
   public PlacementPolicyAdherence isEnsembleAdheringToPlacementPolicy(
-      List<BookieId> ensemble, int copies, int acks) {
+      List<BookieId> ensemble, int replicas, int acks) {
     return adherence(ensemble);
   }
 
@@ -128,14 +132,14 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
 
   @Override
   public WriteSet reorderReadSequence(
-      List<BookieId> ensemble, BookiesHealthInfo health, WriteSet copies) {
-    return reads.sort(ensemble, health, copies);
+      List<BookieId> ensemble, BookiesHealthInfo health, WriteSet replicas) {
+    return reads.sort(ensemble, health, replicas);
   }
 
   @Override
   public WriteSet reorderReadLACSequence(
-      List<BookieId> ensemble, BookiesHealthInfo health, WriteSet copies) {
-    WriteSet all = reorderReadSequence(ensemble, health, copies);
+      List<BookieId> ensemble, BookiesHealthInfo health, WriteSet replicas) {
+    WriteSet all = reorderReadSequence(ensemble, health, replicas);
     all.addMissingIndices(ensemble.size());
     return all;
   }

@@ -178,13 +178,13 @@ public final class JournalLayout {
    */
   public static RangeRecord withoutLostSnapshots(
       RangeRecord range, Collection<SnapshotReference> lost) {
-    List<SnapshotReference> kept = snapshots(range);
-    if (!kept.removeAll(lost)) {
+    List<SnapshotReference> remaining = snapshots(range);
+    if (!remaining.removeAll(lost)) {
       return range;
     }
     RangeRecord.Builder changed = range.toBuilder().clearSnapshot().clearPreviousSnapshot();
-    if (!kept.isEmpty()) {
-      changed.setSnapshot(kept.get(0));
+    if (!remaining.isEmpty()) {
+      changed.setSnapshot(remaining.get(0));
     }
     return changed.build();
   }

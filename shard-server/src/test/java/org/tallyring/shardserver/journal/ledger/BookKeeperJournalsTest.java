@@ -286,7 +286,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
       get(follower.prepare());
       get(follower.advance());
       get(journal.close());
-      store.nextGoesWrong(how);
+      store.failNext(how);
       follower.takeHandedOff().handle((taken, failure) -> null).join();
 
       assertThat(reopened(range)).as("%s", how).isEqualTo(entries);

@@ -131,7 +131,7 @@ final class BookieLossTest {
                   owner.append("x".repeat(1000));
                   return owner.health().state() == JournalHealth.State.DEGRADED;
                 });
-        assertThat(owner.health().copies()).isEqualTo(2);
+        assertThat(owner.health().replicas()).isEqualTo(2);
 
         cluster.startBookie("bookie-1");
         cluster.startBookie("bookie-2");

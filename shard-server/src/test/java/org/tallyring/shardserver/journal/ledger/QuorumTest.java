@@ -38,7 +38,7 @@ final class QuorumTest {
   @Test
   void targetReplicaCountDependsOnRegisteredBookies() {
     for (int bookies = 1; bookies < 8; bookies++) {
-      assertThat(Quorum.writable(bookies, bookies, true).orElseThrow().copies())
+      assertThat(Quorum.writable(bookies, bookies, true).orElseThrow().replicas())
           .isEqualTo(Quorum.targetReplicas(bookies));
     }
   }

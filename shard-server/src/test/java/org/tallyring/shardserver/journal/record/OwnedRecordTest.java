@@ -66,7 +66,7 @@ final class OwnedRecordTest {
   void resolvesAnAmbiguousUpdateByRereading() {
     OwnedRecord record = claim("shard-1");
     for (InjectedFault mishap : InjectedFault.values()) {
-      store.nextGoesWrong(mishap);
+      store.failNext(mishap);
       RangeRecord changed = get(record.change(range -> withGarbage(range, mishap.ordinal())));
 
       assertThat(changed).as(mishap.name()).isEqualTo(store.record(1));
@@ -77,7 +77,7 @@ final class OwnedRecordTest {
 
   @Test
   void claimFailsOnAReportedConflictAndCanBeRetried() {
-    store.nextGoesWrong(InjectedFault.APPLIED_BUT_REPORTED_AS_CONFLICT);
+    store.failNext(InjectedFault.APPLIED_BUT_REPORTED_AS_CONFLICT);
 
     assertThatThrownBy(() -> claim("shard-1")).isInstanceOf(JournalLostException.class);
     assertThat(claim("shard-1").epoch()).isEqualTo(2);

@@ -15,7 +15,7 @@ import org.tallyring.shardserver.journal.StoredJournal;
  * @param maxChunkBytes the maximum size of a snapshot chunk
  * @param state the captured state
  */
-record RangeCut(
+record CapturedRange(
     long epoch,
     Position applied,
     long keys,

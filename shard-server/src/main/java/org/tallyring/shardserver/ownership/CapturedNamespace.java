@@ -14,5 +14,5 @@ import org.tallyring.shardserver.journal.Position;
  * @param keys distinct keys
  * @param state null if the range has no data of the namespace
  */
-public record NamespaceCut(
+public record CapturedNamespace(
     Position upTo, long epoch, long revision, long keys, @Nullable CapturedSnapshot state) {}
