@@ -390,7 +390,7 @@ final class CommandsTest {
   @Test
   void shardsAndRangesAreListed() {
     assertThat(run("shards", "--output", "tsv").out())
-        .isEqualTo("shard-1\t" + cluster.address() + "\t1\t\t2\ttrue\tACTIVE\n");
+        .isEqualTo("shard-1\t" + cluster.address() + "\t1\t\t2\ttrue\tACTIVE\t\n");
     assertThat(run("ranges").outLines())
         .containsExactly(
             "RANGE  OWNER    EPOCH  STATE        KEYS  INCREMENTS  JOURNAL BYTES  COPIES  DEGRADED"

@@ -100,7 +100,7 @@ final class ShardLifeIT {
       printGaps("shard-2 drained", probes);
       assertThat(tally.run("shards", "--output", "tsv").lines().get(1))
           .startsWith("shard-2\t")
-          .matches(".*\t0\t(true|false)\tDRAINING");
+          .matches(".*\t0\t(true|false)\tDRAINING\t" + System.getProperty("tally.version"));
       assertThat(tally.run("drain", "shard-7").exitCode()).isEqualTo(1);
 
       assertThat(cluster.role("shard-2").terminate()).as("exit code").isZero();
@@ -123,7 +123,7 @@ final class ShardLifeIT {
           .last()
           .asString()
           .startsWith("shard-2\t")
-          .endsWith("LEFT");
+          .endsWith("LEFT\t");
 
       assertThat(probes.finish()).as("probes that were not counted exactly once").isEmpty();
     }
