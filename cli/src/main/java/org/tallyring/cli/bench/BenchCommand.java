@@ -129,7 +129,7 @@ public final class BenchCommand implements Callable<Integer> {
     HostPort address = HostPort.parse("--server", running);
     own.requireUnset();
     for (URI url : metricsUrls) {
-      if (!SCHEMES.contains(url.getScheme()) || url.getHost() == null) {
+      if (!url.isAbsolute() || !SCHEMES.contains(url.getScheme()) || url.getHost() == null) {
         throw CliException.usage("--metrics-url", url, "http://HOST:PORT/metrics, or https://");
       }
     }
