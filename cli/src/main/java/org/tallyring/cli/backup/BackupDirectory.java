@@ -6,12 +6,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,6 +19,7 @@ import java.util.stream.Stream;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.cli.snapshot.SnapshotFile;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.console.file.DurableFiles;
 import org.tallyring.topology.name.NameRules;
 
 /**
@@ -76,16 +74,7 @@ final class BackupDirectory {
     }
     Path partial = directory.resolve(MANIFEST + ".partial");
     Files.writeString(partial, manifest.toPrettyString() + "\n");
-    try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
-    Files.move(partial, directory.resolve(MANIFEST), StandardCopyOption.ATOMIC_MOVE);
-    // Only POSIX systems can open a directory to make its entries durable.
-    if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      try (FileChannel entries = FileChannel.open(directory)) {
-        entries.force(true);
-      }
-    }
+    DurableFiles.replace(partial, directory.resolve(MANIFEST));
   }
 
   /**

@@ -5,14 +5,13 @@ import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
+import org.tallyring.console.file.DurableFiles;
 import org.tallyring.proto.internal.v1.PortableBlock;
 import org.tallyring.proto.internal.v1.PortableEnd;
 
@@ -86,10 +85,7 @@ public final class SnapshotFileWriter implements AutoCloseable {
             .build()
             .toByteString());
     out.close();
-    try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
-    Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.replace(partial, file);
     finished = true;
   }
 

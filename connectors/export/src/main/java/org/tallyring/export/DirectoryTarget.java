@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.NavigableMap;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.console.file.DurableFiles;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 
@@ -175,15 +176,11 @@ public final class DirectoryTarget implements Target {
         isClosed = true;
         rows.close();
         if (isEmpty) {
-          Files.deleteIfExists(file);
+          DurableFiles.delete(file);
           Files.delete(part);
         } else {
-          // Fsync first: the manifest must not list a file that a power failure could leave empty.
-          try (FileChannel written = FileChannel.open(part, StandardOpenOption.WRITE)) {
-            written.force(true);
-          }
-          Files.createDirectories(file.getParent());
-          Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+          // The manifest must not list a revision that a power failure could undo.
+          DurableFiles.replace(part, file);
         }
         manifest.put(window, revision);
       } catch (IOException e) {

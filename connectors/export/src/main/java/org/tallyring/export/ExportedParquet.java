@@ -5,12 +5,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.math.BigDecimal;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +15,7 @@ import java.util.stream.IntStream;
 import org.apache.parquet.format.SchemaElement;
 import org.apache.parquet.format.Util;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.console.file.DurableFiles;
 import org.tallyring.files.parquet.ParquetFile;
 
 /**
@@ -113,10 +111,7 @@ final class ExportedParquet {
                   Long.parseLong(cells[8])));
         }
       }
-      try (FileChannel written = FileChannel.open(part, StandardOpenOption.WRITE)) {
-        written.force(true);
-      }
-      Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.replace(part, file);
     } finally {
       Files.deleteIfExists(part);
     }

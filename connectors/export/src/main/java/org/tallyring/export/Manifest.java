@@ -3,17 +3,14 @@ package org.tallyring.export;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.console.file.DurableFiles;
 import org.tallyring.topology.window.Calendar;
 
 /**
@@ -107,16 +104,8 @@ final class Manifest {
     SortedMap<String, Long> named = new TreeMap<>();
     revisions.forEach((window, revision) -> named.put(window.name(), revision));
     Path part = file.resolveSibling("." + file.getFileName());
-    try (FileChannel out =
-        FileChannel.open(
-            part,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      Channels.newOutputStream(out).write(JSON.writeValueAsBytes(new Content(subject, named)));
-      out.force(true);
-    }
-    Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+    Files.write(part, JSON.writeValueAsBytes(new Content(subject, named)));
+    DurableFiles.replace(part, file);
     dirty = false;
     savedAt = System.nanoTime();
   }

@@ -14,6 +14,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -392,5 +394,21 @@ final class ExportRunTest {
       }
     }
     return rows;
+  }
+
+  @Test
+  void fsyncsTheDirectoryEntriesOfAFileBeforeItsManifest(@TempDir Path scratch) throws IOException {
+    rankings.count(1, 0, Map.of("a", 5L));
+    Path events = scratch.resolve("events.jfr");
+    try (Recording recording = new Recording()) {
+      recording.enable("jdk.FileForce").withoutThreshold();
+      recording.start();
+      export(Scope.ALL);
+      recording.dump(events);
+    }
+
+    assertThat(RecordingFile.readAllEvents(events))
+        .map(event -> exportDirectory.relativize(Path.of(event.getString("path"))).toString())
+        .containsExactly(".part", "", "clicks", "clicks/hour", ".manifest-jsonl.json", "");
   }
 }
