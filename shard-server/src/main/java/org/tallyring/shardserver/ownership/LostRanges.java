@@ -35,7 +35,7 @@ final class LostRanges {
   /**
    * Creates an empty schedule.
    *
-   * @param retry calls {@link #wake}, then opens the assigned ranges
+   * @param retry calls {@link #endBackoff}, then opens the assigned ranges
    */
   LostRanges(ScheduledExecutorService scheduler, Runnable retry) {
     this.scheduler = scheduler;

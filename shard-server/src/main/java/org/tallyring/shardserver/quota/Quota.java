@@ -17,8 +17,8 @@ import org.tallyring.proto.v1.NamespaceLimits;
  * pass the limits from the current definition. Thread-safe.
  *
  * <p>Keys are spread over shards by hash, and hot keys skew the load. So a shard's share of the
- * rate limit is proportional to its demand, which shards exchange once a second ({@link #hear}).
- * For the other limits, a shard may use what the other shards leave.
+ * rate limit is proportional to its demand, which shards exchange once a second ({@link
+ * #setPeerUsage}). For the other limits, a shard may use what the other shards leave.
  */
 public final class Quota {
 
