@@ -155,7 +155,7 @@ final class ShardServices implements AutoCloseable {
                 clock,
                 security.audit());
     FormatGate formats = new FormatGate(() -> coordination.watch().view().readableFormat());
-    NamespaceEditor editor = new NamespaceEditor(coordination.namespaces(), formats);
+    NamespaceEditor editor = new NamespaceEditor(coordination.namespaces());
     services =
         List.of(
             new CounterBinding(
@@ -173,7 +173,7 @@ final class ShardServices implements AutoCloseable {
                 coordination.watch(),
                 namespaces,
                 editor,
-                new Corrections(table, namespaces, formats, ownerCalls, snapshotCalls),
+                new Corrections(table, namespaces, ownerCalls, snapshotCalls),
                 new WebhookEditor(editor, namespaces, coordination.deliveries(), clock),
                 ranges,
                 peers,
@@ -187,7 +187,7 @@ final class ShardServices implements AutoCloseable {
                     snapshots,
                     new SnapshotCreation(table, snapshots, namespaces, ownerCalls, clock),
                     new SnapshotRestoration(
-                        table, snapshots, coordination.namespaces(), formats, ownerCalls, clock),
+                        table, snapshots, coordination.namespaces(), ownerCalls, clock),
                     snapshotCalls),
                 bookies,
                 guard,
@@ -199,9 +199,9 @@ final class ShardServices implements AutoCloseable {
   }
 
   /** Registers the shards of this process, including this one. */
-  void meet(List<ShardServices> neighbours) {
-    router.meet(neighbours.stream().map(each -> each.router).toList());
-    topology.meet(neighbours.stream().map(each -> each.shardId).toList());
+  void setColocated(List<ShardServices> neighbours) {
+    router.setColocated(neighbours.stream().map(each -> each.router).toList());
+    topology.setColocated(neighbours.stream().map(each -> each.shardId).toList());
   }
 
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {

@@ -35,7 +35,7 @@ final class LostRanges {
   /**
    * Creates an empty schedule.
    *
-   * @param retry calls {@link #wake}, then opens the assigned ranges
+   * @param retry calls {@link #endBackoff}, then opens the assigned ranges
    */
   LostRanges(ScheduledExecutorService scheduler, Runnable retry) {
     this.scheduler = scheduler;
@@ -64,12 +64,12 @@ final class LostRanges {
   }
 
   /** Whether a range must wait for the retry. */
-  boolean isResting(int rangeId) {
+  boolean isBackingOff(int rangeId) {
     return backingOff.contains(rangeId);
   }
 
   /** Ends the backoff when the retry runs. */
-  void wake() {
+  void endBackoff() {
     retryScheduled = false;
     backingOff.clear();
   }

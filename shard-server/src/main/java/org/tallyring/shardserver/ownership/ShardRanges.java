@@ -63,7 +63,7 @@ public final class ShardRanges {
   private final InFlightBudget budget;
   private final StateMemory memory;
   private final Quotas quotas = new Quotas(System::nanoTime);
-  private final ChangeNotifier news = new ChangeNotifier(System::nanoTime);
+  private final ChangeNotifier notifier = new ChangeNotifier(System::nanoTime);
   private final NamespaceCleaner namespaceCleaner;
   private final RangeAudit audit;
   private final HistoryRepair repair;
@@ -163,13 +163,8 @@ public final class ShardRanges {
     all().forEach(range -> range.redefineNamespaces(view.namespaces().values()));
   }
 
-  private static String assigned(ClusterView view, int rangeId) {
-    List<String> owners = view.assignment().value().getOwnersList();
-    return rangeId < owners.size() ? owners.get(rangeId) : "";
-  }
-
   private void releaseIfUnwanted(int rangeId, ClusterView view) {
-    String assigned = assigned(view, rangeId);
+    String assigned = view.assigned(rangeId);
     HandOff pendingHandOff = incoming.get(rangeId);
     if (pendingHandOff != null && !assigned.equals(shardId)) {
       incoming.remove(rangeId);
@@ -210,9 +205,9 @@ public final class ShardRanges {
 
   private void fetchMissing(ClusterView view) {
     for (int rangeId = 0; rangeId < table.rangeCount(); rangeId++) {
-      if (assigned(view, rangeId).equals(shardId)
+      if (view.assigned(rangeId).equals(shardId)
           && !held.containsKey(rangeId)
-          && !lost.isResting(rangeId)) {
+          && !lost.isBackingOff(rangeId)) {
         fetch(rangeId, view);
       }
     }
@@ -302,7 +297,7 @@ public final class ShardRanges {
         memory,
         quotas,
         meters,
-        news,
+        notifier,
         this::afterLoss);
   }
 
@@ -368,7 +363,13 @@ public final class ShardRanges {
           .map(Map.Entry::getValue)
           .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
     }
-    String assigned = latest == null ? "" : assigned(latest, rangeId);
+    if (latest != null && latest.outdated().contains(to)) {
+      // Only an outdated controller assigns a range to such a shard.
+      return CompletableFuture.failedFuture(
+          new HandOffRefusedException(
+              "cannot hand off range " + rangeId + ": the release of " + to + " is too old"));
+    }
+    String assigned = latest == null ? "" : latest.assigned(rangeId);
     if (range.state() != RangeState.SERVING || range.epoch() != epoch || !assigned.equals(to)) {
       return CompletableFuture.failedFuture(
           new HandOffRefusedException(
@@ -391,7 +392,7 @@ public final class ShardRanges {
 
   /** Schedules the reopening of a lost range. One that is still readable stays held until then. */
   private synchronized void afterLoss(OwnedRange range) {
-    if (range.term().queriesLeft() == null || closed) {
+    if (range.term().remainingQueries() == null || closed) {
       held.remove(range.rangeId(), range);
     }
     incoming.values().removeIf(handOff -> handOff.range() == range);
@@ -402,7 +403,7 @@ public final class ShardRanges {
   }
 
   private synchronized void reconcileAgain() {
-    lost.wake();
+    lost.endBackoff();
     if (latest != null) {
       reconcile(latest);
       all().forEach(this::reopen);
@@ -411,7 +412,7 @@ public final class ShardRanges {
 
   /** Tries to make a read-only range writable again. */
   private void reopen(OwnedRange range) {
-    RangeQueries left = range.term().queriesLeft();
+    RangeQueries left = range.term().remainingQueries();
     if (left != null && !closed) {
       OwnedRange next = newRange(range.rangeId());
       held.put(range.rangeId(), next);
@@ -426,7 +427,7 @@ public final class ShardRanges {
 
   /** Signals changes in this shard's ranges. */
   public ChangeNotifier notifier() {
-    return news;
+    return notifier;
   }
 
   /** The number of ranges in the cluster. */

@@ -17,8 +17,8 @@ import org.tallyring.proto.v1.NamespaceLimits;
  * pass the limits from the current definition. Thread-safe.
  *
  * <p>Keys are spread over shards by hash, and hot keys skew the load. So a shard's share of the
- * rate limit is proportional to its demand, which shards exchange once a second ({@link #hear}).
- * For the other limits, a shard may use what the other shards leave.
+ * rate limit is proportional to its demand, which shards exchange once a second ({@link
+ * #setPeerUsage}). For the other limits, a shard may use what the other shards leave.
  */
 public final class Quota {
 
@@ -99,7 +99,7 @@ public final class Quota {
   }
 
   /** Removes a range that has left this shard. */
-  synchronized void letGo(Object range) {
+  synchronized void release(Object range) {
     keys.remove(range);
   }
 
@@ -144,7 +144,7 @@ public final class Quota {
   }
 
   /** Updates the usage that the other shards last reported. */
-  public synchronized void hear(Collection<NamespaceUse> reported) {
+  public synchronized void setPeerUsage(Collection<NamespaceUse> reported) {
     others = List.copyOf(reported);
     if (bucket != null) {
       share(bucket, nanoTime.getAsLong());

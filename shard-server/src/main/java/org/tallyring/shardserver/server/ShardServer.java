@@ -6,8 +6,8 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -20,14 +20,12 @@ import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.alert.Alerts;
 import org.tallyring.shardserver.controller.Controller;
 import org.tallyring.shardserver.controller.ControllerSettings;
-import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.SessionState;
@@ -58,10 +56,11 @@ public final class ShardServer implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ShardServer.class);
 
-  private static final long RELEASE_SECONDS = 10;
+  /** From the jar's manifest; empty if the class is not in a jar. */
+  private static final String VERSION =
+      Objects.requireNonNullElse(ShardServer.class.getPackage().getImplementationVersion(), "");
 
-  /** The timeout for registering a drain request. */
-  private static final long DRAIN_REQUEST_SECONDS = 5;
+  private static final long RELEASE_SECONDS = 10;
 
   private final ShardServerSettings settings;
   private final Coordination coordination;
@@ -78,6 +77,7 @@ public final class ShardServer implements AutoCloseable {
   private final Alerts alerts;
   private final ClockSkewMonitor clocks;
   private final WriteOutages outages;
+  private final ShardDrain drain;
 
   /** Null before the start. */
   private volatile @Nullable MemberLifecycle lifecycle;
@@ -148,9 +148,10 @@ public final class ShardServer implements AutoCloseable {
             scheduler,
             settings.security(),
             settings.limits());
+    this.drain = new ShardDrain(settings.shardId(), coordination);
     this.clocks =
         new ClockSkewMonitor(
-            settings.shardId(), coordination.watch(), peers, clock, this::requestDrain);
+            settings.shardId(), coordination.watch(), peers, clock, drain::request);
     this.alerts =
         new Alerts(
             settings.cluster(),
@@ -200,12 +201,12 @@ public final class ShardServer implements AutoCloseable {
    *
    * @param neighbours shards with the same cluster, clock and access rules
    */
-  public static void introduce(List<ShardServer> neighbours) {
+  public static void connectColocated(List<ShardServer> neighbours) {
     List<ShardEndpoint> endpoints = neighbours.stream().map(each -> each.endpoint).toList();
     List<String> ids = neighbours.stream().map(each -> each.settings.shardId()).toList();
     for (ShardServer shard : neighbours) {
-      shard.endpoint.meet(endpoints);
-      shard.clocks.meet(ids);
+      shard.endpoint.setColocated(endpoints);
+      shard.clocks.setColocated(ids);
     }
   }
 
@@ -231,22 +232,24 @@ public final class ShardServer implements AutoCloseable {
   private void start() throws IOException {
     int port = endpoint.start();
     requireUniqueId(settings.host() + ":" + port);
-    clocks.requireRight();
+    clocks.requireSynchronized();
     MemberLifecycle starting =
         new MemberLifecycle(
             coordination.membership(),
             coordination
                 .membership()
-                .introduced(
+                .withLoginFingerprint(
                     Member.newBuilder()
                         .setId(settings.shardId())
                         .setAddress(settings.host() + ":" + port)
                         .setWeight(settings.weight())
                         .setZone(settings.zone())
                         .setIncarnation(new SecureRandom().nextLong())
+                        .setVersion(VERSION)
+                        .setStorageFormat(StorageFormat.LATEST)
+                        // Shards of the previous release read these flags.
                         .setReadsSharedLedgers(true)
                         .setReadsHistoryFiles(true)
-                        .setStorageFormat(StorageFormat.LATEST)
                         .setReadsCompactBatches(true)
                         .setWarning(settings.security().warning(settings.host()).orElse(""))
                         .build()),
@@ -324,22 +327,8 @@ public final class ShardServer implements AutoCloseable {
     }
   }
 
-  /** Requests a drain. Like an operator's request, it lasts until this process exits. */
-  private void requestDrain() {
-    new Drains(coordination)
-        .add(settings.shardId())
-        .exceptionally(
-            failure -> {
-              log.warn(
-                  "{}: cannot drain its ranges: {}",
-                  settings.shardId(),
-                  Errors.unwrap(failure).getMessage());
-              return 0;
-            });
-  }
-
   private void changed(ClusterView view) {
-    journals.shareLedgers(view.members().values().stream().allMatch(Member::getReadsSharedLedgers));
+
     journals.allowFormat(view.readableFormat());
     ranges.reconcile(view);
     endpoint.healthy(servesItsShare(view));
@@ -369,13 +358,13 @@ public final class ShardServer implements AutoCloseable {
     if (!outages.unwritable().isEmpty()) {
       return ShardHealth.REJECTS_WRITES;
     }
-    if (!isInTouch()) {
-      return ShardHealth.OUT_OF_TOUCH;
+    if (!isConnected()) {
+      return ShardHealth.DISCONNECTED;
     }
-    if (clocks.isWrong()) {
-      return ShardHealth.WRONG_CLOCK;
+    if (clocks.isSkewed()) {
+      return ShardHealth.CLOCK_SKEW;
     }
-    return degradedRanges() > 0 ? ShardHealth.FEWER_COPIES : ShardHealth.SERVING;
+    return degradedRanges() > 0 ? ShardHealth.UNDER_REPLICATED : ShardHealth.SERVING;
   }
 
   /**
@@ -385,10 +374,10 @@ public final class ShardServer implements AutoCloseable {
    */
   public boolean isReady() {
     MemberLifecycle started = lifecycle;
-    return started != null && started.hasItsPart() && health().isServing();
+    return started != null && started.hasJoined() && health().isServing();
   }
 
-  boolean isInTouch() {
+  boolean isConnected() {
     return coordination.sessionState() == SessionState.CONNECTED;
   }
 
@@ -417,42 +406,7 @@ public final class ShardServer implements AutoCloseable {
    * it is closed.
    */
   public void drain(Duration timeout) {
-    CountDownLatch done = new CountDownLatch(1);
-    try {
-      new Drains(coordination).add(settings.shardId()).get(DRAIN_REQUEST_SECONDS, TimeUnit.SECONDS);
-      log.info("{}: handing off its ranges before stopping", settings.shardId());
-      coordination.listenToSession(
-          state -> {
-            if (state == SessionState.LOST) {
-              done.countDown();
-            }
-          });
-      coordination
-          .watch()
-          .listen(
-              view -> {
-                if (view.rangesOwnedOrAssigned(settings.shardId()) == 0
-                    || view.otherEligibleShards(settings.shardId()).isEmpty()) {
-                  done.countDown();
-                }
-              });
-      if (!done.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        log.warn(
-            "{}: stopping with {} ranges not handed off after"
-                + " {} s; other shards will recover them",
-            settings.shardId(),
-            coordination.watch().view().rangesOwnedOrAssigned(settings.shardId()),
-            timeout.toSeconds());
-      }
-    } catch (ExecutionException e) {
-      // Expected for the last shard of a cluster, and for one without a ZooKeeper session.
-      log.info(
-          "{}: stopping without a drain: {}", settings.shardId(), String.valueOf(e.getCause()));
-    } catch (TimeoutException e) {
-      log.warn("{}: stopping without a drain: ZooKeeper did not respond", settings.shardId());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    drain.await(timeout);
   }
 
   /** Stops the controller; for a process that stops several shards at once. */

@@ -61,6 +61,7 @@ final class ControllerTest {
           .membership()
           .join(
               Member.newBuilder()
+                  .setReadsHistoryFiles(true)
                   .setId(id)
                   .setWeight(weight)
                   .setIncarnation(++incarnations)
@@ -376,9 +377,14 @@ final class ControllerTest {
       InMemoryCoordination coordination = fresh.connect(RANGES, time);
       coordination
           .membership()
-          .join(Member.newBuilder().setId("shard-1").setIncarnation(1).build());
+          .join(
+              Member.newBuilder()
+                  .setReadsHistoryFiles(true)
+                  .setId("shard-1")
+                  .setIncarnation(1)
+                  .build());
       controller("shard-1", coordination, 1).start();
-      fresh.nextAssignmentGoesWrong(fault);
+      fresh.failNextAssignment(fault);
       time.settle();
 
       assertThat(fresh.assignment().version()).as(fault.name()).isZero();
@@ -397,7 +403,7 @@ final class ControllerTest {
     List.of(shards.get(1), shards.get(2)).forEach(shard -> shard.coordination.close());
     // The leader disconnects between planning and the response to its write.
     cluster.happensBeforeNextAssignment(leader::suspend);
-    cluster.nextAssignmentGoesWrong(InjectedFault.NEITHER_APPLIED_NOR_ANSWERED);
+    cluster.failNextAssignment(InjectedFault.REQUEST_LOST);
     time.advance(Duration.ofSeconds(5));
     assertThat(version()).isZero();
 
@@ -752,8 +758,19 @@ final class ControllerTest {
       case 2 -> coordination.suspend();
       case 3 -> coordination.expire();
       case 4 -> coordination.resume();
-      case 5 -> cluster.nextAssignmentGoesWrong(InjectedFault.values()[random.nextInt(3)]);
+      case 5 -> cluster.failNextAssignment(InjectedFault.values()[random.nextInt(3)]);
       default -> cluster.happensBeforeNextAssignment(() -> cluster.assign(allTo("shard-0")));
     }
+  }
+
+  @Test
+  void assignsNoRangeToAnOutdatedShard() {
+    Process first = shard("shard-1");
+    first.control(1);
+    cluster.connect(RANGES, time).membership().join(Member.newBuilder().setId("old").build());
+    time.advance(GRACE.multipliedBy(2));
+
+    assertThat(load()).isEqualTo(Map.of("shard-1", RANGES));
+    assertThat(first.coordination.watch().view().otherEligibleShards("shard-1")).isEmpty();
   }
 }

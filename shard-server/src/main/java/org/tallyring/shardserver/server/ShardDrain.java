@@ -1,0 +1,84 @@
+package org.tallyring.shardserver.server;
+
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.shardserver.controller.Drains;
+import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.coordination.SessionState;
+
+/** Drains this shard on its own initiative: before it stops, or when its clock is skewed. */
+final class ShardDrain {
+
+  private static final Logger log = LoggerFactory.getLogger(ShardDrain.class);
+
+  /** The timeout for registering a drain request. */
+  private static final long DRAIN_REQUEST_SECONDS = 5;
+
+  private final String shardId;
+  private final Coordination coordination;
+
+  ShardDrain(String shardId, Coordination coordination) {
+    this.shardId = shardId;
+    this.coordination = coordination;
+  }
+
+  /** Requests a drain. Like an operator's request, it lasts until this process exits. */
+  void request() {
+    var unused =
+        new Drains(coordination)
+            .add(shardId)
+            .exceptionally(
+                failure -> {
+                  log.warn(
+                      "{}: cannot drain its ranges: {}",
+                      shardId,
+                      Errors.unwrap(failure).getMessage());
+                  return 0;
+                });
+  }
+
+  /** See {@link ShardServer#drain}. */
+  void await(Duration timeout) {
+    CountDownLatch done = new CountDownLatch(1);
+    try {
+      new Drains(coordination).add(shardId).get(DRAIN_REQUEST_SECONDS, TimeUnit.SECONDS);
+      log.info("{}: handing off its ranges before stopping", shardId);
+      coordination.listenToSession(
+          state -> {
+            if (state == SessionState.LOST) {
+              done.countDown();
+            }
+          });
+      coordination
+          .watch()
+          .listen(
+              view -> {
+                if (view.rangesOwnedOrAssigned(shardId) == 0
+                    || view.otherEligibleShards(shardId).isEmpty()) {
+                  done.countDown();
+                }
+              });
+      if (!done.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        log.warn(
+            "{}: stopping with {} ranges not handed off after"
+                + " {} s; other shards will recover them",
+            shardId,
+            coordination.watch().view().rangesOwnedOrAssigned(shardId),
+            timeout.toSeconds());
+      }
+    } catch (ExecutionException e) {
+      // Expected for the last shard of a cluster, and for one without a ZooKeeper session.
+      log.info("{}: stopping without a drain: {}", shardId, String.valueOf(e.getCause()));
+    } catch (TimeoutException e) {
+      log.warn("{}: stopping without a drain: ZooKeeper did not respond", shardId);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
