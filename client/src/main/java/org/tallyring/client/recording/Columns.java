@@ -23,9 +23,6 @@ final class Columns {
   /** Sentinel for a missing event time. It is outside the valid years. */
   static final long UNTIMED = Long.MIN_VALUE;
 
-  private static final int INITIAL_KEY_BYTES = 512;
-  private static final int INITIAL_ROWS = 16;
-
   /** At least twice the longest event id, so that doubling always makes room for one. */
   private static final int INITIAL_EVENT_ID_BYTES = 256;
 
@@ -35,9 +32,7 @@ final class Columns {
 
   private final boolean timed;
   private final List<String> metrics = new ArrayList<>(1);
-  private byte[] keys;
-  private int keyBytes;
-  private int[] keyLengths;
+  private final KeyColumn keys;
   private int rows;
 
   /** Each row's number of increments, minus 1; empty while no row is merged. */
@@ -45,16 +40,6 @@ final class Columns {
 
   /** The total number of increments in all rows. */
   private int increments;
-
-  private int[] keyStarts;
-
-  /**
-   * For each row that shares another row's key, that row's index plus 1; empty if no key is shared.
-   */
-  private int[] keyRows = NO_INTS;
-
-  /** The bytes that the shared keys would take if each row stored its own. */
-  private int sharedKeyBytes;
 
   private int[] metricIndexes = NO_INTS;
   private long[] deltas = NO_LONGS;
@@ -84,9 +69,7 @@ final class Columns {
    */
   Columns(boolean timed, int rows, int keyBytes) {
     this.timed = timed;
-    keys = new byte[Math.max(INITIAL_KEY_BYTES, keyBytes)];
-    keyLengths = new int[Math.max(INITIAL_ROWS, rows)];
-    keyStarts = new int[keyLengths.length];
+    keys = new KeyColumn(rows, keyBytes);
   }
 
   int rows() {
@@ -107,7 +90,7 @@ final class Columns {
     return delta(row) == delta
         && time(row) == time
         && metric(row).equals(metric)
-        && hasKey(row, key);
+        && keys.has(row, key);
   }
 
   /**
@@ -117,28 +100,20 @@ final class Columns {
    */
   int repeat(int row) {
     if (repeats.length < rows) {
-      repeats = Arrays.copyOf(repeats, keyLengths.length);
+      repeats = Arrays.copyOf(repeats, keys.capacity());
     }
     increments++;
     return ++repeats[row] + 1;
   }
 
-  /**
-   * The bytes of keys and users. A shared key counts for each row, because older shards need it
-   * repeated.
-   */
+  /** The bytes of keys and users. */
   int rowBytes() {
-    return keyBytes + sharedKeyBytes + userBytes;
+    return keys.bytes() + userBytes;
   }
 
   /** Whether a row has this key and stores it itself, instead of sharing it. */
   boolean ownsKey(int row, byte[] key) {
-    return (row >= keyRows.length || keyRows[row] == 0) && hasKey(row, key);
-  }
-
-  private boolean hasKey(int row, byte[] key) {
-    return Arrays.equals(
-        keys, keyStarts[row], keyStarts[row] + keyLengths[row], key, 0, key.length);
+    return keys.owns(row, key);
   }
 
   boolean isTimed() {
@@ -159,14 +134,7 @@ final class Columns {
       long delta,
       long time,
       byte @Nullable [] eventId) {
-    ensureRowCapacity();
-    if (keyBytes + length > keys.length) {
-      keys = Arrays.copyOf(keys, Math.max(keys.length * 2, keyBytes + length));
-    }
-    System.arraycopy(key, offset, keys, keyBytes, length);
-    keyStarts[rows] = keyBytes;
-    keyBytes += length;
-    keyLengths[rows] = length;
+    keys.append(key, offset, length);
     appendRest(metric, delta, time, eventId);
   }
 
@@ -177,22 +145,8 @@ final class Columns {
    */
   void appendWithSharedKey(
       int keyRow, String metric, long delta, long time, byte @Nullable [] eventId) {
-    ensureRowCapacity();
-    if (keyRows.length <= rows) {
-      keyRows = Arrays.copyOf(keyRows, keyLengths.length);
-    }
-    keyRows[rows] = keyRow + 1;
-    keyStarts[rows] = keyStarts[keyRow];
-    keyLengths[rows] = keyLengths[keyRow];
-    sharedKeyBytes += keyLengths[keyRow];
+    keys.appendShared(keyRow);
     appendRest(metric, delta, time, eventId);
-  }
-
-  private void ensureRowCapacity() {
-    if (rows == keyLengths.length) {
-      keyLengths = Arrays.copyOf(keyLengths, rows * 2);
-      keyStarts = Arrays.copyOf(keyStarts, rows * 2);
-    }
   }
 
   private void appendRest(String metric, long delta, long time, byte @Nullable [] eventId) {
@@ -215,7 +169,7 @@ final class Columns {
       return;
     }
     if (userLengths.length < rows) {
-      userLengths = Arrays.copyOf(userLengths, keyLengths.length);
+      userLengths = Arrays.copyOf(userLengths, keys.capacity());
     }
     if (userBytes + length > users.length) {
       users = Arrays.copyOf(users, Math.max(users.length * 2, userBytes + length));
@@ -273,7 +227,7 @@ final class Columns {
     }
     if (index > 0 || metricIndexes.length > 0) {
       if (metricIndexes.length <= rows) {
-        metricIndexes = Arrays.copyOf(metricIndexes, keyLengths.length);
+        metricIndexes = Arrays.copyOf(metricIndexes, keys.capacity());
       }
       metricIndexes[rows] = index;
     }
@@ -284,7 +238,7 @@ final class Columns {
       return;
     }
     if (deltas.length == 0) {
-      deltas = new long[keyLengths.length];
+      deltas = new long[keys.capacity()];
       Arrays.fill(deltas, 0, rows, 1);
     }
     deltas = grown(deltas);
@@ -293,7 +247,7 @@ final class Columns {
 
   private void appendEventId(byte[] eventId) {
     if (eventIdLengths.length <= rows) {
-      eventIdLengths = Arrays.copyOf(eventIdLengths, keyLengths.length);
+      eventIdLengths = Arrays.copyOf(eventIdLengths, keys.capacity());
     }
     if (eventIdBytes + eventId.length > eventIds.length) {
       eventIds = Arrays.copyOf(eventIds, Math.max(eventIds.length * 2, INITIAL_EVENT_ID_BYTES));
@@ -304,7 +258,7 @@ final class Columns {
   }
 
   private long[] grown(long[] column) {
-    return column.length > rows ? column : Arrays.copyOf(column, keyLengths.length);
+    return column.length > rows ? column : Arrays.copyOf(column, keys.capacity());
   }
 
   /**
@@ -317,7 +271,7 @@ final class Columns {
     LabelDictionary dictionary = compact && labels != null ? labels.dictionary() : null;
     // Keys are shared only together with a dictionary: a shard without support for both would read
     // a shared key as an empty one.
-    Keys keyColumns = keys(dictionary != null);
+    WireFields.Message keyColumns = keys.encoded(dictionary != null);
     return WireFields.encode(
         batch -> {
           batch.text(RecordBatch.NAMESPACE_FIELD_NUMBER, namespace);
@@ -327,7 +281,7 @@ final class Columns {
           for (String metric : metrics) {
             batch.element(RecordBatch.METRICS_FIELD_NUMBER, metric);
           }
-          keyColumns.writeTo(batch, rows);
+          keyColumns.writeTo(batch);
           writeTo(batch);
           if (labels != null) {
             writeLabels(batch, labels, dictionary);
@@ -344,48 +298,6 @@ final class Columns {
       dictionary.writeTo(batch);
     }
     column.writeSetIndexes(batch, rows);
-  }
-
-  /**
-   * The key columns in wire format.
-   *
-   * @param lengths 0 for a row that shares another row's key
-   * @param ownerRows for each such row, the index of the row that stores the key
-   */
-  private record Keys(byte[] bytes, int size, int[] lengths, int[] ownerRows) {
-
-    void writeTo(WireFields batch, int rows) throws IOException {
-      batch.bytes(RecordBatch.KEYS_FIELD_NUMBER, bytes, size);
-      batch.uint32s(RecordBatch.KEY_LENGTHS_FIELD_NUMBER, lengths, rows, 0);
-      if (ownerRows.length > 0) {
-        batch.uint32s(RecordBatch.KEY_ROWS_FIELD_NUMBER, ownerRows, ownerRows.length, 0);
-      }
-    }
-  }
-
-  private Keys keys(boolean compact) {
-    if (sharedKeyBytes == 0) {
-      return new Keys(keys, keyBytes, keyLengths, NO_INTS);
-    }
-    if (!compact) {
-      byte[] all = new byte[keyBytes + sharedKeyBytes];
-      int end = 0;
-      for (int row = 0; row < rows; row++) {
-        System.arraycopy(keys, keyStarts[row], all, end, keyLengths[row]);
-        end += keyLengths[row];
-      }
-      return new Keys(all, end, keyLengths, NO_INTS);
-    }
-    int[] lengths = keyLengths.clone();
-    int[] owners = new int[rows];
-    int shared = 0;
-    for (int row = 0; row < Math.min(rows, keyRows.length); row++) {
-      if (keyRows[row] > 0) {
-        lengths[row] = 0;
-        owners[shared++] = keyRows[row] - 1;
-      }
-    }
-    return new Keys(keys, keyBytes, lengths, Arrays.copyOf(owners, shared));
   }
 
   private void writeTo(WireFields batch) throws IOException {
@@ -432,7 +344,8 @@ final class Columns {
     for (int i = 0; i < rows; i++) {
       byte[] eventId = eventId(i, idOffset);
       if (!dropped.get(i)) {
-        rest.append(metric(i), keys, keyStarts[i], keyLengths[i], delta(i), time(i), eventId);
+        byte[] key = keys.get(i);
+        rest.append(metric(i), key, 0, key.length, delta(i), time(i), eventId);
         rest.setUser(users, userOffset, userLength(i));
         rest.setLabels(labels(i));
         if (locations != null) {
@@ -455,7 +368,7 @@ final class Columns {
     int idOffset = 0;
     for (int i = 0; i < rows; i++) {
       Increment.Builder increment =
-          Increment.builder(metric(i), keyOf(i))
+          Increment.builder(metric(i), keys.get(i))
               .user(Arrays.copyOfRange(users, userOffset, userOffset + userLength(i)))
               .delta(delta(i));
       if (timed) {
@@ -471,10 +384,6 @@ final class Columns {
       userOffset += userLength(i);
     }
     return increments;
-  }
-
-  private byte[] keyOf(int row) {
-    return Arrays.copyOfRange(keys, keyStarts[row], keyStarts[row] + keyLengths[row]);
   }
 
   private String metric(int row) {

@@ -7,12 +7,9 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.client.TallyringException;
-import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
@@ -21,15 +18,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
  * except for its intake.
  *
  * <p>Exactly-once delivery rests on sequence numbers; see {@link NumberedBatches}. The lane routes
- * the batches and interprets the responses.
- *
- * <h2>Deadlines</h2>
- *
- * <p>At its deadline, a batch without a sequence number is removed and fails definitely. A numbered
- * batch must stay. Removing it would leave a gap that blocks the range, and reusing its number
- * could lose the next batch. A new session would end deduplication for the later batches, whose old
- * attempts could still be applied in the old session. So its callers are told that it is in doubt,
- * and the batch is retried until its number is settled or the client is closed.
+ * the batches and interprets the responses. {@link LaneFailures} handles deadlines.
  *
  * <h2>Rejections</h2>
  *
@@ -49,15 +38,6 @@ import org.tallyring.proto.v1.RecordStreamResponse;
  */
 final class Lane {
 
-  private static final Duration FIRST_DELAY = Duration.ofMillis(20);
-  private static final Duration MAX_DELAY = Duration.ofSeconds(1);
-
-  /**
-   * Caps the backoff at this multiple of the shard's retry delay. The topology update that ends a
-   * wait arrives just before the range accepts batches, so a long backoff would often overshoot.
-   */
-  private static final int MAX_RETRY_DELAY_FACTOR = 4;
-
   private final int rangeId;
   private final RecordingSettings settings;
   private final EventLoop loop;
@@ -66,10 +46,11 @@ final class Lane {
   private final Supplier<@Nullable ClusterTopology> topology;
 
   private final RecordingCounts counts;
-  private final Backoff backoff;
+  private final RetryTimer retries;
   private final Intake intake;
 
   private final NumberedBatches batches;
+  private final LaneFailures failures;
   private final OwnerResolver owner;
 
   private LaneState state = LaneState.FLOWING;
@@ -78,22 +59,11 @@ final class Lane {
   /** The range's ownership when the current wait began. A change ends the wait. */
   private @Nullable RangeOwnership ownershipAtWait;
 
-  /** Numbers the waits, so that a stale timer is ignored. */
-  private int waits;
-
   /** Whether only the first batch is sent, to test whether the range accepts writes. */
   private boolean probing;
 
-  /**
-   * The failure that stopped a source's batches; null if none. If a later batch overtook the failed
-   * one, the range would treat the failed rows as duplicates when they are reread.
-   */
-  private @Nullable TallyringException sourceFailure;
-
   private boolean blocked;
   private long blockedSince;
-  private boolean stuck;
-  private long stuckSince;
 
   /** Read by other threads, to choose the linger time. */
   private volatile boolean idle = true;
@@ -121,9 +91,10 @@ final class Lane {
     this.topology = topology;
 
     this.counts = counts;
-    backoff = new Backoff(FIRST_DELAY, MAX_DELAY, random);
+    retries = new RetryTimer(loop, random);
     intake = new Intake(loop::nanoTime, batch -> loop.execute(() -> accept(batch)));
     batches = new NumberedBatches(random, results::release);
+    failures = new LaneFailures(rangeId, batches, results);
     owner = new OwnerResolver(rangeId, topology);
   }
 
@@ -150,8 +121,7 @@ final class Lane {
   }
 
   private void accept(Batch batch) {
-    if (state == LaneState.CLOSED || sourceFailure != null) {
-      results.fail(batch, sourceFailure == null ? closed() : sourceFailure);
+    if (failures.rejectIfStopped(batch)) {
       return;
     }
     batches.add(batch);
@@ -208,7 +178,7 @@ final class Lane {
   private @Nullable ShardStream attach() {
     Route next = owner.take();
     if (next == null) {
-      await(backoff.next());
+      await(null);
       return null;
     }
     stream = streams.to(next.address());
@@ -278,9 +248,9 @@ final class Lane {
   private void settle(Batch batch, BitSet duplicateRows) {
     batches.remove(batch);
     results.succeed(batch, duplicateRows, loop.nanoTime() - batch.startedAt);
-    backoff.reset();
+    retries.resetBackoff();
+    retries.markProgress();
     probing = false;
-    stuck = false;
   }
 
   /** Acts on a rejection, once all batches in flight have a response. */
@@ -294,21 +264,21 @@ final class Lane {
     probing = false;
     switch (rejection.kind()) {
       case REDIRECT -> redirect(rejection);
-      case RETRY -> await(delayAfter(rejection));
+      case RETRY -> await(rejection.delay());
       case SEQUENCE -> {
         if (!head.leading) {
           flow();
         } else if (head.sequence == 1) {
           // There can be no gap before sequence number 1, so retry later.
-          await(backoff.next());
+          await(null);
         } else {
-          abandonSession(rejection.message());
+          failures.abandonSession(rejection.message());
           flow();
         }
       }
       case ROWS -> {
         if (rejection.isRetryable() && head.columns.hasSourcePositions()) {
-          await(delayAfter(rejection));
+          await(rejection.delay());
           return;
         }
         results.failRows(head, rejection);
@@ -321,36 +291,11 @@ final class Lane {
       }
       case PERMANENT -> {
         batches.remove(head);
-        results.fail(head, rejection.failure());
         batches.renumberFrom(head);
-        stopSourceAfter(head, rejection.failure());
+        failures.fail(head, rejection.failure());
         flow();
       }
     }
-  }
-
-  /**
-   * If a failed batch is from a source, fails the queued batches too, so that none overtakes it.
-   */
-  private void stopSourceAfter(Batch failed, TallyringException cause) {
-    if (failed.columns.hasSourcePositions()) {
-      sourceFailure = cause;
-      results.stopSource(cause);
-      batches.unsent().forEach(batch -> results.fail(batch, cause));
-      batches.unsent().clear();
-    }
-  }
-
-  /** The shard's retry delay, lengthened by the backoff after repeated rejections. */
-  private Duration delayAfter(Rejection rejection) {
-    Duration own = backoff.next();
-    Duration requested = rejection.delay();
-    if (requested == null) {
-      return own;
-    }
-    Duration max = requested.multipliedBy(MAX_RETRY_DELAY_FACTOR);
-    Duration bounded = own.compareTo(max) < 0 ? own : max;
-    return bounded.compareTo(requested) > 0 ? bounded : requested;
   }
 
   private void redirect(Rejection rejection) {
@@ -358,25 +303,8 @@ final class Lane {
     if (owner.followRedirect(rejection.hint())) {
       flow();
     } else {
-      await(backoff.next());
+      await(null);
     }
-  }
-
-  /**
-   * Starts a new session after the range has expired this one or lost acknowledged batches. Batches
-   * in doubt fail, because they can no longer be deduplicated. The others are resent.
-   */
-  private void abandonSession(String reason) {
-    // Source positions deduplicate a batch in any session, so such a batch can be resent.
-    batches
-        .abandonSession(batch -> batch.inDoubt && !batch.columns.hasSourcePositions())
-        .forEach(
-            batch ->
-                results.fail(
-                    batch,
-                    TallyringException.inDoubt(
-                        "the outcome is unknown, and the range can no longer deduplicate a retry: "
-                            + reason)));
   }
 
   /** Resumes sending from the first unacknowledged batch. */
@@ -389,25 +317,20 @@ final class Lane {
     pump();
   }
 
-  private void await(Duration delay) {
+  private void await(@Nullable Duration requestedDelay) {
     batches.rewind();
     blocked = false;
     state = state.become(LaneState.WAITING);
     probing = true;
     ClusterTopology cluster = topology.get();
     ownershipAtWait = cluster == null ? null : cluster.range(rangeId);
-    if (!stuck) {
-      stuck = true;
-      stuckSince = loop.nanoTime();
-    }
-    int wait = ++waits;
-    loop.schedule(
+    retries.schedule(
+        requestedDelay,
         () -> {
-          if (state == LaneState.WAITING && wait == waits) {
+          if (state == LaneState.WAITING) {
             reroute();
           }
-        },
-        delay);
+        });
   }
 
   /** Ends a wait. The owner may have changed in the meantime. */
@@ -423,7 +346,7 @@ final class Lane {
   void topologyChanged(ClusterTopology cluster) {
     if (state == LaneState.WAITING) {
       if (!cluster.range(rangeId).equals(ownershipAtWait)) {
-        backoff.reset();
+        retries.resetBackoff();
         reroute();
       }
       return;
@@ -465,7 +388,7 @@ final class Lane {
     if (batches.isEmpty()) {
       flow();
     } else {
-      await(backoff.next());
+      await(null);
     }
   }
 
@@ -476,7 +399,7 @@ final class Lane {
    */
   boolean tick() {
     long now = loop.nanoTime();
-    expire(now);
+    expire(now - settings.deadline().toNanos(), "within " + settings.deadline());
     abandonSessionIfStale(now);
     ShardStream open = stream;
     if (open != null) {
@@ -489,9 +412,9 @@ final class Lane {
       }
     }
     if (idle) {
-      stuck = false;
+      retries.markProgress();
     }
-    return stuck && now - stuckSince > RecordingSettings.STALE_TOPOLOGY_AFTER.toNanos();
+    return retries.isStuckFor(RecordingSettings.STALE_TOPOLOGY_AFTER);
   }
 
   /**
@@ -508,7 +431,7 @@ final class Lane {
         || now - head.firstSentAt < RecordingSettings.MAX_SESSION_DOUBT.toNanos()) {
       return;
     }
-    abandonSession("its producer session may have expired");
+    failures.abandonSession("its producer session may have expired");
     if (state != LaneState.WAITING) {
       flow();
     }
@@ -518,50 +441,15 @@ final class Lane {
     return now - since > RecordingSettings.RESPONSE_TIMEOUT.toNanos();
   }
 
-  private void expire(long now) {
-    long deadline = settings.deadline().toNanos();
-    for (Batch batch : batches.sent()) {
-      if (!batch.timedOut && now - batch.startedAt >= deadline) {
-        TallyringException timeout =
-            TallyringException.inDoubt(
-                "no definite response within " + settings.deadline() + " after it was sent");
-        results.timeOut(batch, timeout);
-        if (batch.columns.hasSourcePositions()) {
-          results.stopSource(timeout);
-        }
-      }
-    }
-    for (Batch batch = batches.unsent().peek();
-        batch != null && now - batch.startedAt >= deadline;
-        batch = batches.unsent().peek()) {
-      batches.unsent().remove();
-      TallyringException timeout =
-          TallyringException.definite(
-              ErrorReason.ERROR_REASON_DEADLINE,
-              "not sent within "
-                  + settings.deadline()
-                  + ", because range "
-                  + rangeId
-                  + " accepted no writes. Check the cluster with tally shards");
-      results.fail(batch, timeout);
-      stopSourceAfter(batch, timeout);
-    }
+  /** See {@link LaneFailures#expire}. */
+  void expire(long startedBy, String limit) {
+    failures.expire(startedBy, limit);
     publishLoad();
   }
 
   /** Fails the remaining batches. The lane then sends nothing and ignores responses. */
   void close() {
     state = state.become(LaneState.CLOSED);
-    for (Batch batch : batches.sent()) {
-      results.fail(
-          batch, TallyringException.inDoubt("the client was closed before the response arrived"));
-    }
-    batches.unsent().forEach(batch -> results.fail(batch, closed()));
-    batches.clear();
-  }
-
-  private static TallyringException closed() {
-    return TallyringException.definite(
-        ErrorReason.ERROR_REASON_NOT_READY, "not sent before the client was closed");
+    failures.close();
   }
 }
