@@ -1,5 +1,6 @@
 package org.tallyring.client;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -7,16 +8,18 @@ import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Non-blocking variants of the client's reads. A failed future completes with a {@link
- * TallyringException}. Callbacks run one at a time on a client thread. An invalid argument throws
- * immediately. Thread-safe.
+ * TallyringException}. Callbacks run on a client thread. An invalid argument throws immediately.
+ * Thread-safe.
  */
 public final class AsyncReads {
 
   private final Reader reader;
+  private final Duration timeout;
   private final CountRequests counts;
   private final RankingRequests rankings;
 
-  AsyncReads(Reader reader) {
+  AsyncReads(Reader reader, Duration timeout) {
+    this.timeout = timeout;
     this.reader = reader;
     counts = new CountRequests(reader.namespace());
     rankings = new RankingRequests(reader.namespace());
@@ -24,33 +27,48 @@ public final class AsyncReads {
 
   /** As {@link TallyringClient#count(String, List, WindowSelection)}. */
   public CompletableFuture<Counts> count(String metric, List<String> keys, WindowSelection window) {
-    return reader.askAsync(counts.counts(metric, keys, window, false));
+    return reader.askAsync(counts.counts(metric, keys, window, false), timeout);
   }
 
   /** As {@link TallyringClient#series(String, String, WindowLevel, Instant, Instant)}. */
   public CompletableFuture<Series> series(
       String metric, String key, WindowLevel step, Instant start, Instant end) {
-    return reader.askAsync(counts.series(metric, key, step, start, end));
+    return reader.askAsync(counts.series(metric, key, step, start, end), timeout);
   }
 
-  /** As {@link Rankings#top}. */
+  /**
+   * As {@link Rankings#top}.
+   *
+   * @deprecated use {@link #query}
+   */
+  @Deprecated(since = "0.4.0")
   public CompletableFuture<TopK> top(TopKQuery query) {
-    return reader.askAsync(rankings.top(query));
+    return reader.askAsync(rankings.top(query), timeout);
   }
 
   /** As {@link TallyringClient#query}. */
   public CompletableFuture<QueryResult> query(Query query) {
-    return reader.askAsync(new QueryCalls(reader.namespace(), query).once());
+    return reader.askAsync(new QueryCalls(reader.namespace(), query).once(), timeout);
   }
 
-  /** As {@link Rankings#breakdown(BreakdownQuery)}. */
+  /**
+   * As {@link Rankings#breakdown(BreakdownQuery)}.
+   *
+   * @deprecated use {@link #query}
+   */
+  @Deprecated(since = "0.4.0")
   public CompletableFuture<Breakdown> breakdown(BreakdownQuery query) {
-    return reader.askAsync(rankings.breakdown(query));
+    return reader.askAsync(rankings.breakdown(query), timeout);
   }
 
-  /** As {@link Rankings#rank}. */
+  /**
+   * As {@link Rankings#rank}.
+   *
+   * @deprecated use {@link #query}
+   */
+  @Deprecated(since = "0.4.0")
   public CompletableFuture<KeyRank> rank(
       String metric, String key, WindowSelection window, int neighbors) {
-    return reader.askAsync(rankings.rank(metric, key, window, neighbors));
+    return reader.askAsync(rankings.rank(metric, key, window, neighbors), timeout);
   }
 }

@@ -17,7 +17,10 @@ import org.tallyring.topology.name.NameRules;
  * }</pre>
  *
  * <p>Without {@link #by}, the result has only a total.
+ *
+ * @deprecated use {@link Query} with {@link Query#by}
  */
+@Deprecated(since = "0.4.0")
 public final class BreakdownQuery {
 
   private static final int DEFAULT_ROWS = 10;

@@ -1,5 +1,6 @@
 package org.tallyring.client;
 
+import java.math.BigDecimal;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,6 +19,13 @@ public record Counts(Label label, Map<String, Long> byKey) {
   /** Copies the map, preserving its order. */
   public Counts {
     byKey = Collections.unmodifiableMap(new LinkedHashMap<>(byKey));
+  }
+
+  /** The counts as in REST: with a scale of 2, 3998 minor units are 39.98. */
+  public Map<String, BigDecimal> decimalsByKey() {
+    Map<String, BigDecimal> decimals = new LinkedHashMap<>();
+    byKey.forEach((key, count) -> decimals.put(key, label.decimal(count)));
+    return Collections.unmodifiableMap(decimals);
   }
 
   static Counts of(GetCountsResponse response) {

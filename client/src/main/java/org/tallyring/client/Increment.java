@@ -1,5 +1,6 @@
 package org.tallyring.client;
 
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -7,17 +8,20 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.recording.Labels;
+import org.tallyring.client.recording.Row;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.topology.name.EventIdRules;
 
 /**
  * One increment of one key's count. Immutable.
  *
- * <p>It is validated when it is recorded. Only a string with an unpaired surrogate is rejected
- * immediately, because UTF-8 cannot encode it.
+ * <p>It is validated when it is recorded. Only a string that cannot be encoded is rejected
+ * immediately: one with an unpaired surrogate, or an invalid event id.
  */
 public final class Increment {
 
@@ -25,6 +29,7 @@ public final class Increment {
   private final byte[] key;
   private final byte[] user;
   private final long delta;
+  private final @Nullable BigDecimal decimalDelta;
   private final boolean timed;
   private final long eventTimeMillis;
   private final byte @Nullable [] eventId;
@@ -35,6 +40,7 @@ public final class Increment {
     this.key = key;
     user = builder.user;
     delta = builder.delta;
+    decimalDelta = builder.decimalDelta;
     timed = builder.timed;
     eventTimeMillis = builder.eventTimeMillis;
     eventId = builder.eventId;
@@ -71,14 +77,35 @@ public final class Increment {
     return key.clone();
   }
 
-  /** The amount to add. */
+  /** The amount to add, in minor units; 0 if it has a {@link #decimalDelta}. */
   public long delta() {
     return delta;
   }
 
+  /** The amount to add, if it was set with {@link Builder#delta(BigDecimal)}. */
+  public Optional<BigDecimal> decimalDelta() {
+    return Optional.ofNullable(decimalDelta);
+  }
+
+  boolean isZero() {
+    return decimalDelta == null ? delta == 0 : decimalDelta.signum() == 0;
+  }
+
+  Row toRow(Labels validLabels) {
+    return new Row(
+        metric,
+        key,
+        user,
+        delta,
+        decimalDelta,
+        timed ? eventTimeMillis : Row.UNTIMED,
+        eventId,
+        validLabels);
+  }
+
   /**
-   * The event time in milliseconds since 1970-01-01T00:00:00Z. If it is empty, the shard that
-   * accepts the increment uses its own clock.
+   * The event time in milliseconds since 1970-01-01T00:00:00Z. If it is empty, the increment counts
+   * when it was recorded, by the shard's clock.
    */
   public OptionalLong eventTimeMillis() {
     return timed ? OptionalLong.of(eventTimeMillis) : OptionalLong.empty();
@@ -136,6 +163,7 @@ public final class Increment {
         && Arrays.equals(key, that.key)
         && Arrays.equals(user, that.user)
         && delta == that.delta
+        && Objects.equals(decimalDelta, that.decimalDelta)
         && timed == that.timed
         && eventTimeMillis == that.eventTimeMillis
         && Arrays.equals(eventId, that.eventId)
@@ -149,6 +177,7 @@ public final class Increment {
         Arrays.hashCode(key),
         Arrays.hashCode(user),
         delta,
+        decimalDelta,
         timed,
         eventTimeMillis,
         Arrays.hashCode(eventId),
@@ -161,7 +190,7 @@ public final class Increment {
         + "["
         + key()
         + "] += "
-        + delta
+        + (decimalDelta == null ? Long.toString(delta) : decimalDelta.toString())
         + (user.length == 0 ? "" : " by " + user())
         + (labels.isEmpty() ? "" : " with " + labels)
         + (timed ? " at " + Instant.ofEpochMilli(eventTimeMillis) : "")
@@ -206,6 +235,7 @@ public final class Increment {
     private final byte[] key;
     private byte[] user = {};
     private long delta = 1;
+    private @Nullable BigDecimal decimalDelta;
     private boolean timed;
     private long eventTimeMillis;
     private byte @Nullable [] eventId;
@@ -216,9 +246,23 @@ public final class Increment {
       this.key = key;
     }
 
-    /** Sets the amount to add: negative for a correction, and never 0. The default is 1. */
+    /**
+     * Sets the amount to add in minor units: with a scale of 2, 20 means 0.20. It is negative for a
+     * correction, and never 0. The default is 1.
+     */
     public Builder delta(long delta) {
       this.delta = delta;
+      decimalDelta = null;
+      return this;
+    }
+
+    /**
+     * Sets the amount to add as in REST: 20 means 20.00 with a scale of 2. It is never rounded;
+     * with more digits than the metric's scale, the increment fails with BAD_DELTA.
+     */
+    public Builder delta(BigDecimal delta) {
+      this.delta = 0;
+      decimalDelta = Objects.requireNonNull(delta, "delta");
       return this;
     }
 
@@ -259,6 +303,23 @@ public final class Increment {
      */
     public Builder eventId(byte[] id) {
       eventId = id.clone();
+      return this;
+    }
+
+    /**
+     * As {@link #eventId(byte[])}, with the id that REST and the CLI derive from the same string.
+     *
+     * @param id a UUID, {@code 0x} and 2 to 32 hexadecimal digits, or 1 to 128 bytes of UTF-8
+     * @throws TallyringException if it is none of these (BAD_EVENT_ID)
+     */
+    public Builder eventId(String id) {
+      byte[] parsed = EventIdRules.parse(id);
+      if (parsed == null) {
+        throw TallyringException.definite(
+            ErrorReason.ERROR_REASON_BAD_EVENT_ID,
+            "event_id: " + id + " (expected: " + EventIdRules.TEXT_RULE + ")");
+      }
+      eventId = parsed;
       return this;
     }
 

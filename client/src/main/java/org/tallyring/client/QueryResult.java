@@ -32,7 +32,7 @@ public final class QueryResult {
 
   /** The root: the result without grouping. A ranking or series may have only rows here. */
   public Row total() {
-    return new Row(response.getTotal(), included);
+    return new Row(response.getTotal(), this);
   }
 
   /** The rows of the outermost dimension. */
@@ -107,11 +107,11 @@ public final class QueryResult {
   /** A key or a group. Immutable. */
   public static final class Row {
     private final QueryRow row;
-    private final List<String> included;
+    private final QueryResult result;
 
-    private Row(QueryRow row, List<String> included) {
+    private Row(QueryRow row, QueryResult result) {
       this.row = row;
-      this.included = included;
+      this.result = result;
     }
 
     /** The key; an empty string for a group. */
@@ -134,16 +134,35 @@ public final class QueryResult {
       return row.getRank();
     }
 
-    /** The count, or the number of keys in cohorts and funnels; 0 for a root without a total. */
+    /**
+     * The count in minor units, or the number of keys in cohorts and funnels; 0 for a root without
+     * a total.
+     */
     public long count() {
       return row.getCount();
+    }
+
+    /** The count as in REST: with a scale of 2, 3998 minor units are 39.98. */
+    public BigDecimal decimalCount() {
+      return BigDecimal.valueOf(row.getCount(), result.response.getLabel().getScale());
+    }
+
+    /** As {@link #included}, each with the scale of its metric. */
+    public Map<String, BigDecimal> decimalIncluded() {
+      Map<String, Integer> scales = result.includedScales();
+      Map<String, BigDecimal> counts = new LinkedHashMap<>();
+      included()
+          .forEach(
+              (metric, count) ->
+                  counts.put(metric, BigDecimal.valueOf(count, scales.getOrDefault(metric, 0))));
+      return Collections.unmodifiableMap(counts);
     }
 
     /** The counts of {@link Query#include} by metric, in that order. */
     public Map<String, Long> included() {
       Map<String, Long> counts = new LinkedHashMap<>();
       for (int i = 0; i < row.getIncludedCount(); i++) {
-        counts.put(included.get(i), row.getIncluded(i));
+        counts.put(result.included.get(i), row.getIncluded(i));
       }
       return Collections.unmodifiableMap(counts);
     }
@@ -177,14 +196,12 @@ public final class QueryResult {
 
     /** The same row in the compared time; empty if there is none or it has expired. */
     public Optional<Row> compared() {
-      return row.hasCompared()
-          ? Optional.of(new Row(row.getCompared(), included))
-          : Optional.empty();
+      return row.hasCompared() ? Optional.of(new Row(row.getCompared(), result)) : Optional.empty();
     }
 
     /** The rows of the next dimension. */
     public List<Row> rows() {
-      return row.getRowsList().stream().map(child -> new Row(child, included)).toList();
+      return row.getRowsList().stream().map(child -> new Row(child, result)).toList();
     }
 
     @Override

@@ -16,6 +16,7 @@ import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceStub;
 import org.tallyring.proto.v1.WatchTopKResponse;
 
 /** Builds the ranking requests of a namespace. Every method validates its arguments. */
+@SuppressWarnings("deprecation") // Implements the deprecated API.
 record RankingRequests(String namespace) {
 
   private static final int MAX_NEIGHBORS = 100;

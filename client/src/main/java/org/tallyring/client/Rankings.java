@@ -9,7 +9,10 @@ import org.tallyring.proto.v1.ErrorReason;
  *
  * <p>Every method throws a {@link TallyringException} if an argument is invalid, no server is an
  * aggregator, or no response arrives before the deadline.
+ *
+ * @deprecated use {@link TallyringClient#query} and {@link TallyringClient#watch}
  */
+@Deprecated(since = "0.4.0")
 public final class Rankings {
 
   private final Reader reader;

@@ -19,6 +19,11 @@ import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.topology.hash.KeyHash;
 
@@ -38,6 +43,9 @@ final class Reader implements AutoCloseable {
 
   /** {@link #askAny} splits its timeout among at most this many servers, in case some hang. */
   private static final int MAX_TIMEOUT_SHARES = 4;
+
+  /** Rows wait for a lookup of the namespace, so it is short. */
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Duration FIRST_DELAY = Duration.ofMillis(20);
   private static final Duration MAX_DELAY = Duration.ofSeconds(1);
@@ -77,6 +85,10 @@ final class Reader implements AutoCloseable {
     return namespace;
   }
 
+  Duration deadline() {
+    return deadline;
+  }
+
   /**
    * Sends a request and blocks for its result.
    *
@@ -84,27 +96,33 @@ final class Reader implements AutoCloseable {
    * @throws IllegalStateException if the client is closed
    */
   <R, A> A ask(Question<R, A> request) {
-    return request.converter().apply(await(start(request)));
+    return ask(request, deadline);
+  }
+
+  /** As {@link #ask(Question)}, with a timeout instead of the deadline. */
+  <R, A> A ask(Question<R, A> request, Duration timeout) {
+    return request.converter().apply(await(start(request, timeout)));
   }
 
   /** Sends a request without blocking. */
-  <R, A> CompletableFuture<A> askAsync(Question<R, A> request) {
+  <R, A> CompletableFuture<A> askAsync(Question<R, A> request, Duration timeout) {
     CompletableFuture<A> result = new CompletableFuture<>();
+    // Unlike thenApplyAsync, this uses the executor for a failure too.
     var unused =
-        start(request)
-            .thenApplyAsync(request.converter(), callbacks)
-            .whenComplete(
-                (value, failure) -> {
-                  if (failure == null) {
-                    result.complete(value);
-                  } else {
-                    // Unwrap the cause, so that the future fails like those of recordAsync.
-                    result.completeExceptionally(
-                        failure instanceof CompletionException wrapper && wrapper.getCause() != null
-                            ? wrapper.getCause()
-                            : failure);
+        start(request, timeout)
+            .whenCompleteAsync(
+                (response, failure) -> {
+                  if (failure != null) {
+                    result.completeExceptionally(failure);
+                    return;
                   }
-                });
+                  try {
+                    result.complete(request.converter().apply(response));
+                  } catch (RuntimeException unusable) {
+                    result.completeExceptionally(unusable);
+                  }
+                },
+                callbacks);
     return result;
   }
 
@@ -116,6 +134,25 @@ final class Reader implements AutoCloseable {
    * @throws IllegalStateException if the client is closed
    */
   <R, A> A askAny(Question<R, A> request, Duration timeout) {
+    return request.converter().apply(await(start(request, toAnyServer(request.call(), timeout))));
+  }
+
+  /**
+   * Reads the namespace's definition for the recorders, which still need it while the client
+   * closes.
+   */
+  CompletableFuture<NamespaceDefinition> lookUpNamespace() {
+    ReadCall.Attempt<GetNamespaceResponse> attempt =
+        Question.calling(
+            AdminServiceGrpc::newStub,
+            AdminServiceStub::getNamespace,
+            GetNamespaceRequest.newBuilder().setName(namespace).build());
+    return toAnyServer(attempt, LOOKUP_TIMEOUT)
+        .start()
+        .thenApply(GetNamespaceResponse::getNamespace);
+  }
+
+  private <R> ReadCall<R> toAnyServer(ReadCall.Attempt<R> attempt, Duration timeout) {
     Set<String> known = new LinkedHashSet<>(servers);
     ClusterTopology topology = feed.current();
     if (topology != null) {
@@ -123,31 +160,37 @@ final class Reader implements AutoCloseable {
     }
     List<String> candidates = List.copyOf(known);
     Duration attemptTimeout = timeout.dividedBy(Math.min(candidates.size(), MAX_TIMEOUT_SHARES));
-    return request
-        .converter()
-        .apply(await(start(request, () -> candidates, timeout, attemptTimeout)));
+    return call(() -> candidates, timeout, attemptTimeout, attempt);
   }
 
-  private <R> CompletableFuture<R> start(Question<R, ?> request) {
-    ByteString key = request.key();
-    return start(
-        request, () -> key == null ? servers : shardsFor(key), deadline, request.attemptLimit());
-  }
-
-  private <R> CompletableFuture<R> start(
-      Question<R, ?> request,
+  private <R> ReadCall<R> call(
       Supplier<List<String>> candidates,
       Duration timeout,
-      Duration attemptTimeout) {
-    ReadCall<R> call =
-        new ReadCall<>(
-            channels,
-            loop,
-            new Backoff(FIRST_DELAY, MAX_DELAY, random),
-            candidates,
+      Duration attemptTimeout,
+      ReadCall.Attempt<R> attempt) {
+    return new ReadCall<>(
+        channels,
+        loop,
+        new Backoff(FIRST_DELAY, MAX_DELAY, random),
+        candidates,
+        timeout,
+        attemptTimeout,
+        attempt);
+  }
+
+  private <R> CompletableFuture<R> start(Question<R, ?> request, Duration timeout) {
+    Refusals.requirePositive("timeout", timeout);
+    ByteString key = request.key();
+    return start(
+        request,
+        call(
+            () -> key == null ? servers : shardsFor(key),
             timeout,
-            attemptTimeout,
-            request.call());
+            request.attemptLimit(),
+            request.call()));
+  }
+
+  private <R> CompletableFuture<R> start(Question<R, ?> request, ReadCall<R> call) {
     register(call::cancel, call.result());
     long startedAt = loop.nanoTime();
     // A separate branch of the future, so that a failing listener cannot affect the result.

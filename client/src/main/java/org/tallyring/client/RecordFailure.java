@@ -3,7 +3,7 @@ package org.tallyring.client;
 /**
  * The failure of a fire-and-forget increment.
  *
- * @param increment the increment
+ * @param increment the increment; a decimal delta may have been converted to minor units
  * @param cause the error; if {@link TallyringException#isInDoubt()}, the increment may still have
  *     counted
  */

@@ -2,6 +2,7 @@ package org.tallyring.client;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.time.Duration;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ErrorReason;
@@ -53,5 +54,20 @@ final class Refusals {
     byte[] bytes = Increment.utf8(key);
     refuse(ErrorReason.ERROR_REASON_BAD_KEY, KeyRules.violation(bytes, 0, bytes.length));
     return UnsafeByteOperations.unsafeWrap(bytes);
+  }
+
+  static void requirePositive(String name, Duration duration) {
+    if (duration.isNegative() || duration.isZero()) {
+      refuse(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER, name + ": " + duration + " (expected: positive)");
+    }
+  }
+
+  static void requireNotNegative(String name, Duration duration) {
+    if (duration.isNegative()) {
+      refuse(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER,
+          name + ": " + duration + " (expected: zero or positive)");
+    }
   }
 }

@@ -6,11 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.tallyring.client.recording.Labels;
 import org.tallyring.client.recording.Recorder;
+import org.tallyring.client.recording.Row;
 import org.tallyring.client.recording.SourceSection;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
@@ -45,61 +43,34 @@ public final class SourceRecorder implements AutoCloseable {
   private final String source;
   private final Reader reader;
   private final Recorder recorder;
-  private final Function<Increment, Labels> check;
-  private final CallbackThread callbacks;
-  private final Set<SourceRecorder> open;
+  private final ClientRuntime runtime;
+  private final IncrementValidator validator;
   private final long countsId;
   private final Map<String, SourceSection> parts = new ConcurrentHashMap<>();
   private final boolean assignedTimes;
   private volatile int ranges;
 
   private SourceRecorder(
-      String source,
-      Reader reader,
-      Recorder recorder,
-      Function<Increment, Labels> check,
-      CallbackThread callbacks,
-      Set<SourceRecorder> open,
-      long countsId,
-      boolean assignedTimes) {
-    this.assignedTimes = assignedTimes;
+      String source, ClientRuntime runtime, long countsId, boolean assignedTimes) {
     this.source = source;
-    this.reader = reader;
-    this.recorder = recorder;
-    this.check = check;
-    this.callbacks = callbacks;
-    this.open = open;
+    this.runtime = runtime;
     this.countsId = countsId;
+    this.assignedTimes = assignedTimes;
+    reader = runtime.reader();
+    recorder = runtime.openSource();
+    validator = new IncrementValidator(recorder::noteRefused);
   }
 
-  /**
-   * Queries the counted positions of a source, and returns a recorder that starts from them.
-   *
-   * @param check validates an increment and returns its labels
-   * @param callbacks the thread on which blocking calls are rejected
-   * @param open the client's open recorders, to which this one is added
-   */
-  static SourceRecorder open(
-      String source,
-      boolean assignedTimes,
-      Reader reader,
-      Supplier<Recorder> recorder,
-      Function<Increment, Labels> check,
-      CallbackThread callbacks,
-      Set<SourceRecorder> open) {
+  /** Queries the counted positions of a source, and returns a recorder that starts from them. */
+  static SourceRecorder open(String source, boolean assignedTimes, ClientRuntime runtime) {
     checkName("source", source);
-    GetSourcePositionsResponse known = ask(reader, source);
+    GetSourcePositionsResponse known = ask(runtime.reader(), source);
     SourceRecorder opened =
         new SourceRecorder(
             source,
-            reader,
-            recorder.get(),
-            check,
-            callbacks,
-            open,
+            runtime,
             known.getNamespaceUid(),
             assignedTimes && known.getReadsAssignedTimes());
-    open.add(opened);
     opened.updatePositions(known);
     return opened;
   }
@@ -218,7 +189,7 @@ public final class SourceRecorder implements AutoCloseable {
 
   /**
    * Records an increment, fire-and-forget. Blocks while {@code maxBytesInFlight} are
-   * unacknowledged.
+   * unacknowledged, at most until the deadline, regardless of {@code maxBlock}.
    *
    * @param part the part that it was read from: 1-2,048 bytes of UTF-8 without control characters
    * @param position its position in the part: at least 0, and higher than the previous one
@@ -228,7 +199,8 @@ public final class SourceRecorder implements AutoCloseable {
    * @throws IllegalStateException if this recorder or the client is closed
    */
   public void record(String part, long position, Increment increment) {
-    record(part, position, increment, increment.delta());
+    requireRunning();
+    record(part, position, validator.checked(increment));
   }
 
   /** Replaces the section of a part, which determines how its rows are sent. */
@@ -236,9 +208,12 @@ public final class SourceRecorder implements AutoCloseable {
     parts.put(part, section);
   }
 
+  /** Records an increment with another delta, in minor units. */
   void record(String part, long position, Increment increment, long delta) {
-    requireRunning();
-    Labels labels = check.apply(increment);
+    record(part, position, validator.checked(increment).withDelta(delta));
+  }
+
+  private void record(String part, long position, Row row) {
     if (position < 0) {
       Refusals.refuse(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -249,16 +224,7 @@ public final class SourceRecorder implements AutoCloseable {
       checkName("part", part);
       section = parts.computeIfAbsent(part, absent -> section(absent, List.of()));
     }
-    recorder.recordFrom(
-        section,
-        position,
-        increment.metric(),
-        increment.sharedKey(),
-        increment.sharedUser(),
-        delta,
-        TallyringClient.timeOf(increment),
-        increment.sharedEventId(),
-        labels);
+    recorder.recordFrom(section, position, row);
   }
 
   /**
@@ -266,11 +232,10 @@ public final class SourceRecorder implements AutoCloseable {
    * the client's {@code onFailure} listener.
    *
    * @throws TallyringException if an increment missed its deadline, as in {@link #record}
-   * @throws IllegalStateException if called from a client callback, which would deadlock
+   * @throws IllegalStateException if called from a client callback
    */
   public void flush() {
-    callbacks.requireOtherThread("flush");
-    recorder.flush();
+    runtime.flush(recorder);
     requireRunning();
   }
 
@@ -299,15 +264,11 @@ public final class SourceRecorder implements AutoCloseable {
    * Stops accepting increments, and blocks until those in flight are acknowledged or reach their
    * deadline.
    *
-   * @throws IllegalStateException if called from a client callback, which would deadlock
+   * @throws IllegalStateException if called from a client callback
    */
   @Override
   public void close() {
-    callbacks.requireOtherThread("close");
-    if (open.remove(this)) {
-      recorder.close();
-      recorder.detach();
-    }
+    runtime.closeSource(recorder);
   }
 
   private static void checkName(String what, String name) {

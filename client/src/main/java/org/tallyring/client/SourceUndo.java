@@ -1,10 +1,14 @@
 package org.tallyring.client;
 
+import java.math.BigDecimal;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.tallyring.client.recording.MetricCatalog;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.ErrorReason;
@@ -27,6 +31,7 @@ public final class SourceUndo implements AutoCloseable {
   private final Reader reader;
   private final SourceRecorder recorder;
   private final Map<String, UndoneRows> parts = new LinkedHashMap<>();
+  private final Map<String, Integer> scales = new HashMap<>();
   private boolean verified;
 
   SourceUndo(String source, Reader reader, SourceRecorder recorder) {
@@ -54,7 +59,7 @@ public final class SourceUndo implements AutoCloseable {
     }
     parts
         .computeIfAbsent(part, absent -> new UndoneRows(reader.namespace(), reset(part, true)))
-        .add(position, increment);
+        .add(position, increment, minorUnits(increment));
   }
 
   /**
@@ -98,7 +103,20 @@ public final class SourceUndo implements AutoCloseable {
     if (!verified || !parts.containsKey(part)) {
       throw new IllegalStateException("part " + part + " was not checked and verified");
     }
-    recorder.record(part, position, increment, -increment.delta());
+    recorder.record(part, position, increment, -minorUnits(increment));
+  }
+
+  private long minorUnits(Increment increment) {
+    BigDecimal delta = increment.decimalDelta().orElse(null);
+    if (delta == null) {
+      return increment.delta();
+    }
+    int scale =
+        scales.computeIfAbsent(
+            increment.metric(),
+            metric -> org.tallyring.proto.namespace.Namespaces.scale(definition(), metric));
+    return Decimals.minorUnits(delta.toString(), scale)
+        .orElseThrow(() -> MetricCatalog.inexact(increment.metric(), delta, scale));
   }
 
   /**

@@ -5,28 +5,17 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
-import org.tallyring.client.recording.Labels;
 import org.tallyring.client.recording.Recorder;
-import org.tallyring.client.recording.RecordingSettings;
-import org.tallyring.client.topology.TopologyFeed;
-import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.limit.Limits;
-import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.topology.name.EventIdRules;
-import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -34,9 +23,9 @@ import org.tallyring.topology.window.WindowLevel;
  * A connection to a cluster. It records increments in one namespace exactly once, with batching and
  * retries, and reads counts and rankings. Thread-safe.
  *
- * <p>Create one client per process and namespace, and reuse it. It owns connections, two threads,
- * and the producer sessions that make retries idempotent. It can be created before the cluster is
- * up, and reconnects after server restarts.
+ * <p>Create one client per process and namespace, and reuse it. It owns connections, threads, and
+ * the producer sessions that make retries idempotent. It can be created before the cluster is up,
+ * and reconnects after server restarts.
  */
 public final class TallyringClient implements AutoCloseable {
 
@@ -49,46 +38,18 @@ public final class TallyringClient implements AutoCloseable {
   /** Shorter than the usual timeout of a health probe. */
   private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(1);
 
-  private final ShardChannels channels;
-  private final EventLoop loop;
-  private final CallbackThread callbacks;
-  private final TopologyFeed feed;
+  private final ClientRuntime runtime;
   private final Recorder recorder;
   private final Reader reader;
   private final CountRequests requests;
-  private final RecordingSettings settings;
-  private final RandomGenerator random;
+  private final IncrementValidator validator;
 
-  /** The open source recorders. */
-  private final Set<SourceRecorder> sources = ConcurrentHashMap.newKeySet();
-
-  /** The last metric name that passed validation. The data race is benign: every value is valid. */
-  private String validMetric = "";
-
-  private final LabelValidator labelValidator = new LabelValidator();
-
-  /** Creates a client that owns the given channels, loop and callback thread, and closes them. */
-  TallyringClient(
-      Builder builder,
-      ShardChannels channels,
-      EventLoop loop,
-      CallbackThread callbacks,
-      RandomGenerator random) {
-    String namespace = builder.namespace;
-    this.channels = channels;
-    this.loop = loop;
-    this.callbacks = callbacks;
-    feed = new TopologyFeed(builder.servers, channels, loop, random);
-    this.random = random;
-    settings =
-        new RecordingSettings(
-            namespace, builder.deadline, builder.maxBytesInFlight, builder.onFailure);
-    recorder = new Recorder(settings, feed, channels, loop, callbacks, random);
-    reader =
-        new Reader(
-            namespace, builder.servers, builder.deadline, feed, channels, loop, callbacks, random);
-    requests = new CountRequests(namespace);
-    feed.start();
+  private TallyringClient(ClientRuntime runtime) {
+    this.runtime = runtime;
+    recorder = runtime.recorder();
+    reader = runtime.reader();
+    validator = new IncrementValidator(recorder::noteRefused);
+    requests = new CountRequests(reader.namespace());
   }
 
   /** Returns a new builder. */
@@ -97,87 +58,59 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * Adds 1 to a key's count, fire-and-forget. The increment waits a few milliseconds so that
-   * batches fill. The call blocks while {@code maxBytesInFlight} are unacknowledged (backpressure).
-   * A failure after it returns is reported to {@code onFailure}.
+   * Adds 1 to a key's count, fire-and-forget. It never waits for the network, and blocks only while
+   * the buffer is full, for at most {@link Builder#maxBlock}. A failure after it returns is
+   * reported to {@link Builder#onFailure}.
    *
-   * @throws TallyringException if the increment is invalid (BAD_KEY, BAD_NAME), or if the deadline
-   *     passes while the buffer is full (OVERLOADED) or the cluster is unreachable (NOT_READY); the
-   *     increment was not recorded
+   * @throws TallyringException if the increment is invalid (BAD_KEY, BAD_NAME), or if the buffer
+   *     stays full or the thread is interrupted while it is (OVERLOADED); the increment was not
+   *     recorded
    * @throws IllegalStateException if the client is closed
    */
   public void record(String metric, String key) {
-    try {
-      byte[] bytes = Increment.utf8(key);
-      check(metric, bytes);
-      recorder.record(metric, bytes, Recorder.NO_USER, 1, Recorder.UNTIMED, null);
-    } catch (TallyringException rejected) {
-      recorder.noteRefused(rejected.reason());
-      throw rejected;
-    }
+    recorder.record(validator.checked(metric, key));
   }
 
   /**
-   * Records an increment, fire-and-forget, like {@link #record(String, String)}.
+   * As {@link #record(String, String)}, for any increment.
    *
-   * @throws TallyringException as in that method, and if the delta is 0 (BAD_DELTA), the event time
-   *     is outside the years 1 to 9999 (BAD_EVENT_TIME), or the event id is not 1 to 16 bytes
-   *     (BAD_EVENT_ID)
-   * @throws IllegalStateException if the client is closed
+   * @throws TallyringException also if the delta is 0 (BAD_DELTA), the event time is outside the
+   *     years 1 to 9999 (BAD_EVENT_TIME), or the event id is not 1 to 16 bytes (BAD_EVENT_ID)
    */
   public void record(Increment increment) {
-    try {
-      Labels labels = checkedLabels(increment);
-      recorder.record(
-          increment.metric(),
-          increment.sharedKey(),
-          increment.sharedUser(),
-          increment.delta(),
-          timeOf(increment),
-          increment.sharedEventId(),
-          labels);
-    } catch (TallyringException rejected) {
-      recorder.noteRefused(rejected.reason());
-      throw rejected;
-    }
+    recorder.record(validator.checked(increment));
+  }
+
+  /** As {@link #record(String, String)}, but returns false at once if the buffer is full. */
+  public boolean tryRecord(String metric, String key) {
+    return recorder.tryRecord(validator.checked(metric, key));
+  }
+
+  /** As {@link #record(Increment)}, but returns false at once if the buffer is full. */
+  public boolean tryRecord(Increment increment) {
+    return recorder.tryRecord(validator.checked(increment));
   }
 
   /**
-   * Records an increment and returns its outcome as a future. The increment is sent immediately if
-   * no batch is in flight to its shard, and otherwise with the next batch. The call blocks while
-   * {@code maxBytesInFlight} are unacknowledged (backpressure).
+   * As {@link #record(Increment)}, but returns the outcome. The increment is sent immediately if no
+   * batch is in flight to its shard, and otherwise with the next batch.
    *
    * @return a future that completes when the increment is durable and applied, or fails with a
-   *     {@link TallyringException}; its callbacks run one at a time on a client thread
-   * @throws TallyringException as in {@link #record(Increment)}
-   * @throws IllegalStateException if the client is closed
+   *     {@link TallyringException}; its callbacks run on a client thread, which is replaced if one
+   *     blocks
    */
   public CompletableFuture<RecordResult> recordAsync(Increment increment) {
-    try {
-      Labels labels = checkedLabels(increment);
-      return recorder.recordAsync(
-          increment.metric(),
-          increment.sharedKey(),
-          increment.sharedUser(),
-          increment.delta(),
-          timeOf(increment),
-          increment.sharedEventId(),
-          labels);
-    } catch (TallyringException rejected) {
-      recorder.noteRefused(rejected.reason());
-      throw rejected;
-    }
+    return recorder.recordAsync(validator.checked(increment));
   }
 
   /**
    * Blocks until every increment recorded so far is acknowledged or has failed, at the latest until
-   * its deadline.
+   * its deadline, and its callbacks have run. It waits at most 5 seconds for a blocked callback.
    *
-   * @throws IllegalStateException if called from a client callback, which would deadlock
+   * @throws IllegalStateException if called from a client callback
    */
   public void flush() {
-    callbacks.requireOtherThread("flush");
-    recorder.flush();
+    runtime.flush(recorder);
   }
 
   /** The cumulative outcomes of this client's increments. */
@@ -208,18 +141,12 @@ public final class TallyringClient implements AutoCloseable {
    * @throws IllegalStateException if the client is closed
    */
   public ClusterHealth health(Duration limit) {
-    requirePositive("limit", limit);
+    Refusals.requirePositive("limit", limit);
     return HealthCheck.run(reader, limit);
   }
 
-  /** For {@link TallyringMetrics}. */
-  Recorder recorder() {
-    return recorder;
-  }
-
-  /** For {@link TallyringMetrics}. */
-  Reader reader() {
-    return reader;
+  ClientRuntime runtime() {
+    return runtime;
   }
 
   /**
@@ -229,8 +156,13 @@ public final class TallyringClient implements AutoCloseable {
    *     deadline
    */
   public long count(String metric, String key) {
+    return count(metric, key, reader.deadline());
+  }
+
+  /** As {@link #count(String, String)}, with a timeout that replaces the deadline. */
+  public long count(String metric, String key, Duration timeout) {
     return reader
-        .ask(requests.counts(metric, List.of(key), WindowSelection.allTime(), true))
+        .ask(requests.counts(metric, List.of(key), WindowSelection.allTime(), true), timeout)
         .byKey()
         .getOrDefault(key, 0L);
   }
@@ -281,8 +213,10 @@ public final class TallyringClient implements AutoCloseable {
    * @throws TallyringException if an argument is invalid, no server is an aggregator, or no
    *     response arrives before the deadline
    */
+  @SuppressWarnings("deprecation")
   public TopK topK(String metric, WindowSelection window, int k) {
-    return rankings().top(TopKQuery.of(metric, window).k(k));
+    return reader.ask(
+        new RankingRequests(reader.namespace()).top(TopKQuery.of(metric, window).k(k)));
   }
 
   /**
@@ -291,23 +225,42 @@ public final class TallyringClient implements AutoCloseable {
    * @throws TallyringException if it is invalid, or no aggregator responds before the deadline
    */
   public QueryResult query(Query query) {
-    return reader.ask(new QueryCalls(reader.namespace(), query).once());
+    return query(query, reader.deadline());
   }
 
-  /** Delivers a query's result now and whenever it changes, as {@link Rankings#watch} does. */
+  /** As {@link #query(Query)}, with a timeout that replaces the deadline. */
+  public QueryResult query(Query query, Duration timeout) {
+    return reader.ask(new QueryCalls(reader.namespace(), query).once(), timeout);
+  }
+
+  /**
+   * Delivers a query's result now and whenever it changes, also across server restarts. The
+   * listener is called on a client thread, one call at a time; a slow one gets only the latest
+   * result.
+   */
   public QueryWatch watch(Query query, Consumer<QueryResult> listener) {
     return new QueryWatch(
         reader.watch(new QueryCalls(reader.namespace(), query).watch(), listener));
   }
 
-  /** Returns the API for rankings: scores, conditions, ranks, pages, trending and watches. */
+  /**
+   * Returns the earlier API for rankings.
+   *
+   * @deprecated use {@link #query}
+   */
+  @Deprecated(since = "0.4.0")
   public Rankings rankings() {
     return new Rankings(reader);
   }
 
   /** Returns the API for non-blocking reads. */
   public AsyncReads async() {
-    return new AsyncReads(reader);
+    return async(reader.deadline());
+  }
+
+  /** As {@link #async()}, with a timeout for each read that replaces the deadline. */
+  public AsyncReads async(Duration timeout) {
+    return new AsyncReads(reader, timeout);
   }
 
   /** Returns the API for managing namespaces and metrics. */
@@ -324,7 +277,7 @@ public final class TallyringClient implements AutoCloseable {
    * @throws TallyringException if the name is invalid, or no response arrives before the deadline
    */
   public SourceRecorder source(String source) {
-    return source(source, false);
+    return SourceRecorder.open(source, false, runtime);
   }
 
   /**
@@ -332,7 +285,7 @@ public final class TallyringClient implements AutoCloseable {
    * retry has a different time in such a log, so deduplication by event id does not compare times.
    */
   public SourceRecorder sourceWithAssignedTimes(String source) {
-    return source(source, true);
+    return SourceRecorder.open(source, true, runtime);
   }
 
   /**
@@ -344,105 +297,21 @@ public final class TallyringClient implements AutoCloseable {
     return new SourceUndo(source, reader, source(source));
   }
 
-  private SourceRecorder source(String source, boolean assignedTimes) {
-    return SourceRecorder.open(
-        source,
-        assignedTimes,
-        reader,
-        () -> new Recorder(settings, feed, channels, loop, callbacks, random),
-        this::checkedLabels,
-        callbacks,
-        sources);
-  }
-
   /**
    * Stops accepting increments, blocks until those in flight are acknowledged or reach their
    * deadline, and releases all resources. Increments that are still unacknowledged then fail.
    *
-   * @throws IllegalStateException if called from a client callback, which would deadlock
+   * @throws IllegalStateException if called from a client callback
    */
   @Override
   public void close() {
-    callbacks.requireOtherThread("close");
-    reader.stopAccepting();
-    sources.forEach(SourceRecorder::close);
-    recorder.close();
-    reader.close();
-    feed.close();
-    callbacks.close();
-    channels.close();
-    loop.close();
-  }
-
-  private void check(String metric, byte[] key) {
-    // Usually the same string instance as in the previous increment.
-    if (!metric.equals(validMetric)) {
-      Refusals.checkMetric(metric);
-      validMetric = metric;
-    }
-    Refusals.refuse(ErrorReason.ERROR_REASON_BAD_KEY, KeyRules.violation(key, 0, key.length));
-  }
-
-  /** Validates an increment and returns its labels. */
-  private Labels checkedLabels(Increment increment) {
-    check(increment.metric(), increment.sharedKey());
-    byte[] user = increment.sharedUser();
-    if (user.length > 0) {
-      Refusals.refuse(
-          ErrorReason.ERROR_REASON_BAD_USER, KeyRules.violation("user", user, 0, user.length));
-    }
-    checkEventId(increment.sharedEventId());
-    if (increment.delta() == 0) {
-      Refusals.refuse(ErrorReason.ERROR_REASON_BAD_DELTA, "delta: 0 (expected: any other number)");
-    }
-    if (increment.isTimed()) {
-      long time = increment.sharedTime();
-      if (time < WindowLevel.MIN_TIME_MILLIS || time >= WindowLevel.MAX_TIME_MILLIS) {
-        String unit = EpochUnits.mistaken(time);
-        Refusals.refuse(
-            ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
-            "event_time_millis: "
-                + time
-                + (unit == null ? "" : " " + unit)
-                + " (expected: in the years 1 to 9999)");
-      }
-    }
-    return labelValidator.checked(increment.sharedLabels());
-  }
-
-  private static void checkEventId(byte @Nullable [] eventId) {
-    if (eventId != null) {
-      Refusals.refuse(
-          ErrorReason.ERROR_REASON_BAD_EVENT_ID, EventIdRules.violation(eventId.length));
-    }
-  }
-
-  private static void requirePositive(String name, Duration duration) {
-    if (duration.isNegative() || duration.isZero()) {
-      Refusals.refuse(
-          ErrorReason.ERROR_REASON_BAD_PARAMETER, name + ": " + duration + " (expected: positive)");
-    }
-  }
-
-  static long timeOf(Increment increment) {
-    return increment.isTimed() ? increment.sharedTime() : Recorder.UNTIMED;
+    runtime.close();
   }
 
   /** Builds a {@link TallyringClient}. Not thread-safe. */
   public static final class Builder {
 
-    private static final long MIN_BUFFER_BYTES = 64 << 10;
-
-    private List<String> servers = List.of();
-    private String namespace = "default";
-    private Duration deadline = Duration.ofMinutes(2);
-    private long maxBytesInFlight = 32 << 20;
-    private @Nullable Consumer<RecordFailure> onFailure;
-    private boolean useTls;
-    private @Nullable Path authorities;
-    private @Nullable Path certificate;
-    private @Nullable Path key;
-    private @Nullable ShownToken token;
+    private final ClientSettings settings = new ClientSettings();
 
     private Builder() {}
 
@@ -457,10 +326,8 @@ public final class TallyringClient implements AutoCloseable {
 
     /** As {@link #servers(String...)}. */
     public Builder servers(List<String> addresses) {
-      for (String address : addresses) {
-        checkAddress(address);
-      }
-      servers = List.copyOf(addresses);
+      addresses.forEach(ClientSettings::checkAddress);
+      settings.servers = List.copyOf(addresses);
       return this;
     }
 
@@ -468,46 +335,71 @@ public final class TallyringClient implements AutoCloseable {
     public Builder namespace(String namespace) {
       Refusals.refuse(
           ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
-      this.namespace = namespace;
+      settings.namespace = namespace;
       return this;
     }
 
     /**
-     * Sets the timeout, including retries, of each increment and read, and of blocking on a full
-     * buffer. The default is 2 minutes. It is accurate to 10% or 1 second, whichever is less.
+     * Sets the timeout, including retries, of each increment and read. The default is 2 minutes. It
+     * is accurate to 10% or 1 second, whichever is less.
      */
     public Builder deadline(Duration deadline) {
-      requirePositive("deadline", deadline);
-      this.deadline = deadline;
+      Refusals.requirePositive("deadline", deadline);
+      settings.deadline = deadline;
       return this;
     }
 
     /**
      * Sets the size of the buffer for unacknowledged increments: at least 64 KiB. The default is 32
-     * MiB. Recording blocks while the buffer is full (backpressure).
+     * MiB.
      */
     public Builder maxBytesInFlight(long bytes) {
-      if (bytes < MIN_BUFFER_BYTES) {
+      if (bytes < ClientSettings.MIN_BUFFER_BYTES) {
         Refusals.refuse(
             ErrorReason.ERROR_REASON_BAD_PARAMETER,
-            "maxBytesInFlight: " + bytes + " (expected: at least " + MIN_BUFFER_BYTES + ")");
+            "maxBytesInFlight: "
+                + bytes
+                + " (expected: at least "
+                + ClientSettings.MIN_BUFFER_BYTES
+                + ")");
       }
-      maxBytesInFlight = bytes;
+      settings.maxBytesInFlight = bytes;
+      return this;
+    }
+
+    /**
+     * Sets how long recording blocks while the buffer is full (backpressure) before it throws; zero
+     * throws at once. The default is 1 second, or the deadline if that is less. A {@link
+     * SourceRecorder} blocks until the deadline instead.
+     */
+    public Builder maxBlock(Duration maxBlock) {
+      Refusals.requireNotNegative("maxBlock", maxBlock);
+      settings.maxBlock = maxBlock;
+      return this;
+    }
+
+    /**
+     * Sets how long an unclosed client flushes when the JVM exits, before it reports the remaining
+     * increments as failed. The default is 5 seconds.
+     */
+    public Builder exitTimeout(Duration timeout) {
+      Refusals.requireNotNegative("exitTimeout", timeout);
+      settings.exitTimeout = timeout;
       return this;
     }
 
     /**
      * Sets the listener for failed fire-and-forget increments. It is called on a client thread, one
-     * call at a time. By default the client logs a warning for each batch with failures.
+     * call at a time. By default they are logged, rate-limited, to SLF4J or else to standard error.
      */
     public Builder onFailure(Consumer<RecordFailure> listener) {
-      onFailure = listener;
+      settings.onFailure = listener;
       return this;
     }
 
     /** Uses TLS, and verifies servers against the JDK's trust store. */
     public Builder tls() {
-      useTls = true;
+      settings.useTls = true;
       return this;
     }
 
@@ -517,7 +409,7 @@ public final class TallyringClient implements AutoCloseable {
      * @param authorities the CA certificates, in PEM
      */
     public Builder tls(Path authorities) {
-      this.authorities = authorities;
+      settings.authorities = authorities;
       return tls();
     }
 
@@ -528,8 +420,8 @@ public final class TallyringClient implements AutoCloseable {
      * @param key its private key, in PKCS #8
      */
     public Builder certificate(Path certificate, Path key) {
-      this.certificate = certificate;
-      this.key = key;
+      settings.certificate = certificate;
+      settings.key = key;
       return tls();
     }
 
@@ -539,7 +431,7 @@ public final class TallyringClient implements AutoCloseable {
      * @throws TallyringException if the token contains whitespace or other invalid characters
      */
     public Builder token(String token) {
-      this.token = loadSetting(() -> ShownToken.of(token));
+      settings.token = ClientSettings.load(() -> ShownToken.of(token));
       return this;
     }
 
@@ -549,7 +441,7 @@ public final class TallyringClient implements AutoCloseable {
      * @throws TallyringException if the file cannot be read
      */
     public Builder tokenFile(Path file) {
-      token = loadSetting(() -> ShownToken.in(file));
+      settings.token = ClientSettings.load(() -> ShownToken.in(file));
       return this;
     }
 
@@ -559,70 +451,17 @@ public final class TallyringClient implements AutoCloseable {
      * @throws TallyringException if no servers are set, or a file is unreadable or invalid
      */
     public TallyringClient build() {
-      requireServers();
-      Credentials credentials = credentials();
+      settings.requireServers();
+      Credentials credentials = settings.credentials();
       NetworkLoop loop = NetworkLoop.start("tallyring-client");
-      scheduleReload(credentials, loop);
+      ClientSettings.scheduleReload(credentials, loop);
       return build(ShardChannels.on(loop, credentials), loop, new SecureRandom());
-    }
-
-    private Credentials credentials() {
-      return Credentials.of(
-          useTls ? loadSetting(() -> CertificateFiles.open(certificate, key, authorities)) : null,
-          token);
-    }
-
-    /** Reports an invalid file or token as BAD_PARAMETER, like any other setting. */
-    private static <T> T loadSetting(Supplier<T> read) {
-      try {
-        return read.get();
-      } catch (IllegalArgumentException e) {
-        throw TallyringException.definite(
-            ErrorReason.ERROR_REASON_BAD_PARAMETER, String.valueOf(e.getMessage()), e);
-      }
-    }
-
-    private static void scheduleReload(Credentials credentials, EventLoop loop) {
-      if (credentials.isFromFiles()) {
-        loop.schedule(
-            () -> {
-              credentials.readAgain();
-              scheduleReload(credentials, loop);
-            },
-            Credentials.READ_EVERY);
-      }
     }
 
     /** Builds a client with the given transport, clock and random source. */
     TallyringClient build(ShardChannels channels, EventLoop loop, RandomGenerator random) {
-      requireServers();
-      return new TallyringClient(this, channels, loop, new CallbackThread(), random);
-    }
-
-    private void requireServers() {
-      if (servers.isEmpty()) {
-        Refusals.refuse(
-            ErrorReason.ERROR_REASON_BAD_PARAMETER,
-            "servers: none (expected: at least one host:port)");
-      }
-    }
-
-    private static void checkAddress(String address) {
-      int colon = address.lastIndexOf(':');
-      boolean valid = colon > 0 && colon < address.length() - 1 && address.length() - colon <= 6;
-      // gRPC would try to resolve an HTTP URL or a comma-separated list as a host until the
-      // deadline. Its own schemes are valid: dns:///shards:7070.
-      valid = valid && !address.matches("https?://.*|.*[\\s,].*");
-      for (int i = colon + 1; valid && i < address.length(); i++) {
-        valid = address.charAt(i) >= '0' && address.charAt(i) <= '9';
-      }
-      int port = valid ? Integer.parseInt(address.substring(colon + 1)) : 0;
-      valid = port > 0 && port <= 65_535;
-      if (!valid) {
-        Refusals.refuse(
-            ErrorReason.ERROR_REASON_BAD_PARAMETER,
-            "servers: " + address + " (expected: host:port)");
-      }
+      settings.requireServers();
+      return new TallyringClient(new ClientRuntime(settings, channels, loop, random));
     }
   }
 }

@@ -49,7 +49,7 @@ public final class TallyringMetrics implements MeterBinder {
    */
   public TallyringMetrics(TallyringClient client, Iterable<Tag> tags) {
     this.client = client;
-    this.tags = Tags.of("namespace", client.reader().namespace()).and(tags);
+    this.tags = Tags.of("namespace", client.runtime().reader().namespace()).and(tags);
   }
 
   @Override
@@ -64,7 +64,7 @@ public final class TallyringMetrics implements MeterBinder {
         registry,
         "recorded.increments",
         "Increments accepted by the client",
-        each -> each.recorder().recorded());
+        each -> each.runtime().recorder().recorded());
     count(
         registry,
         "applied.increments",
@@ -81,6 +81,7 @@ public final class TallyringMetrics implements MeterBinder {
         "Increments without a definite outcome; each counts once or not at all",
         each -> each.totals().inDoubt());
     client
+        .runtime()
         .recorder()
         .onNewReason(
             (reason, count) ->
@@ -92,7 +93,7 @@ public final class TallyringMetrics implements MeterBinder {
         registry,
         "waiting.increments",
         "Increments accepted but not yet acknowledged",
-        each -> each.recorder().waiting());
+        each -> each.runtime().recorder().waiting());
   }
 
   private void bindTraffic(MeterRegistry registry) {
@@ -101,23 +102,28 @@ public final class TallyringMetrics implements MeterBinder {
         .baseUnit(BaseUnits.BYTES)
         .tags(tags)
         .register(registry);
-    gauge(registry, "streams", "Open record streams to shards", each -> each.recorder().streams());
+    gauge(
+        registry,
+        "streams",
+        "Open record streams to shards",
+        each -> each.runtime().recorder().streams());
     count(
         registry,
         "repeated.batches",
         "Batches retried after a lost connection or during a range move",
-        each -> each.recorder().repeatedBatches());
+        each -> each.runtime().recorder().repeatedBatches());
     Timer durations =
         Timer.builder(PREFIX + "record.duration")
             .description(
                 "Write latency of each batch, from its first increment to its acknowledgement")
             .tags(tags)
             .register(registry);
-    client.recorder().onDuration(nanos -> durations.record(nanos, TimeUnit.NANOSECONDS));
+    client.runtime().recorder().onDuration(nanos -> durations.record(nanos, TimeUnit.NANOSECONDS));
   }
 
   private void bindReads(MeterRegistry registry) {
     client
+        .runtime()
         .reader()
         .onEnd(
             (call, succeeded, nanos) ->

@@ -16,7 +16,10 @@ import org.tallyring.proto.v1.ScoreTerm;
  *     .where("purchases>=2")
  *     .score("0.1*views+1*clicks+10*purchases")
  * }</pre>
+ *
+ * @deprecated use {@link Query} with {@link Query#rankKeys}
  */
+@Deprecated(since = "0.4.0")
 public final class TopKQuery {
 
   private static final int DEFAULT_K = 10;

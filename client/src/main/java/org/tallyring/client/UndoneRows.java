@@ -44,7 +44,7 @@ final class UndoneRows {
   }
 
   /** Adds a row, if its range had reached its position. */
-  void add(long position, Increment increment) {
+  void add(long position, Increment increment, long delta) {
     byte[] key = increment.sharedKey();
     byte[] id = Objects.requireNonNullElse(increment.sharedEventId(), new byte[0]);
     Position at = new Position(table.rangeOf(hash.hash(key)), increment.metric());
@@ -57,7 +57,7 @@ final class UndoneRows {
           RowFingerprint.of(
               position,
               RowFingerprint.ofKey(key, 0, key.length),
-              increment.delta(),
+              delta,
               increment.sharedTime(),
               RowFingerprint.ofLabels(increment.labels()),
               RowFingerprint.ofEventId(id, 0, id.length));

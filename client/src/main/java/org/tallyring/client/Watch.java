@@ -72,7 +72,10 @@ final class Watch<R, A> {
   }
 
   CompletableFuture<Void> ended() {
-    return ended.copy();
+    // The dependents of the returned future must not run on the loop.
+    return ended.isDone()
+        ? ended.copy()
+        : ended.whenCompleteAsync((done, failure) -> {}, callbacks);
   }
 
   void close() {
@@ -119,8 +122,7 @@ final class Watch<R, A> {
         close();
         return;
       }
-      // If a result was already pending, its callback is scheduled and will deliver this one
-      // instead.
+      // If a result was already pending, its callback delivers this one too.
       if (result.isPresent() && newest.getAndSet(result.get()) == null) {
         callbacks.execute(Watch.this::notifyListener);
       }
@@ -138,9 +140,16 @@ final class Watch<R, A> {
   }
 
   private void notifyListener() {
-    A result = newest.getAndSet(null);
-    if (result != null && !ended.isDone()) {
-      listener.accept(result);
+    A result = newest.get();
+    try {
+      if (result != null && !ended.isDone()) {
+        listener.accept(result);
+      }
+    } finally {
+      // The result stays pending during the call, so that calls never overlap.
+      if (!newest.compareAndSet(result, null)) {
+        callbacks.execute(this::notifyListener);
+      }
     }
   }
 

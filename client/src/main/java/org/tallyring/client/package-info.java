@@ -41,11 +41,11 @@
  *       counts exactly once, across retries, failovers and hand-offs.
  *   <li>Increments of a key with one event id count once within the namespace's horizon, even if
  *       different clients record them.
- *   <li>The increments of a key that one thread records are applied in that order.
+ *   <li>The increments of a key and metric that one thread records are applied in that order.
  *   <li>A failure is definite (nothing was recorded), unless {@link
  *       org.tallyring.client.TallyringException#isInDoubt()} is true.
- *   <li>Memory is bounded: recording blocks while {@code maxBytesInFlight} are unacknowledged
- *       (backpressure).
+ *   <li>Recording never waits for the network. Memory is bounded: while {@code maxBytesInFlight}
+ *       are unacknowledged, recording blocks for at most {@code maxBlock} (backpressure).
  * </ul>
  *
  * <h2>Packages</h2>

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@SuppressWarnings("deprecation") // The deprecated API must keep working.
 final class BreakdownQueryTest {
 
   private static final BreakdownQuery VIEWS = BreakdownQuery.of("views", WindowSelection.allTime());

@@ -63,7 +63,8 @@ final class ClientArchitectureTest {
         .and()
         .arePublic()
         .should()
-        .haveNameMatching(".*\\.(Labels|Recorder|RecordingSettings|SourceSection)")
+        .haveNameMatching(
+            ".*\\.(Labels|MetricCatalog|Recorder|RecordingSettings|Row|SourceSection)")
         .check(client);
   }
 

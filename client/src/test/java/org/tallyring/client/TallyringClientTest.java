@@ -34,6 +34,8 @@ import org.tallyring.client.fake.Fault;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.topology.name.EventIdRules;
 import org.tallyring.topology.window.WindowLevel;
 
 /** Tests the public API with real threads and a real clock. */
@@ -111,6 +113,7 @@ final class TallyringClientTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void comparesARankingWithAnEarlierTime() {
     cluster.start();
     try (TallyringClient client =
@@ -196,21 +199,121 @@ final class TallyringClientTest {
   @Test
   void waitsForAClusterThatStartsLater() {
     try (TallyringClient client = connect(seededWith(1))) {
-      CompletableFuture<Void> caller =
-          CompletableFuture.runAsync(() -> client.record("clicks", "a"));
+      client.record("clicks", "a");
+      CompletableFuture<RecordResult> awaited =
+          client.recordAsync(Increment.builder("revenue", "a").delta(new BigDecimal("20")).build());
+      assertThat(client.tryRecord(Increment.builder("clicks", "a").delta(3).build())).isTrue();
       cluster.start();
-      caller.join();
       client.flush();
 
-      assertThat(cluster.rows()).hasSize(1);
+      assertThat(awaited).isCompletedWithValue(RecordResult.APPLIED);
+      assertThat(cluster.rows()).extracting(FakeLedger.Row::delta).containsExactly(1L, 2000L, 3L);
     }
   }
 
   @Test
   void withoutAClusterRecordingFailsDefinitelyAtTheDeadline() {
     try (TallyringClient client = connect(seededWith(1).deadline(Duration.ofMillis(100)))) {
-      assertRefused(() -> client.record("clicks", "a"), ErrorReason.ERROR_REASON_NOT_READY);
+      assertThatThrownBy(client.recordAsync(Increment.of("clicks", "a"))::join)
+          .cause()
+          .isInstanceOfSatisfying(
+              TallyringException.class,
+              failure ->
+                  assertThat(failure.reason()).isEqualTo(ErrorReason.ERROR_REASON_NOT_READY));
+      assertThat(client.totals()).isEqualTo(new RecordTotals(0, 0, 1, 0));
     }
+  }
+
+  @Test
+  void aFullBufferRejectsIncrementsAndTheExitReportsThoseInIt() {
+    ConcurrentLinkedQueue<RecordFailure> failures = new ConcurrentLinkedQueue<>();
+    try (TallyringClient client =
+        connect(
+            seededWith(0)
+                .maxBytesInFlight(64 << 10)
+                .maxBlock(Duration.ZERO)
+                .exitTimeout(Duration.ZERO)
+                .onFailure(failures::add))) {
+      int accepted = 0;
+      while (client.tryRecord("clicks", "a")) {
+        accepted++;
+      }
+      assertRefused(() -> client.record("clicks", "a"), ErrorReason.ERROR_REASON_OVERLOADED);
+
+      client.runtime().flushAtExit();
+      client.flush();
+
+      assertThat(failures).hasSize(accepted).allMatch(failure -> !failure.cause().isInDoubt());
+    }
+  }
+
+  @Test
+  void theExitFlushesAndLeavesTheClientOpen() {
+    cluster.start();
+    try (TallyringClient client = connect(seededWith(0).exitTimeout(Duration.ofMinutes(1)))) {
+      client.record("clicks", "a");
+      client.runtime().flushAtExit();
+      assertThat(cluster.rows()).hasSize(1);
+      client.record("clicks", "b");
+    }
+    assertThat(cluster.rows()).hasSize(2);
+  }
+
+  @Test
+  void aSourceBlocksOnAFullBufferRegardlessOfMaxBlock() {
+    cluster.start();
+    cluster.delays(() -> Duration.ofMillis(20));
+    try (TallyringClient client =
+            connect(seededWith(0).maxBytesInFlight(64 << 10).maxBlock(Duration.ZERO));
+        SourceRecorder source = client.source("orders")) {
+      for (int position = 0; position < 300; position++) {
+        source.record("0", position, Increment.of("clicks", "k".repeat(1000)));
+      }
+      source.flush();
+      assertThat(source.totals()).isEqualTo(new RecordTotals(300, 0, 0, 0));
+    }
+  }
+
+  @Test
+  void aReadCanHaveItsOwnTimeout() {
+    Duration timeout = Duration.ofMillis(30);
+    try (TallyringClient client = connect(seededWith(0).deadline(Duration.ofDays(1)))) {
+      assertRefused(() -> client.count("clicks", "a", timeout), ErrorReason.ERROR_REASON_DEADLINE);
+      assertRefused(
+          () -> client.query(Query.of("clicks"), timeout), ErrorReason.ERROR_REASON_DEADLINE);
+      assertThatThrownBy(client.async(timeout).query(Query.of("clicks"))::join)
+          .hasCauseInstanceOf(TallyringException.class);
+      assertRefused(
+          () -> client.count("clicks", "a", Duration.ZERO), ErrorReason.ERROR_REASON_BAD_PARAMETER);
+    }
+  }
+
+  @Test
+  void aStringEventIdFollowsTheRulesOfRest() {
+    for (String id :
+        List.of("order-2026-12-26-000123", "short", "0x01ff", new UUID(1, 2).toString())) {
+      assertThat(Increment.builder("clicks", "a").eventId(id).build().eventId())
+          .isEqualTo(EventIdRules.parse(id));
+    }
+    for (String id : List.of("", "0xZZ", "x".repeat(129))) {
+      assertRefused(
+          () -> Increment.builder("clicks", "a").eventId(id),
+          ErrorReason.ERROR_REASON_BAD_EVENT_ID);
+    }
+  }
+
+  @Test
+  void resultsHaveDecimalCounts() {
+    QueryResponse.Builder response = QueryResponse.newBuilder();
+    response.getLabelBuilder().setScale(2).addIncludedScales(1);
+    response.getTotalBuilder().addRowsBuilder().setCount(3998).addIncluded(15);
+    QueryResult result = new QueryResult(response.build(), List.of("weight"));
+
+    assertThat(result.rows().get(0).decimalCount()).isEqualTo("39.98");
+    assertThat(result.rows().get(0).decimalIncluded())
+        .isEqualTo(Map.of("weight", new BigDecimal("1.5")));
+    assertThat(new Counts(result.label(), Map.of("a", 20L)).decimalsByKey())
+        .isEqualTo(Map.of("a", new BigDecimal("0.20")));
   }
 
   @Test
@@ -409,7 +512,8 @@ final class TallyringClientTest {
             .deadline(Duration.ofSeconds(1))
             .build()) {
       assertThatThrownBy(() -> client.count("clicks", "a")).hasMessageContaining(refused);
-      assertThatThrownBy(() -> client.record("clicks", "a")).hasMessageContaining(refused);
+      assertThatThrownBy(client.recordAsync(Increment.of("clicks", "a"))::join)
+          .hasMessageContaining(refused);
       assertThat(client.health().reason()).contains(refused);
     }
   }

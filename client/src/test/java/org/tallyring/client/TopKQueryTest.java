@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+@SuppressWarnings("deprecation") // The deprecated API must keep working.
 final class TopKQueryTest {
 
   private static final TopKQuery GERMAN =

@@ -96,6 +96,7 @@ final class HistoryIT {
     return ReplayTotals.of(outcome);
   }
 
+  @SuppressWarnings("deprecation")
   private void assertCounts(Standalone cluster, String namespace) {
     try (TallyringClient client =
         TallyringClient.builder().servers(cluster.address()).namespace(namespace).build()) {

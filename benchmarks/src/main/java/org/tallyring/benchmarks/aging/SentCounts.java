@@ -80,6 +80,7 @@ final class SentCounts {
    *
    * @return the differences
    */
+  @SuppressWarnings("deprecation")
   List<String> compare(TallyringClient client) {
     List<String> differences = new ArrayList<>();
     compareKeys(client, WindowSelection.allTime(), allTime, differences);

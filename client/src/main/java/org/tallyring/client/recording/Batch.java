@@ -1,6 +1,7 @@
 package org.tallyring.client.recording;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.RecordResult;
 
@@ -76,5 +77,13 @@ final class Batch {
     pendingOn = null;
     rejection = null;
     inDoubt = false;
+  }
+
+  /** The value of {@code age_millis} for an attempt; 0 if it does not apply or is negligible. */
+  long ageMillis(long now) {
+    long age = now - startedAt;
+    return columns.isTimed() || age < RecordingSettings.TIME_PRECISION.toNanos()
+        ? 0
+        : Math.min(TimeUnit.NANOSECONDS.toMillis(age), Integer.MAX_VALUE);
   }
 }

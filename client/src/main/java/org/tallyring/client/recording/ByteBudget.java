@@ -1,7 +1,11 @@
 package org.tallyring.client.recording;
 
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
 import org.tallyring.client.TallyringException;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -10,29 +14,25 @@ import org.tallyring.proto.v1.ErrorReason;
  * Thread-safe.
  *
  * <p>The fast path is one atomic addition. The counter may briefly exceed the limit until a failed
- * attempt is rolled back, but the acquired bytes never do.
+ * attempt is rolled back, but acquiring never takes it beyond the limit.
  */
 final class ByteBudget {
 
   private final long limit;
-  private final LongSupplier nanoTime;
-  private final long timeoutNanos;
+  private final Duration maxBlock;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition released = lock.newCondition();
   private final AtomicLong used = new AtomicLong();
-  private volatile int waiting;
+  private final AtomicInteger waiting = new AtomicInteger();
   private volatile boolean closed;
 
-  /**
-   * @param limit the maximum number of bytes
-   * @param timeoutNanos how long a caller blocks, measured by {@code nanoTime}
-   */
-  ByteBudget(long limit, long timeoutNanos, LongSupplier nanoTime) {
+  ByteBudget(long limit, Duration maxBlock) {
     this.limit = limit;
-    this.timeoutNanos = timeoutNanos;
-    this.nanoTime = nanoTime;
+    this.maxBlock = maxBlock;
   }
 
   /**
-   * Acquires bytes, blocking until they are available.
+   * Acquires bytes, blocking for at most {@code maxBlock}.
    *
    * @throws TallyringException with OVERLOADED on a timeout or an interrupt
    * @throws IllegalStateException if the budget is closed
@@ -43,18 +43,25 @@ final class ByteBudget {
     }
   }
 
+  /** Acquires bytes if they are available. */
+  boolean tryAcquire(int bytes) {
+    if (used.addAndGet(bytes) <= limit) {
+      return true;
+    }
+    used.addAndGet(-bytes);
+    return false;
+  }
+
+  /** Accounts for memory that is already allocated, even beyond the limit. */
+  void charge(int bytes) {
+    used.addAndGet(bytes);
+  }
+
   void release(long bytes) {
     used.addAndGet(-bytes);
     // A caller increments waiting before its last check of the counter, so either it sees this
     // release or this check sees the caller.
-    if (waiting > 0) {
-      wake();
-    }
-  }
-
-  /** Wakes blocked callers to check their timeouts. They have no timer of their own. */
-  void tick() {
-    if (waiting > 0) {
+    if (waiting.get() > 0) {
       wake();
     }
   }
@@ -71,36 +78,34 @@ final class ByteBudget {
 
   /** The number of blocked callers. */
   int waiting() {
-    return waiting;
+    return waiting.get();
   }
 
-  private boolean tryAcquire(int bytes) {
-    if (used.addAndGet(bytes) <= limit) {
-      return true;
+  private void wake() {
+    lock.lock();
+    try {
+      released.signalAll();
+    } finally {
+      lock.unlock();
     }
-    used.addAndGet(-bytes);
-    return false;
   }
 
-  private synchronized void wake() {
-    notifyAll();
-  }
-
-  private synchronized void await(int bytes) {
-    long begin = nanoTime.getAsLong();
-    waiting++;
+  private void await(int bytes) {
+    long remaining = TimeUnit.NANOSECONDS.convert(maxBlock);
+    lock.lock();
+    waiting.incrementAndGet();
     try {
       while (!closed && !tryAcquire(bytes)) {
-        if (nanoTime.getAsLong() - begin >= timeoutNanos) {
+        if (remaining <= 0) {
           throw TallyringException.definite(
               ErrorReason.ERROR_REASON_OVERLOADED,
-              "maxBytesInFlight: "
+              "the buffer of "
                   + limit
-                  + " bytes are in flight (expected: room for "
-                  + bytes
-                  + " more before the deadline)");
+                  + " bytes had no room within "
+                  + maxBlock
+                  + ". Check the cluster, or raise maxBytesInFlight or maxBlock");
         }
-        wait();
+        remaining = released.awaitNanos(remaining);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
@@ -109,7 +114,8 @@ final class ByteBudget {
           "interrupted while waiting for room in maxBytesInFlight",
           interrupted);
     } finally {
-      waiting--;
+      waiting.decrementAndGet();
+      lock.unlock();
     }
     if (closed) {
       throw new IllegalStateException("client: closed (expected: open)");

@@ -20,9 +20,6 @@ import org.tallyring.proto.v1.RecordBatch;
  */
 final class Columns {
 
-  /** Sentinel for a missing event time. It is outside the valid years. */
-  static final long UNTIMED = Long.MIN_VALUE;
-
   /** At least twice the longest event id, so that doubling always makes room for one. */
   private static final int INITIAL_EVENT_ID_BYTES = 256;
 
@@ -123,7 +120,7 @@ final class Columns {
   /**
    * Adds a row.
    *
-   * @param time {@link #UNTIMED} if and only if the rows have no event times
+   * @param time {@link Row#UNTIMED} if and only if the rows have no event times
    * @param eventId null for none
    */
   void append(
@@ -264,10 +261,16 @@ final class Columns {
   /**
    * Serializes the rows as a {@link RecordBatch}.
    *
+   * @param ageMillis how long ago the rows without an event time were recorded; 0 to omit it
    * @param compact whether all shards support shared keys and label dictionaries
    */
   ByteString encode(
-      String namespace, int rangeId, long sequence, boolean rejectionIsFinal, boolean compact) {
+      String namespace,
+      int rangeId,
+      long sequence,
+      boolean rejectionIsFinal,
+      long ageMillis,
+      boolean compact) {
     LabelDictionary dictionary = compact && labels != null ? labels.dictionary() : null;
     // Keys are shared only together with a dictionary: a shard without support for both would read
     // a shared key as an empty one.
@@ -278,6 +281,7 @@ final class Columns {
           batch.uint64(RecordBatch.RANGE_ID_FIELD_NUMBER, rangeId);
           batch.uint64(RecordBatch.SEQUENCE_FIELD_NUMBER, sequence);
           batch.uint64(RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER, rejectionIsFinal ? 1 : 0);
+          batch.uint64(RecordBatch.AGE_MILLIS_FIELD_NUMBER, ageMillis);
           for (String metric : metrics) {
             batch.element(RecordBatch.METRICS_FIELD_NUMBER, metric);
           }
@@ -367,20 +371,12 @@ final class Columns {
     int userOffset = 0;
     int idOffset = 0;
     for (int i = 0; i < rows; i++) {
-      Increment.Builder increment =
-          Increment.builder(metric(i), keys.get(i))
-              .user(Arrays.copyOfRange(users, userOffset, userOffset + userLength(i)))
-              .delta(delta(i));
-      if (timed) {
-        increment.eventTimeMillis(times[i]);
-      }
+      byte[] user = Arrays.copyOfRange(users, userOffset, userOffset + userLength(i));
       byte[] eventId = eventId(i, idOffset);
-      if (eventId != null) {
-        increment.eventId(eventId);
-        idOffset += eventId.length;
-      }
-      labels(i).toMap().forEach(increment::label);
-      increments.add(increment.build());
+      increments.add(
+          new Row(metric(i), keys.get(i), user, delta(i), null, time(i), eventId, labels(i))
+              .toIncrement());
+      idOffset += eventId == null ? 0 : eventId.length;
       userOffset += userLength(i);
     }
     return increments;
@@ -405,6 +401,6 @@ final class Columns {
   }
 
   private long time(int row) {
-    return timed ? times[row] : UNTIMED;
+    return timed ? times[row] : Row.UNTIMED;
   }
 }

@@ -27,6 +27,9 @@ final class Intake {
     REPEATED
   }
 
+  /** Sentinel for the time of a row that is being recorded now. It saves reading the clock. */
+  static final long NOW = Long.MIN_VALUE;
+
   /** The maximum number of increments in one row. */
   private static final int MAX_REPEATS = 1_000_000;
 
@@ -41,8 +44,11 @@ final class Intake {
   private long bytes;
   private long startedAt;
 
-  /** The total number of increments in sealed batches. */
-  private long sealedIncrements;
+  /** Whether the open batch was started by a row from the {@link Backlog}. */
+  private boolean backdated;
+
+  /** The number of increments added so far, except those from the backlog. */
+  private long increments;
 
   /** The size of the previous batch, which presizes the next one. */
   private int lastRows;
@@ -65,58 +71,63 @@ final class Intake {
   /**
    * Adds an increment. A fire-and-forget increment may be merged into an identical row.
    *
-   * @param labels {@link Labels#NONE} for none
    * @param rowBytes the row's share of the byte budget
    * @param location its source position; null if it is not from a source
+   * @param recordedAt when a row from the backlog was recorded; otherwise {@link #NOW}
    * @throws IllegalStateException if the intake is closed; the increment was not added
    */
   synchronized AppendResult append(
-      String metric,
-      byte[] key,
+      Row row,
       long keyHash,
-      byte[] user,
-      long delta,
-      long time,
-      byte @Nullable [] eventId,
-      Labels labels,
       int rowBytes,
       @Nullable SourceLocation location,
-      @Nullable CompletableFuture<RecordResult> future) {
+      @Nullable CompletableFuture<RecordResult> future,
+      long recordedAt) {
     if (closed) {
       throw new IllegalStateException("client: closed (expected: open)");
     }
-    boolean timed = time != Columns.UNTIMED;
+    if (recordedAt == NOW) {
+      increments++;
+    }
+    boolean timed = row.time() != Row.UNTIMED;
     Columns open = columns;
-    if (open != null && (open.isTimed() != timed || !open.canAppend(location))) {
+    if (open != null
+        && (open.isTimed() != timed || !open.canAppend(location) || !fitsAge(recordedAt))) {
       seal();
       open = null;
     }
     // A hot key has one row per label set, so the labels are part of the hash.
-    long rowHash = keyHash + labels.hashCode() * HASH_SPREAD;
+    long rowHash = keyHash + row.labels().hashCode() * HASH_SPREAD;
     // A metric with a minimum rejects a merged row whole, and the client does not know which have
     // one.
     boolean canMerge =
-        delta > 0 && future == null && eventId == null && user.length == 0 && location == null;
-    if (canMerge && open != null && repeat(open, metric, key, rowHash, delta, time, labels)) {
+        row.delta() > 0
+            && future == null
+            && row.eventId() == null
+            && row.user().length == 0
+            && location == null;
+    if (canMerge && open != null && repeat(open, row, rowHash)) {
       return AppendResult.REPEATED;
     }
     boolean startsBatch = open == null;
     if (open == null) {
       open = new Columns(timed, lastRows, lastRowBytes);
       columns = open;
-      startedAt = nanoTime.getAsLong();
+      backdated = recordedAt != NOW;
+      startedAt = backdated ? recordedAt : nanoTime.getAsLong();
     }
     if (canMerge) {
       index.add(rowHash, open.rows());
     }
-    int keyRow = labels.isEmpty() ? RowIndex.NONE : rowOfKey(open, key, keyHash);
+    int keyRow = row.labels().isEmpty() ? RowIndex.NONE : rowOfKey(open, row.key(), keyHash);
     if (keyRow == RowIndex.NONE) {
-      open.append(metric, key, 0, key.length, delta, time, eventId);
+      open.append(
+          row.metric(), row.key(), 0, row.key().length, row.delta(), row.time(), row.eventId());
     } else {
-      open.appendWithSharedKey(keyRow, metric, delta, time, eventId);
+      open.appendWithSharedKey(keyRow, row.metric(), row.delta(), row.time(), row.eventId());
     }
-    open.setUser(user, 0, user.length);
-    open.setLabels(labels);
+    open.setUser(row.user(), 0, row.user().length);
+    open.setLabels(row.labels());
     if (location != null) {
       open.setLocation(location);
     }
@@ -137,6 +148,13 @@ final class Intake {
     return startsBatch ? AppendResult.FIRST : AppendResult.ADDED;
   }
 
+  /** Whether the open batch has the age of a row. For current rows, the linger timer ensures it. */
+  private boolean fitsAge(long recordedAt) {
+    return recordedAt == NOW
+        ? !backdated
+        : backdated && recordedAt - startedAt < RecordingSettings.TIME_PRECISION.toNanos();
+  }
+
   /**
    * Finds the row that stores a key, so that a new row can share it; otherwise indexes the new row.
    * Used only for rows with labels, because a hot key has one row per label set.
@@ -149,16 +167,17 @@ final class Intake {
     return row;
   }
 
-  private boolean repeat(
-      Columns open, String metric, byte[] key, long rowHash, long delta, long time, Labels labels) {
-    int row =
+  private boolean repeat(Columns open, Row row, long rowHash) {
+    int same =
         index.find(
             rowHash,
-            each -> open.isRow(each, metric, key, delta, time) && open.hasLabels(each, labels));
-    if (row == RowIndex.NONE) {
+            each ->
+                open.isRow(each, row.metric(), row.key(), row.delta(), row.time())
+                    && open.hasLabels(each, row.labels()));
+    if (same == RowIndex.NONE) {
       return false;
     }
-    if (open.repeat(row) == MAX_REPEATS) {
+    if (open.repeat(same) == MAX_REPEATS) {
       seal();
     }
     return true;
@@ -171,7 +190,7 @@ final class Intake {
       return;
     }
     sealed.accept(new Batch(full, futures, bytes, startedAt));
-    sealedIncrements += full.increments();
+
     lastRows = full.rows();
     lastRowBytes = full.rowBytes();
     index.clear();
@@ -188,6 +207,21 @@ final class Intake {
     }
   }
 
+  /**
+   * As {@link #sealIfStartedBy}, but only for rows without an event time.
+   *
+   * @param overhead the bytes that the batch then holds in the budget, in addition to its rows
+   * @return whether a batch was sealed
+   */
+  synchronized boolean sealUntimedIfStartedBy(long time, int overhead) {
+    if (columns == null || columns.isTimed() || startedAt - time > 0) {
+      return false;
+    }
+    bytes += overhead;
+    seal();
+    return true;
+  }
+
   /** Whether a batch is open. */
   synchronized boolean isBuilding() {
     return columns != null;
@@ -198,9 +232,8 @@ final class Intake {
     return awaited;
   }
 
-  /** The total number of increments added so far. */
   synchronized long increments() {
-    return columns == null ? sealedIncrements : sealedIncrements + columns.increments();
+    return increments;
   }
 
   /** Seals the open batch and rejects further increments. */

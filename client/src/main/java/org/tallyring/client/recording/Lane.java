@@ -170,7 +170,12 @@ final class Lane {
             .setSessionId(batches.session())
             .setBatch(
                 batch.columns.encode(
-                    settings.namespace(), rangeId, batch.sequence, rejectionIsFinal, compact))
+                    settings.namespace(),
+                    rangeId,
+                    batch.sequence,
+                    rejectionIsFinal,
+                    batch.ageMillis(batch.pendingSince),
+                    compact))
             .build());
   }
 
@@ -393,13 +398,13 @@ final class Lane {
   }
 
   /**
-   * Checks deadlines and response timeouts.
+   * Checks the response timeout and the age of the session.
    *
    * @return whether the lane has been stuck for so long that the topology may be stale
    */
   boolean tick() {
     long now = loop.nanoTime();
-    expire(now - settings.deadline().toNanos(), "within " + settings.deadline());
+
     abandonSessionIfStale(now);
     ShardStream open = stream;
     if (open != null) {

@@ -1,14 +1,12 @@
 package org.tallyring.client.recording;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -20,33 +18,14 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Records the increments of one namespace by routing them to one {@link Lane} per range.
- * Thread-safe.
- *
- * <p>A batch is sealed when it is full or has lingered. If a caller awaits one of its results, it
- * is also sealed as soon as no request to its shard is in flight and earlier results are delivered.
- * A lone caller therefore waits for no timer, and concurrent callers share the batches that collect
- * during a round trip.
- *
- * <p>The caller must have validated the rows.
+ * Records the increments of one namespace. A row acquires its share of the {@link ByteBudget}, and
+ * enters the {@link Lanes}, directly or through the {@link Backlog}. Only a full budget blocks the
+ * caller. Thread-safe.
  */
 public final class Recorder implements AutoCloseable {
-
-  /** Sentinel for a missing event time. The accepting shard then uses its own clock. */
-  public static final long UNTIMED = Columns.UNTIMED;
-
-  /** Sentinel for a missing user. */
-  public static final byte[] NO_USER = {};
-
-  /**
-   * The estimated overhead of a row: the fixed-size columns and its share of spare array capacity.
-   */
-  private static final int ROW_BYTES = 32;
 
   /** The estimated size of a future and its callbacks. */
   private static final int FUTURE_BYTES = 96;
@@ -54,34 +33,28 @@ public final class Recorder implements AutoCloseable {
   private final RecordingSettings settings;
   private final TopologyFeed feed;
   private final EventLoop loop;
-  private final RandomGenerator random;
   private final ByteBudget budget;
   private final RecordingCounts counts = new RecordingCounts();
   private final Results results;
-  private final ShardStreams streams;
-  private final ThreadLocal<KeyHash> hash;
+  private final Backlog backlog;
+  private final Function<RangeTable, Lanes> newLanes;
   private final Consumer<ClusterTopology> listener = this::topologyChanged;
-
-  private final AtomicBoolean lingering = new AtomicBoolean();
-  private final AtomicBoolean sealingAwaited = new AtomicBoolean();
   private final AtomicBoolean closing = new AtomicBoolean();
-  private final CompletableFuture<Ring> firstRing = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private volatile @Nullable Ring ring;
-  private boolean closed;
 
-  /** The lanes, indexed by range. They are created from the first topology snapshot. */
-  private record Ring(RangeTable ranges, List<Lane> lanes) {}
+  /** Null until the first topology snapshot gives the number of ranges. */
+  private volatile @Nullable Lanes lanes;
 
   /**
    * Creates a recorder that listens to the feed. The caller starts and closes the feed.
    *
-   * @param callbacks runs future callbacks and the failure listener, one task at a time
+   * @param callbacks completes futures
    * @param random generates the 16-byte session ids, which must never collide
    */
   public Recorder(
       RecordingSettings settings,
       TopologyFeed feed,
+      MetricCatalog catalog,
       ShardChannels channels,
       EventLoop loop,
       Executor callbacks,
@@ -89,45 +62,43 @@ public final class Recorder implements AutoCloseable {
     this.settings = settings;
     this.feed = feed;
     this.loop = loop;
-    this.random = random;
-    budget =
-        new ByteBudget(settings.maxBytesInFlight(), settings.deadline().toNanos(), loop::nanoTime);
-    results = new Results(callbacks, budget, settings.onFailure(), counts, this::delivered);
-    streams = new ShardStreams(channels, loop, new Dispatch());
-    hash = ThreadLocal.withInitial(() -> new KeyHash(settings.namespace()));
+    budget = new ByteBudget(settings.maxBytesInFlight(), settings.maxBlock());
+    results =
+        new Results(
+            callbacks,
+            budget,
+            settings.onFailure(),
+            counts,
+            () -> withLanes(Lanes::delivered),
+            catalog::refreshInBackground);
+    backlog = new Backlog(catalog, results, loop, () -> lanes);
+    newLanes =
+        ranges ->
+            new Lanes(ranges, settings, feed, channels, loop, budget, results, counts, random);
     feed.addListener(listener);
+    loop.schedule(this::tick, settings.tick());
   }
 
   /**
-   * Records an increment, fire-and-forget. Failures go to the failure listener. Blocks while the
-   * buffer is full.
+   * Records an increment, fire-and-forget. Failures go to the failure listener.
    *
-   * @param user {@link #NO_USER} for none
-   * @param time event time in milliseconds since 1970-01-01T00:00:00Z, or {@link #UNTIMED}
-   * @param eventId null for none
-   * @throws TallyringException if the buffer stays full, or the cluster unreachable, until the
-   *     deadline
+   * @throws TallyringException if the buffer stays full for {@code maxBlock}
    * @throws IllegalStateException if the recorder is closed
    */
-  public void record(
-      String metric, byte[] key, byte[] user, long delta, long time, byte @Nullable [] eventId) {
-    append(metric, key, user, delta, time, eventId, Labels.NONE, null, null);
+  public void record(Row row) {
+    append(row, null, null, true);
   }
 
-  /**
-   * As {@link #record(String, byte[], byte[], long, long, byte[])}, with labels.
-   *
-   * @param labels {@link Labels#NONE} for none
-   */
-  public void record(
-      String metric,
-      byte[] key,
-      byte[] user,
-      long delta,
-      long time,
-      byte @Nullable [] eventId,
-      Labels labels) {
-    append(metric, key, user, delta, time, eventId, labels, null, null);
+  /** As {@link #record}, but returns false at once if the buffer is full. */
+  public boolean tryRecord(Row row) {
+    return append(row, null, null, false);
+  }
+
+  /** As {@link #record}, but returns the outcome as a future. */
+  public CompletableFuture<RecordResult> recordAsync(Row row) {
+    CompletableFuture<RecordResult> future = new CompletableFuture<>();
+    append(row, null, future, true);
+    return future;
   }
 
   /**
@@ -139,19 +110,8 @@ public final class Recorder implements AutoCloseable {
    * @param position its position in the part
    * @throws TallyringException as in {@link #record}, and after such a failure
    */
-  public void recordFrom(
-      SourceSection part,
-      long position,
-      String metric,
-      byte[] key,
-      byte[] user,
-      long delta,
-      long time,
-      byte @Nullable [] eventId,
-      Labels labels) {
-    requireRunning();
-    append(
-        metric, key, user, delta, time, eventId, labels, new SourceLocation(part, position), null);
+  public void recordFrom(SourceSection part, long position, Row row) {
+    append(row, new SourceLocation(part, position), null, true);
   }
 
   /** The failure that stopped recording from a source; null if there is none. */
@@ -159,209 +119,88 @@ public final class Recorder implements AutoCloseable {
     return results.broken();
   }
 
-  private void requireRunning() {
-    TallyringException broken = broken();
+  private boolean append(
+      Row row,
+      @Nullable SourceLocation location,
+      @Nullable CompletableFuture<RecordResult> future,
+      boolean mayBlock) {
+    if (closing.get()) {
+      throw new IllegalStateException("client: closed (expected: open)");
+    }
+    Lanes open = lanes;
+    Row resolved = open == null ? null : backlog.bypass(row, location);
+    // After the choice of the path, so that a row cannot bypass one that failed in the backlog.
+    TallyringException broken = location == null ? null : broken();
     if (broken != null) {
       throw broken;
     }
-  }
-
-  /** As {@link #record}, but returns the outcome as a future. */
-  public CompletableFuture<RecordResult> recordAsync(
-      String metric,
-      byte[] key,
-      byte[] user,
-      long delta,
-      long time,
-      byte @Nullable [] eventId,
-      Labels labels) {
-    CompletableFuture<RecordResult> future = new CompletableFuture<>();
-    append(metric, key, user, delta, time, eventId, labels, null, future);
-    return future;
-  }
-
-  private void append(
-      String metric,
-      byte[] key,
-      byte[] user,
-      long delta,
-      long time,
-      byte @Nullable [] eventId,
-      Labels labels,
-      @Nullable SourceLocation location,
-      @Nullable CompletableFuture<RecordResult> future) {
-    Ring to = ring;
-    if (to == null) {
-      to = awaitRing();
-    }
-    long keyHash = hash.get().hash(key);
-    int range = to.ranges.rangeOf(keyHash);
-    if (location != null && location.isCountedIn(range, metric)) {
-      results.countSkippedDuplicate();
-      return;
-    }
     int bytes =
-        key.length
-            + user.length
-            + (eventId == null ? 0 : eventId.length)
-            + labels.bytes()
-            + (future == null ? ROW_BYTES : ROW_BYTES + FUTURE_BYTES);
-    budget.acquire(bytes);
-    Lane lane = to.lanes.get(range);
-    Intake.AppendResult outcome;
+        row.bytes()
+            + (future == null ? 0 : FUTURE_BYTES)
+            + (resolved == null ? Backlog.ENTRY_BYTES : 0);
+    if (mayBlock) {
+      acquire(bytes);
+    } else if (!budget.tryAcquire(bytes)) {
+      noteRefused(ErrorReason.ERROR_REASON_OVERLOADED);
+      return false;
+    }
     try {
-      outcome =
-          lane.intake()
-              .append(
-                  metric, key, keyHash, user, delta, time, eventId, labels, bytes, location,
-                  future);
+      if (open == null || resolved == null) {
+        backlog.add(row, bytes, location, future);
+      } else {
+        open.append(resolved, bytes, location, future, Intake.NOW);
+      }
     } catch (IllegalStateException closed) {
       budget.release(bytes);
       throw closed;
     }
-    switch (outcome) {
-      case FIRST -> armLinger();
-      case FIRST_AWAITED -> awaited(lane);
-      case REPEATED -> budget.release(bytes);
-      case ADDED -> {}
-    }
+    return true;
   }
 
-  /**
-   * Blocks until the first topology snapshot arrives, because the number of ranges is unknown
-   * before.
-   */
-  private Ring awaitRing() {
-    CompletableFuture<Ring> arrival = firstRing.copy();
-    loop.schedule(
-        () -> {
-          String trouble = feed.trouble();
-          arrival.completeExceptionally(
-              TallyringException.definite(
-                  ErrorReason.ERROR_REASON_NOT_READY,
-                  "no server returned the topology within "
-                      + settings.deadline()
-                      + (trouble == null ? "" : "; " + trouble)
-                      + ". Check that servers has the address of a live shard or aggregator"));
-        },
-        settings.deadline());
+  private void acquire(int bytes) {
     try {
-      return arrival.join();
-    } catch (CompletionException failure) {
-      if (failure.getCause() instanceof TallyringException timeout) {
-        throw timeout;
-      }
-      throw new IllegalStateException("client: closed (expected: open)", failure);
+      budget.acquire(bytes);
+    } catch (TallyringException full) {
+      noteRefused(full.reason());
+      throw full;
     }
   }
 
-  /**
-   * A busy lane needs no wake-up, because its stream reports when it has drained. Nor does one
-   * during a delivery, which ends in {@link #delivered}. The timer bounds both waits.
-   */
-  private void awaited(Lane lane) {
-    if (lane.isIdle() && !results.isDelivering()) {
-      sealAwaitedSoon();
-    }
-    armLinger();
-  }
-
-  private void delivered() {
-    Ring current = ring;
-    if (current != null && current.lanes.stream().anyMatch(lane -> lane.intake().isAwaited())) {
-      sealAwaitedSoon();
+  private void withLanes(Consumer<Lanes> action) {
+    Lanes open = lanes;
+    if (open != null) {
+      action.accept(open);
     }
   }
 
-  private void sealAwaitedSoon() {
-    if (!sealingAwaited.get() && sealingAwaited.compareAndSet(false, true)) {
-      loop.execute(
-          () -> {
-            // Before the scan, so that a row that the scan misses requests another one.
-            sealingAwaited.set(false);
-            sealAwaited();
-          });
-    }
-  }
-
-  /** Callers that are being woken are about to record again, and can share the next batch. */
-  private void sealAwaited() {
-    Ring current = ring;
-    if (current != null && !results.isDelivering()) {
-      current.lanes.forEach(Lane::sealIfAwaited);
-    }
-  }
-
-  /** One timer serves all lanes. It runs only while a batch is open. */
-  private void armLinger() {
-    if (!lingering.get() && lingering.compareAndSet(false, true)) {
-      loop.schedule(this::linger, RecordingSettings.LINGER);
-    }
-  }
-
-  /**
-   * Seals the batches whose linger time is over. The batches of idle lanes are sealed early to
-   * share the messages, because a message costs more than its batches.
-   */
-  private void linger() {
-    // Before the scan, so that a batch that the scan misses arms the timer again.
-    lingering.set(false);
-    Ring current = ring;
-    if (current == null) {
-      return;
-    }
-    long now = loop.nanoTime();
-
-    boolean anyOpen = false;
-    for (Lane lane : current.lanes) {
-
-      if (!lane.isBackedUp()) {
-        lane.intake().sealIfStartedBy(lane.isIdle() ? now : now - lane.lingerNanos());
-      }
-      anyOpen |= lane.intake().isBuilding();
-    }
-
-    if (anyOpen) {
-      armLinger();
-    }
-  }
-
-  /**
-   * Blocks until everything recorded so far is acknowledged or has failed, and its callbacks have
-   * run. Calling it from a callback would deadlock.
-   */
-  public void flush() {
-    Ring current = ring;
-    if (current != null) {
-      sendNow();
-      settled(current).join();
-    }
+  /** Completes when every increment recorded so far has an outcome, and its report is queued. */
+  public CompletableFuture<?> flush() {
+    CompletableFuture<Void> settled =
+        backlog
+            .passed()
+            .thenCompose(
+                passed -> {
+                  Lanes open = lanes;
+                  return open == null ? CompletableFuture.completedFuture(null) : open.flush();
+                });
+    return CompletableFuture.anyOf(settled, ended);
   }
 
   /** Seals all open batches without lingering. */
   void sendNow() {
-    Ring current = ring;
-    if (current != null) {
-      current.lanes.forEach(lane -> lane.intake().seal());
-    }
+    withLanes(Lanes::seal);
   }
 
-  private CompletableFuture<?> settled(Ring current) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    // Runs after the batches that were just sealed reach their lanes, because they use the same
-    // queue.
-    loop.execute(
-        () -> {
-          List<CompletableFuture<Void>> waits = new ArrayList<>();
-          for (Lane lane : current.lanes) {
-            lane.unsettled().forEach(batch -> waits.add(batch.settled));
-          }
-          CompletableFuture.allOf(waits.toArray(CompletableFuture<?>[]::new))
-              // A batch that settled just before is not included, but its callbacks may still be
-              // queued.
-              .thenRun(() -> results.afterCallbacks(() -> done.complete(null)));
-        });
-    return CompletableFuture.anyOf(done, ended);
+  /**
+   * Fails the increments that were recorded at or before a time, as at their deadline.
+   *
+   * @param limit completes "not sent" in the error message
+   * @return completes when their reports are queued
+   */
+  public CompletableFuture<?> abort(long recordedBy, String limit) {
+    sendNow();
+    return CompletableFuture.anyOf(
+        CompletableFuture.runAsync(() -> expire(recordedBy, limit), loop), ended);
   }
 
   /** The cumulative outcomes of the increments. */
@@ -371,10 +210,8 @@ public final class Recorder implements AutoCloseable {
 
   /** The number of increments accepted so far. */
   public long recorded() {
-    Ring current = ring;
-    return current == null
-        ? 0
-        : current.lanes.stream().mapToLong(lane -> lane.intake().increments()).sum();
+    Lanes open = lanes;
+    return backlog.added() + (open == null ? 0 : open.increments());
   }
 
   /** The number of accepted increments without an outcome. */
@@ -386,7 +223,8 @@ public final class Recorder implements AutoCloseable {
 
   /** The number of connected shard streams. */
   public int streams() {
-    return streams.connections();
+    Lanes open = lanes;
+    return open == null ? 0 : open.connections();
   }
 
   /** The number of batch retries. */
@@ -429,120 +267,56 @@ public final class Recorder implements AutoCloseable {
       ended.join();
       return;
     }
-    Ring current = markClosed();
     budget.close();
-    firstRing.completeExceptionally(new IllegalStateException("client: closed (expected: open)"));
-    if (current != null) {
-      current.lanes.forEach(lane -> lane.intake().close());
-      settled(current).join();
-    }
+    backlog.close();
+    backlog.passed().join();
+    withLanes(Lanes::closeIntakes);
+    flush().join();
     loop.execute(
         () -> {
-          Ring last = ring;
-          if (last != null) {
-            last.lanes.forEach(Lane::close);
-          }
-          streams.close();
+          withLanes(Lanes::close);
+          feed.removeListener(listener);
           ended.complete(null);
         });
     ended.join();
   }
 
-  /**
-   * Unsubscribes from the topology feed. Call it after {@link #close} if the feed outlives this
-   * recorder.
-   */
-  public void detach() {
-    feed.removeListener(listener);
-  }
-
-  /**
-   * After this, either the ring exists and the caller closes its intakes, or it is never created.
-   */
-  private synchronized @Nullable Ring markClosed() {
-    closed = true;
-    return ring;
-  }
-
-  private synchronized boolean openUnlessClosed(Ring first) {
-    if (!closed) {
-      ring = first;
-    }
-    return !closed;
-  }
-
   private void topologyChanged(ClusterTopology topology) {
-    Ring current = ring;
-    if (current != null) {
-      current.lanes.forEach(lane -> lane.topologyChanged(topology));
-      return;
-    }
-    List<Lane> lanes = new ArrayList<>();
-    for (int range = 0; range < topology.rangeTable().rangeCount(); range++) {
-      lanes.add(new Lane(range, settings, loop, streams, results, feed::current, counts, random));
-    }
-    Ring first = new Ring(topology.rangeTable(), List.copyOf(lanes));
-    if (openUnlessClosed(first)) {
-      firstRing.complete(first);
-      loop.schedule(this::tick, settings.tick());
+    Lanes open = lanes;
+    if (open != null) {
+      open.topologyChanged(topology);
+    } else if (!ended.isDone()) {
+      lanes = newLanes.apply(topology.rangeTable());
+      backlog.start();
     }
   }
 
   private void tick() {
-    Ring current = ring;
-    if (current == null || ended.isDone()) {
+    if (ended.isDone()) {
       return;
     }
-    budget.tick();
-    boolean topologyMayBeStale = false;
-    for (Lane lane : current.lanes) {
-      topologyMayBeStale |= lane.tick();
-    }
-    if (topologyMayBeStale) {
+    loop.schedule(this::tick, settings.tick());
+    expire(loop.nanoTime() - settings.deadline().toNanos(), "within " + settings.deadline());
+    Lanes open = lanes;
+    if (open != null && open.tick()) {
       feed.resubscribe();
     }
-    loop.schedule(this::tick, settings.tick());
   }
 
-  /** Dispatches stream events to the lanes. */
-  private final class Dispatch implements ShardStream.Listener {
+  private void expire(long recordedBy, String limit) {
+    backlog.expire(recordedBy, () -> notReady(limit));
+    withLanes(open -> open.expire(recordedBy, limit));
+  }
 
-    private int nextFirst;
-
-    @Override
-    public void onResponse(ShardStream stream, RecordStreamResponse response) {
-      Ring current = ring;
-      int range = response.getRangeId();
-      if (current != null && range >= 0 && range < current.lanes.size()) {
-        current.lanes.get(range).onResponse(stream, response);
-      }
-    }
-
-    @Override
-    public void drained(ShardStream stream) {
-      sealAwaited();
-    }
-
-    @Override
-    public void ready(ShardStream stream) {
-      Ring current = ring;
-      if (current == null) {
-        return;
-      }
-      // Rotate the first lane, so that the lowest ranges cannot monopolize a slow stream.
-      int lanes = current.lanes.size();
-      int first = nextFirst++;
-      for (int i = 0; i < lanes; i++) {
-        current.lanes.get(Math.floorMod(first + i, lanes)).ready(stream);
-      }
-    }
-
-    @Override
-    public void lost(ShardStream stream, @Nullable Throwable failure) {
-      Ring current = ring;
-      if (current != null) {
-        current.lanes.forEach(lane -> lane.lost(stream));
-      }
-    }
+  private TallyringException notReady(String limit) {
+    String trouble = feed.trouble();
+    return TallyringException.definite(
+        ErrorReason.ERROR_REASON_NOT_READY,
+        "not sent "
+            + limit
+            + ", because no server returned the "
+            + (lanes == null ? "topology" : "metric's definition")
+            + (trouble == null ? "" : "; " + trouble)
+            + ". Check that servers has the address of a live shard or aggregator");
   }
 }

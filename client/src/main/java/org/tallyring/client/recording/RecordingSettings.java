@@ -1,8 +1,7 @@
 package org.tallyring.client.recording;
 
 import java.time.Duration;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.function.ObjIntConsumer;
 import org.tallyring.client.RecordFailure;
 
 /**
@@ -11,13 +10,16 @@ import org.tallyring.client.RecordFailure;
  * @param namespace the namespace of every increment
  * @param deadline how long an increment may wait for its acknowledgement
  * @param maxBytesInFlight the maximum size of the unacknowledged increments
- * @param onFailure receives every failed increment that has no future; null to log them
+ * @param maxBlock how long a caller may block while that size is reached
+ * @param onFailure receives each failure without a future, and its number of identical increments;
+ *     it is called on the loop and must not block
  */
 public record RecordingSettings(
     String namespace,
     Duration deadline,
     long maxBytesInFlight,
-    @Nullable Consumer<RecordFailure> onFailure) {
+    Duration maxBlock,
+    ObjIntConsumer<RecordFailure> onFailure) {
 
   /** A batch is sealed when its keys reach this size; with its other columns it is about 16 KiB. */
   static final int BATCH_KEY_BYTES = 14 << 10;
@@ -34,9 +36,16 @@ public record RecordingSettings(
 
   /**
    * How long it waits while one is in flight, so that under load batches grow with the cluster's
-   * latency instead of multiplying. While sealed batches are queued, it waits without limit.
+   * latency instead of multiplying. While sealed batches are queued, only {@link #TIME_PRECISION}
+   * limits the wait.
    */
   static final Duration LINGER_WHILE_BUSY = Duration.ofMillis(20);
+
+  /**
+   * Rows without an event time share the age of their batch, so such a batch is open for at most
+   * this long. A lower age is not sent.
+   */
+  static final Duration TIME_PRECISION = Duration.ofMillis(100);
 
   /** The maximum number of batches in flight per range. */
   static final int BATCHES_IN_FLIGHT = 8;
@@ -49,6 +58,11 @@ public record RecordingSettings(
 
   /** After this long without progress, the topology is requested from another server. */
   static final Duration STALE_TOPOLOGY_AFTER = Duration.ofSeconds(2);
+
+  /** The settings for a source. An importer must not drop rows, so it blocks until the deadline. */
+  public RecordingSettings forSource() {
+    return new RecordingSettings(namespace, deadline, maxBytesInFlight, deadline, onFailure);
+  }
 
   /** The interval of timeout checks: 10% of the deadline, between 5 ms and 1 s. */
   Duration tick() {

@@ -6,36 +6,34 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.tallyring.client.Increment;
 import org.tallyring.client.RecordFailure;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringException;
+import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * Reports the outcomes of increments to callers, and releases their byte budget.
  *
- * <p>Future callbacks and the failure listener run on a separate thread, because they may block or
- * record again, which the loop must not do. The budget is released first, so that a listener that
- * records cannot deadlock.
+ * <p>Futures are completed on another thread, because their callbacks may block or record again,
+ * which the loop must not do. Each is a separate task, so that a blocked callback holds up no other
+ * future of its batch. The budget is released first, so that a callback that records cannot
+ * deadlock.
  *
  * <p>Confined to the loop.
  */
 final class Results {
 
-  private static final Logger logger = LoggerFactory.getLogger(Results.class);
-
   private final Executor callbacks;
   private final ByteBudget budget;
-  private final @Nullable Consumer<RecordFailure> onFailure;
+  private final ObjIntConsumer<RecordFailure> onFailure;
   private final RecordingCounts counts;
   private final Runnable onDelivered;
+  private final Runnable onUnknownMetric;
 
   /** The number of acknowledged batches whose futures are not all completed yet. */
   private final AtomicInteger undelivered = new AtomicInteger();
@@ -45,13 +43,16 @@ final class Results {
 
   /**
    * @param onDelivered runs on the callback thread when it has completed all acknowledged futures
+   * @param onUnknownMetric runs when a shard rejects a metric
    */
   Results(
       Executor callbacks,
       ByteBudget budget,
-      @Nullable Consumer<RecordFailure> onFailure,
+      ObjIntConsumer<RecordFailure> onFailure,
       RecordingCounts counts,
-      Runnable onDelivered) {
+      Runnable onDelivered,
+      Runnable onUnknownMetric) {
+    this.onUnknownMetric = onUnknownMetric;
     this.onDelivered = onDelivered;
     this.callbacks = callbacks;
     this.budget = budget;
@@ -75,21 +76,24 @@ final class Results {
     counts.duplicate(duplicates);
     counts.duration(nanos);
     @Nullable CompletableFuture<RecordResult>[] futures = batch.futures;
-    if (futures == null) {
-      batch.settled.complete(null);
-      return;
+    if (futures != null) {
+      deliver(futures, duplicateRows);
     }
+    batch.settled.complete(null);
+  }
+
+  private void deliver(@Nullable CompletableFuture<RecordResult>[] futures, BitSet duplicateRows) {
     undelivered.incrementAndGet();
+    for (int row = 0; row < futures.length; row++) {
+      CompletableFuture<RecordResult> future = futures[row];
+      if (future != null) {
+        RecordResult result =
+            duplicateRows.get(row) ? RecordResult.DUPLICATE : RecordResult.APPLIED;
+        callbacks.execute(() -> future.complete(result));
+      }
+    }
     callbacks.execute(
         () -> {
-          for (int row = 0; row < futures.length; row++) {
-            CompletableFuture<RecordResult> future = futures[row];
-            if (future != null) {
-              future.complete(
-                  duplicateRows.get(row) ? RecordResult.DUPLICATE : RecordResult.APPLIED);
-            }
-          }
-          batch.settled.complete(null);
           if (undelivered.decrementAndGet() == 0) {
             onDelivered.run();
           }
@@ -122,6 +126,12 @@ final class Results {
     if (!batch.timedOut) {
       failCallers(batch, row -> cause, row -> true);
     }
+  }
+
+  /** Fails a row that never entered a batch. */
+  void fail(Backlog.Entry entry, TallyringException cause) {
+    budget.release(entry.bytes());
+    report(entry.row().toIncrement(), 1, entry.future(), cause);
   }
 
   /**
@@ -157,72 +167,48 @@ final class Results {
     batch.columns = batch.columns.without(rejection.invalidRows());
   }
 
-  /** Runs a task after all callbacks that are queued so far. */
-  void afterCallbacks(Runnable task) {
-    callbacks.execute(task);
-  }
-
   private void failCallers(
       Batch batch, IntFunction<TallyringException> causes, IntPredicate isSelected) {
     Columns columns = batch.columns;
-    @Nullable CompletableFuture<RecordResult>[] futures =
-        batch.futures == null ? null : batch.futures.clone();
-    int[] rows = IntStream.range(0, columns.rows()).filter(isSelected).toArray();
-    if (rows.length == 0) {
+    List<Increment> increments = columns.toIncrements();
+    @Nullable CompletableFuture<RecordResult>[] futures = batch.futures;
+    int failedRows = 0;
+    boolean unknownMetric = false;
+    for (int row = 0; row < columns.rows(); row++) {
+      if (isSelected.test(row)) {
+        TallyringException cause = causes.apply(row);
+        report(
+            increments.get(row),
+            columns.increments(row),
+            futures == null || row >= futures.length ? null : futures[row],
+            cause);
+        unknownMetric |= cause.reason() == ErrorReason.ERROR_REASON_METRIC_NOT_FOUND;
+        failedRows++;
+      }
+    }
+    if (unknownMetric) {
+      onUnknownMetric.run();
+    }
+    if (failedRows == columns.rows()) {
       batch.settled.complete(null);
-      return;
     }
-    boolean all = rows.length == columns.rows();
-    int failedIncrements = Arrays.stream(rows).map(columns::increments).sum();
-    boolean definite = !causes.apply(rows[0]).isInDoubt();
-    if (definite) {
-      counts.failed(failedIncrements);
-    } else {
-      counts.inDoubt(failedIncrements);
-    }
-    callbacks.execute(
-        () -> {
-          List<Increment> increments = columns.toIncrements();
-          int unreported = 0;
-          for (int row : rows) {
-            TallyringException cause = causes.apply(row);
-            if (definite) {
-              counts.refused(cause.reason(), columns.increments(row));
-            }
-            CompletableFuture<RecordResult> future =
-                futures == null || row >= futures.length ? null : futures[row];
-            if (future != null) {
-              future.completeExceptionally(cause);
-            } else if (onFailure == null) {
-              unreported += columns.increments(row);
-            } else {
-              RecordFailure failure = new RecordFailure(increments.get(row), cause);
-              for (int i = columns.increments(row); i > 0; i--) {
-                notifyListener(onFailure, failure);
-              }
-            }
-          }
-          if (unreported > 0) {
-            logger.warn(
-                "{} increments were not recorded, the first is {}: {}. Set onFailure to handle"
-                    + " each of them.",
-                unreported,
-                increments.get(rows[0]),
-                causes.apply(rows[0]).getMessage());
-          }
-          if (all) {
-            batch.settled.complete(null);
-          }
-        });
   }
 
-  private static void notifyListener(Consumer<RecordFailure> listener, RecordFailure failure) {
-    try {
-      listener.accept(failure);
-    } catch (RuntimeException | Error broken) {
-      // For example a test's AssertionError. It must not propagate, because flush waits for the
-      // rest of this task.
-      logger.error("The onFailure listener failed on {}.", failure, broken);
+  private void report(
+      Increment increment,
+      int count,
+      @Nullable CompletableFuture<RecordResult> future,
+      TallyringException cause) {
+    if (cause.isInDoubt()) {
+      counts.inDoubt(count);
+    } else {
+      counts.failed(count);
+      counts.refused(cause.reason(), count);
+    }
+    if (future == null) {
+      onFailure.accept(new RecordFailure(increment, cause), count);
+    } else {
+      callbacks.execute(() -> future.completeExceptionally(cause));
     }
   }
 }

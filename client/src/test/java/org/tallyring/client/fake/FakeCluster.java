@@ -21,8 +21,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
@@ -104,6 +108,7 @@ public final class FakeCluster implements AutoCloseable {
           InProcessServerBuilder.forName(address(shard))
               .executor(loop)
               .addService(new FakeCounterService(this, shard))
+              .addService(new FakeAdminService())
               .addService(new FakeTopologyService(shard))
               .build()
               .start();
@@ -304,6 +309,27 @@ public final class FakeCluster implements AutoCloseable {
               .setServing(serving[range]));
     }
     return topology.build();
+  }
+
+  /**
+   * The namespace. It lists the metric "unknown", which the shards reject as if it were deleted.
+   */
+  public NamespaceDefinition definition() {
+    NamespaceDefinition.Builder namespace = NamespaceDefinition.newBuilder();
+    for (String metric : List.of("clicks", "views", "purchases", "unknown")) {
+      namespace.addMetricsBuilder().setName(metric);
+    }
+    namespace.addMetricsBuilder().setName("revenue").setScale(2);
+    return namespace.build();
+  }
+
+  private final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
+    @Override
+    public void getNamespace(
+        GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> responses) {
+      responses.onNext(GetNamespaceResponse.newBuilder().setNamespace(definition()).build());
+      responses.onCompleted();
+    }
   }
 
   private final class FakeTopologyService extends TopologyServiceGrpc.TopologyServiceImplBase {

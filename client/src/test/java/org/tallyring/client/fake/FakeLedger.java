@@ -194,7 +194,7 @@ public final class FakeLedger {
   }
 
   /** Decodes the rows of a batch, ignoring their repeat counts. */
-  static List<Row> rows(RecordBatch batch) {
+  public static List<Row> rows(RecordBatch batch) {
     List<Row> rows = new ArrayList<>();
     int offset = 0;
     for (int i = 0; i < batch.getKeyLengthsCount(); i++) {

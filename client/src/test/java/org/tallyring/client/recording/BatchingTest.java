@@ -82,7 +82,7 @@ final class BatchingTest {
       slow.loop.run();
       assertThat(slow.cluster.rows()).hasSize(1);
 
-      callbacks.remove().run();
+      callbacks.forEach(Runnable::run);
       slow.loop.run();
       assertThat(slow.cluster.rows()).hasSize(2);
     }
@@ -139,7 +139,7 @@ final class BatchingTest {
   void sendsAFullBatchImmediately() {
     for (int row = 0; row < RecordingSettings.BATCH_ROWS; row++) {
       byte[] key = key(0, 0).getBytes(StandardCharsets.UTF_8);
-      harness.recorder.record("clicks", key, Recorder.NO_USER, row + 1, Recorder.UNTIMED, null);
+      harness.recorder.record(Row.of("clicks", key).withDelta(row + 1));
     }
     harness.loop.run();
 
@@ -147,13 +147,7 @@ final class BatchingTest {
   }
 
   private void recordWithoutResult(String key) {
-    harness.recorder.record(
-        "clicks",
-        key.getBytes(StandardCharsets.UTF_8),
-        Recorder.NO_USER,
-        1,
-        Recorder.UNTIMED,
-        null);
+    harness.recorder.record(Row.of("clicks", key.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Returns a key of a range; different numbers give different keys. */

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.TallyringException;
@@ -15,8 +15,7 @@ import org.tallyring.proto.v1.ErrorReason;
 
 final class ByteBudgetTest {
 
-  private final AtomicLong clock = new AtomicLong();
-  private final ByteBudget budget = new ByteBudget(100, 1000, clock::get);
+  private final ByteBudget budget = new ByteBudget(100, Duration.ofMinutes(1));
 
   @Test
   void acquireBlocksUntilBytesAreReleased() {
@@ -32,18 +31,12 @@ final class ByteBudgetTest {
 
   @Test
   void acquireTimesOutWithoutLeakingBytes() {
+    Duration maxBlock = Duration.ofMillis(20);
+    ByteBudget budget = new ByteBudget(100, maxBlock);
     budget.acquire(80);
-    CompletableFuture<Void> waiter = waiter(30);
+    long start = System.nanoTime();
 
-    clock.set(999);
-    budget.tick();
-    assertThat(waiter).isNotDone();
-    clock.set(1000);
-    budget.tick();
-
-    assertThatThrownBy(waiter::join)
-        .isInstanceOf(CompletionException.class)
-        .cause()
+    assertThatThrownBy(() -> budget.acquire(30))
         .isInstanceOfSatisfying(
             TallyringException.class,
             failure -> {
@@ -51,6 +44,7 @@ final class ByteBudgetTest {
               assertThat(failure.isRetryable()).isTrue();
               assertThat(failure.isInDoubt()).isFalse();
             });
+    assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(maxBlock);
     assertThat(budget.used()).isEqualTo(80);
   }
 

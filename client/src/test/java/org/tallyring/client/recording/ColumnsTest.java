@@ -104,10 +104,10 @@ final class ColumnsTest {
     append(columns, Increment.of("clicks", "a"));
     append(columns, Increment.builder("clicks", "b").delta(-2).build());
     byte[] b = {'b'};
-    assertThat(columns.isRow(1, "clicks", b, -2, Columns.UNTIMED)).isTrue();
-    assertThat(columns.isRow(1, "clicks", b, 2, Columns.UNTIMED)).isFalse();
-    assertThat(columns.isRow(1, "views", b, -2, Columns.UNTIMED)).isFalse();
-    assertThat(columns.isRow(0, "clicks", b, 1, Columns.UNTIMED)).isFalse();
+    assertThat(columns.isRow(1, "clicks", b, -2, Row.UNTIMED)).isTrue();
+    assertThat(columns.isRow(1, "clicks", b, 2, Row.UNTIMED)).isFalse();
+    assertThat(columns.isRow(1, "views", b, -2, Row.UNTIMED)).isFalse();
+    assertThat(columns.isRow(0, "clicks", b, 1, Row.UNTIMED)).isFalse();
     assertThat(columns.isRow(1, "clicks", b, -2, 0)).isFalse();
 
     assertThat(columns.repeat(1)).isEqualTo(2);
@@ -159,9 +159,9 @@ final class ColumnsTest {
     Columns columns = new Columns(false);
     append(columns, Increment.builder("clicks", "long-key").label("country", "DE").build());
     append(columns, Increment.of("clicks", "b"));
-    columns.appendWithSharedKey(0, "clicks", 1, Columns.UNTIMED, null);
+    columns.appendWithSharedKey(0, "clicks", 1, Row.UNTIMED, null);
     columns.setLabels(Labels.NONE.with("device", "phone").with("country", "DE"));
-    columns.appendWithSharedKey(1, "clicks", 1, Columns.UNTIMED, null);
+    columns.appendWithSharedKey(1, "clicks", 1, Row.UNTIMED, null);
     columns.setLabels(Labels.NONE.with("country", "FR"));
 
     RecordBatch compact = message(columns, true);
@@ -204,7 +204,7 @@ final class ColumnsTest {
     Columns columns = new Columns(false);
     append(columns, Increment.of("clicks", "a"));
     for (String name : List.of("a", "b", "c", "d", "e")) {
-      columns.appendWithSharedKey(0, "clicks", 1, Columns.UNTIMED, null);
+      columns.appendWithSharedKey(0, "clicks", 1, Row.UNTIMED, null);
       columns.setLabels(Labels.NONE.with(name, "x"));
     }
     assertThat(message(columns, true)).isEqualTo(message(columns, false));
@@ -223,7 +223,7 @@ final class ColumnsTest {
   private static RecordBatch message(
       Columns columns, String namespace, int rangeId, long sequence, boolean compact) {
     try {
-      return RecordBatch.parseFrom(columns.encode(namespace, rangeId, sequence, false, compact));
+      return RecordBatch.parseFrom(columns.encode(namespace, rangeId, sequence, false, 0, compact));
     } catch (InvalidProtocolBufferException damaged) {
       throw new AssertionError(damaged);
     }
@@ -304,7 +304,7 @@ final class ColumnsTest {
         2,
         key.length - 2,
         increment.delta(),
-        increment.eventTimeMillis().orElse(Columns.UNTIMED),
+        increment.eventTimeMillis().orElse(Row.UNTIMED),
         increment.eventId());
     byte[] user = ("x" + increment.user()).getBytes(StandardCharsets.UTF_8);
     columns.setUser(user, 1, user.length - 1);

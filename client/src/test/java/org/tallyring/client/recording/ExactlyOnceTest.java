@@ -109,7 +109,7 @@ final class ExactlyOnceTest {
       int kind = random.nextInt(100);
       String key = kind < 4 ? "bad-" + id : "key-" + random.nextInt(20);
       String metric = kind == 99 ? "unknown" : "clicks";
-      long time = random.nextInt(10) == 0 ? 1_700_000_000_000L + id : Recorder.UNTIMED;
+      long time = random.nextInt(10) == 0 ? 1_700_000_000_000L + id : Row.UNTIMED;
       keys.put(id, metric.equals("unknown") ? "bad metric" : key);
       String eventId = random.nextInt(4) == 0 ? "event-" + id : null;
       results.put(id, harness.record(metric, key, id, time, eventId));
@@ -124,12 +124,8 @@ final class ExactlyOnceTest {
         String key = (random.nextInt(50) == 0 ? "bad-" : "hot-") + random.nextInt(5);
         fireAndForget.merge(key, 1, Integer::sum);
         harness.recorder.record(
-            "clicks",
-            key.getBytes(StandardCharsets.UTF_8),
-            Recorder.NO_USER,
-            FIRE_AND_FORGET_DELTA,
-            Recorder.UNTIMED,
-            null);
+            Row.of("clicks", key.getBytes(StandardCharsets.UTF_8))
+                .withDelta(FIRE_AND_FORGET_DELTA));
       }
     }
 

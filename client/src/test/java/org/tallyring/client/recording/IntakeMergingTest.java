@@ -20,17 +20,12 @@ class IntakeMergingTest {
             .mapToObj(
                 delta ->
                     intake.append(
-                        "stock",
-                        new byte[] {'a'},
+                        Row.of("stock", new byte[] {'a'}).withDelta(delta),
                         1,
-                        Recorder.NO_USER,
-                        delta,
-                        Columns.UNTIMED,
-                        null,
-                        Labels.NONE,
                         1,
                         null,
-                        null))
+                        null,
+                        Intake.NOW))
             .toList();
 
     assertThat(results).containsExactly(FIRST, REPEATED, ADDED, ADDED);

@@ -3,11 +3,13 @@ package org.tallyring.client.recording;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.RecordFailure;
 import org.tallyring.client.RecordResult;
@@ -16,6 +18,7 @@ import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.loop.ManualLoop;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.v1.NamespaceDefinition;
 
 /** A recorder and a fake cluster on one manual clock, so that every run is deterministic. */
 final class RecorderHarness implements AutoCloseable {
@@ -25,6 +28,12 @@ final class RecorderHarness implements AutoCloseable {
   final Recorder recorder;
   final List<RecordFailure> failures = new ArrayList<>();
 
+  /** Responds to the lookups of the namespace. */
+  Supplier<CompletableFuture<NamespaceDefinition>> definition = CompletableFuture::new;
+
+  int lookups;
+
+  private final MetricCatalog catalog;
   private final ShardChannels channels;
   private final TopologyFeed feed;
   private final RecordingSettings settings;
@@ -40,7 +49,22 @@ final class RecorderHarness implements AutoCloseable {
     cluster = new FakeCluster(ranges, shards, loop).start();
     channels = cluster.channels();
     feed = new TopologyFeed(List.of(cluster.address(0)), channels, loop, new Random(seed));
-    settings = new RecordingSettings("shop", deadline, maxBytes, failures::add);
+    settings =
+        new RecordingSettings(
+            "shop",
+            deadline,
+            maxBytes,
+            Duration.ZERO,
+            (failure, count) -> failures.addAll(Collections.nCopies(count, failure)));
+    catalog =
+        new MetricCatalog(
+            () -> {
+              lookups++;
+              return definition.get();
+            },
+            loop);
+    definition = () -> CompletableFuture.completedFuture(cluster.definition());
+    catalog.refreshInBackground();
     this.callbacks = callbacks;
     recorder = anotherRecorder(seed + 1);
     feed.start();
@@ -49,7 +73,7 @@ final class RecorderHarness implements AutoCloseable {
 
   /** Creates an additional recorder, which stands for another process. */
   Recorder anotherRecorder(long seed) {
-    return new Recorder(settings, feed, channels, loop, callbacks, new Random(seed));
+    return new Recorder(settings, feed, catalog, channels, loop, callbacks, new Random(seed));
   }
 
   RecorderHarness(int ranges, int shards) {
@@ -57,7 +81,7 @@ final class RecorderHarness implements AutoCloseable {
   }
 
   CompletableFuture<RecordResult> record(String key, long delta) {
-    return record("clicks", key, delta, Recorder.UNTIMED);
+    return record("clicks", key, delta, Row.UNTIMED);
   }
 
   CompletableFuture<RecordResult> record(String metric, String key, long delta, long time) {
@@ -67,13 +91,15 @@ final class RecorderHarness implements AutoCloseable {
   CompletableFuture<RecordResult> record(
       String metric, String key, long delta, long time, @Nullable String eventId) {
     return recorder.recordAsync(
-        metric,
-        key.getBytes(StandardCharsets.UTF_8),
-        Recorder.NO_USER,
-        delta,
-        time,
-        eventId == null ? null : eventId.getBytes(StandardCharsets.UTF_8),
-        Labels.NONE);
+        new Row(
+            metric,
+            key.getBytes(StandardCharsets.UTF_8),
+            Row.NO_USER,
+            delta,
+            null,
+            time,
+            eventId == null ? null : eventId.getBytes(StandardCharsets.UTF_8),
+            Labels.NONE));
   }
 
   void advance(Duration duration) {

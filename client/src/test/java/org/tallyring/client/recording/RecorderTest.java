@@ -21,6 +21,7 @@ import org.tallyring.client.fake.Fault;
 import org.tallyring.proto.v1.ErrorReason;
 
 /** Tests the recorder with one range and two shards, on a manual clock. */
+@SuppressWarnings("FutureReturnValueIgnored") // Many tests check the cluster instead.
 final class RecorderTest {
 
   private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -35,10 +36,10 @@ final class RecorderTest {
 
   @Test
   void rowsWithAndWithoutATimeDoNotShareABatchAndKeepTheirOrder() {
-    harness.record("clicks", "a", 1, Recorder.UNTIMED);
+    harness.record("clicks", "a", 1, Row.UNTIMED);
     harness.record("clicks", "a", 2, 5000);
     harness.record("views", "a", 3, 4000);
-    harness.record("clicks", "a", 4, Recorder.UNTIMED);
+    harness.record("clicks", "a", 4, Row.UNTIMED);
     harness.advance(Duration.ofMillis(50));
 
     assertThat(harness.cluster.rows())
@@ -53,13 +54,15 @@ final class RecorderTest {
   void mergesIdenticalIncrementsAndCountsThemAll() {
     byte[] key = "hot".getBytes(StandardCharsets.UTF_8);
     for (int i = 0; i < 5_000; i++) {
-      harness.recorder.record("clicks", key, Recorder.NO_USER, 2, Recorder.UNTIMED, null);
+      harness.recorder.record(Row.of("clicks", key).withDelta(2));
     }
     assertThat(harness.recorder.bytesInFlight()).isLessThan(100);
     CompletableFuture<RecordResult> awaited = harness.record("hot", 2);
-    harness.recorder.record("clicks", key, Recorder.NO_USER, 2, 4000, null);
-    harness.recorder.record("clicks", key, Recorder.NO_USER, 2, 4000, new byte[] {1});
-    harness.recorder.record("clicks", key, new byte[] {'u'}, 2, 4000, null);
+    harness.recorder.record(new Row("clicks", key, Row.NO_USER, 2, null, 4000, null, Labels.NONE));
+    harness.recorder.record(
+        new Row("clicks", key, Row.NO_USER, 2, null, 4000, new byte[] {1}, Labels.NONE));
+    harness.recorder.record(
+        new Row("clicks", key, new byte[] {'u'}, 2, null, 4000, null, Labels.NONE));
     harness.advance(Duration.ofMillis(50));
 
     assertThat(harness.cluster.rows()).hasSize(5_004).allMatch(row -> row.delta() == 2);
@@ -81,13 +84,15 @@ final class RecorderTest {
       harness.cluster.publish();
       harness.loop.run();
       harness.recorder.record(
-          "clicks",
-          new byte[] {'a'},
-          Recorder.NO_USER,
-          1,
-          Recorder.UNTIMED,
-          null,
-          Labels.NONE.with("country", "DE"));
+          new Row(
+              "clicks",
+              new byte[] {'a'},
+              Row.NO_USER,
+              1,
+              null,
+              Row.UNTIMED,
+              null,
+              Labels.NONE.with("country", "DE")));
       harness.advance(Duration.ofMillis(50));
     }
     assertThat(compact).containsExactly(false, true, false);
@@ -121,7 +126,7 @@ final class RecorderTest {
         });
     harness.cluster.delays(() -> Duration.ofSeconds(1));
     for (int i = 0; i < 3 * RecordingSettings.BATCHES_IN_FLIGHT; i++) {
-      harness.record("key-" + i, 1);
+      harness.record("clicks", "key-" + i, 1, 5000);
       harness.advance(RecordingSettings.LINGER_WHILE_BUSY.multipliedBy(2));
     }
     harness.advance(Duration.ofSeconds(10));
@@ -135,36 +140,74 @@ final class RecorderTest {
   }
 
   @Test
-  void aFullBufferBlocksRecordingUntilTheDeadline() {
+  void aFullBufferRejectsIncrements() {
     harness.cluster.faults(request -> Fault.ANSWER_LOST);
-    AtomicInteger recorded = new AtomicInteger();
-    CompletableFuture<Void> caller =
-        CompletableFuture.runAsync(
-            () -> {
-              while (true) {
-                byte[] key =
-                    String.format("%0480d", recorded.get()).getBytes(StandardCharsets.UTF_8);
-                harness.recorder.record("clicks", key, Recorder.NO_USER, 1, Recorder.UNTIMED, null);
-                recorded.incrementAndGet();
-              }
-            },
-            task -> new Thread(task).start());
-    await().until(() -> recorded.get() == MAX_BYTES / 512);
+    for (int i = 0; i < MAX_BYTES / 512; i++) {
+      assertThat(
+              harness.recorder.tryRecord(
+                  Row.of("clicks", String.format("%0480d", i).getBytes(StandardCharsets.UTF_8))))
+          .isTrue();
+    }
     assertThat(harness.recorder.bytesInFlight()).isEqualTo(MAX_BYTES);
-    assertThat(caller).isNotDone();
+    harness.advance(DEADLINE.multipliedBy(2));
 
-    await()
-        .until(
-            () -> {
-              harness.advance(Duration.ofSeconds(1));
-              return caller.isDone();
+    // Batches in doubt keep their budget, so the buffer stays full.
+    Row row = Row.of("clicks", new byte[] {'a'});
+    assertThat(harness.recorder.tryRecord(row)).isFalse();
+    assertThatThrownBy(() -> harness.recorder.record(row))
+        .isInstanceOfSatisfying(
+            TallyringException.class,
+            rejected -> {
+              assertThat(rejected.reason()).isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
+              assertThat(rejected.isInDoubt()).isFalse();
             });
+    assertThat(harness.recorder.recorded()).isEqualTo(MAX_BYTES / 512);
+  }
 
-    // Batches in doubt keep their budget, so the buffer stayed full.
-    assertThat(recorded.get()).isEqualTo((int) (MAX_BYTES / 512));
-    TallyringException rejected = failureOf(caller);
-    assertThat(rejected.reason()).isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
-    assertThat(rejected.isInDoubt()).isFalse();
+  @Test
+  void eachAttemptCarriesTheAgeOfRowsWithoutATime() {
+    List<Integer> ages = new ArrayList<>();
+    harness.cluster.faults(
+        request -> {
+          ages.add(request.getBatch().getAgeMillis());
+          return ages.size() == 1 ? Fault.ANSWER_LOST : Fault.NONE;
+        });
+    harness.record("a", 1);
+    harness.loop.run();
+    harness.record("clicks", "b", 1, 5000);
+    harness.advance(Duration.ofSeconds(3));
+    harness.cluster.move(0, 1);
+    harness.loop.run();
+
+    assertThat(ages).containsExactly(0, 0, 3000);
+  }
+
+  @Test
+  void incrementsThatWaitOutAnOutageKeepTheirTime() {
+    harness.cluster.stop(0);
+    harness.loop.run();
+    List<Long> recordedAt = new ArrayList<>();
+    List<Long> errors = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      recordedAt.add(harness.loop.nanoTime());
+      harness.recorder.record(Row.of("clicks", new byte[] {'a'}).withDelta(i + 1));
+      harness.advance(Duration.ofMillis(30));
+    }
+    assertThat(harness.recorder.bytesInFlight()).isGreaterThan(20L * Lanes.BATCH_BYTES);
+    harness.cluster.faults(
+        request -> {
+          long countedAt = harness.loop.nanoTime() - request.getBatch().getAgeMillis() * 1_000_000L;
+          FakeLedger.rows(request.getBatch())
+              .forEach(row -> errors.add(Math.abs(recordedAt.get(errors.size()) - countedAt)));
+          return Fault.NONE;
+        });
+    harness.cluster.start(0);
+    harness.advance(Duration.ofSeconds(10));
+
+    assertThat(errors)
+        .hasSize(100)
+        .allMatch(error -> error <= RecordingSettings.TIME_PRECISION.toNanos());
+    assertThat(harness.recorder.bytesInFlight()).isZero();
   }
 
   @Test
@@ -211,12 +254,7 @@ final class RecorderTest {
     CompletableFuture<RecordResult> bad = harness.record("bad", 2);
     CompletableFuture<RecordResult> better = harness.record("b", 3);
     harness.recorder.record(
-        "clicks",
-        "bad too".getBytes(StandardCharsets.UTF_8),
-        Recorder.NO_USER,
-        4,
-        Recorder.UNTIMED,
-        null);
+        Row.of("clicks", "bad too".getBytes(StandardCharsets.UTF_8)).withDelta(4));
     harness.advance(Duration.ofMillis(50));
 
     assertThat(good).isCompletedWithValue(RecordResult.APPLIED);
@@ -274,12 +312,12 @@ final class RecorderTest {
 
   private CompletableFuture<RecordResult> recordWithEventId(
       String key, long delta, String eventId) {
-    return harness.record("clicks", key, delta, Recorder.UNTIMED, eventId);
+    return harness.record("clicks", key, delta, Row.UNTIMED, eventId);
   }
 
   @Test
   void aPermanentlyRejectedBatchLeavesNoSequenceGap() {
-    CompletableFuture<RecordResult> rejected = harness.record("unknown", "a", 1, Recorder.UNTIMED);
+    CompletableFuture<RecordResult> rejected = harness.record("unknown", "a", 1, Row.UNTIMED);
     harness.recorder.sendNow();
     CompletableFuture<RecordResult> next = harness.record("a", 2);
     harness.advance(Duration.ofMillis(50));

@@ -39,13 +39,8 @@ final class SourcesTest {
     recorder.recordFrom(
         section,
         position,
-        "clicks",
-        ("key-" + position % 17).getBytes(StandardCharsets.UTF_8),
-        Recorder.NO_USER,
-        position + 1,
-        Recorder.UNTIMED,
-        null,
-        Labels.NONE);
+        Row.of("clicks", ("key-" + position % 17).getBytes(StandardCharsets.UTF_8))
+            .withDelta(position + 1));
   }
 
   private static List<Long> applied(RecorderHarness harness) {
@@ -142,15 +137,7 @@ final class SourcesTest {
     try (RecorderHarness harness = new RecorderHarness(1, 1)) {
       read(harness.recorder, unread(), 0);
       harness.recorder.recordFrom(
-          unread(),
-          1,
-          "clicks",
-          "bad".getBytes(StandardCharsets.UTF_8),
-          Recorder.NO_USER,
-          2,
-          Recorder.UNTIMED,
-          null,
-          Labels.NONE);
+          unread(), 1, Row.of("clicks", "bad".getBytes(StandardCharsets.UTF_8)).withDelta(2));
       read(harness.recorder, unread(), 2);
       harness.advance(Duration.ofSeconds(1));
       assertThat(applied(harness)).containsExactly(1L, 3L);

@@ -25,6 +25,7 @@ import org.tallyring.proto.v1.ErrorReason;
 
 /** Tests the client's reads against a real aggregator. */
 @Tallyring(metrics = {"clicks", "views"})
+@SuppressWarnings("deprecation") // The deprecated API must keep working.
 final class ClientReadsIT {
 
   private static final WindowSelection ALL = WindowSelection.allTime();

@@ -52,6 +52,7 @@ final class OwnClusterIT {
     }
 
     @Test
+    @SuppressWarnings("deprecation")
     void keepsCountsAndEventIdsAcrossRestarts(TallyringClient client, TallyringCluster cluster) {
       Increment click =
           Increment.builder("clicks", "oak-desk").eventId(UUID.randomUUID()).delta(3).build();

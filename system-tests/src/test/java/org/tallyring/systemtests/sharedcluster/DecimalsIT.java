@@ -194,6 +194,7 @@ final class DecimalsIT {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void javaGetsMinorUnitsWithTheScale() {
     try (TallyringClient client = client()) {
       Counts counts = client.count("revenue", List.of("lamp"), WindowSelection.allTime());

@@ -1,0 +1,152 @@
+package org.tallyring.client;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.client.loop.EventLoop;
+
+/**
+ * Runs the callbacks of futures and watches in order, on one thread. If a callback blocks while
+ * others are queued, it keeps its thread and a new thread takes over the queue. So a callback can
+ * wait for a later one. Thread-safe.
+ */
+final class CallbackExecutor implements Executor, AutoCloseable {
+
+  private static final Logger logger = LoggerFactory.getLogger(CallbackExecutor.class);
+
+  /** A callback that runs this long no longer holds up a flush. */
+  static final Duration MAX_WAIT = Duration.ofSeconds(5);
+
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(10);
+
+  /** The interval after a takeover, because the next callback probably blocks too. */
+  private static final Duration SHORT_CHECK_INTERVAL = Duration.ofMillis(1);
+
+  /**
+   * A thread that is not parked is replaced after this many checks without progress. A timeout
+   * would misfire after a JVM pause.
+   */
+  private static final int MAX_BUSY_CHECKS = 10;
+
+  /** A running callback; {@code number} is how many were started before it. */
+  private record Call(long number, long startedAt) {}
+
+  private final EventLoop loop;
+  private final Queue<Runnable> queue = new ArrayDeque<>();
+  private final Map<Thread, Call> running = new HashMap<>();
+  private @Nullable Thread worker;
+  private long started;
+  private boolean checking;
+  private boolean closed;
+
+  CallbackExecutor(EventLoop loop) {
+    this.loop = loop;
+  }
+
+  @Override
+  public synchronized void execute(Runnable callback) {
+    queue.add(callback);
+    if (worker == null) {
+      startWorker();
+    }
+    notifyAll();
+    if (!checking) {
+      checking = true;
+      scheduleCheck(CHECK_INTERVAL, 0);
+    }
+  }
+
+  private void startWorker() {
+    Thread thread = new Thread(this::work, "tallyring-client-callbacks");
+    thread.setDaemon(true);
+    thread.start();
+    worker = thread;
+  }
+
+  private void work() {
+    for (Runnable callback = next(); callback != null; callback = next()) {
+      try {
+        callback.run();
+      } catch (RuntimeException | Error failure) {
+        logger.error("A callback failed.", failure);
+      }
+    }
+  }
+
+  /** Waits for the next callback; null if this thread was replaced or the executor is closed. */
+  private synchronized @Nullable Runnable next() {
+    Thread self = Thread.currentThread();
+    running.remove(self);
+    notifyAll();
+    while (self.equals(worker)) {
+      if (!queue.isEmpty()) {
+        Thread.interrupted(); // An earlier callback may have left the flag set.
+        running.put(self, new Call(started++, loop.nanoTime()));
+        return queue.remove();
+      }
+      if (closed) {
+        worker = null;
+      } else {
+        try {
+          wait();
+        } catch (InterruptedException ignored) {
+          // Only close ends this thread.
+        }
+      }
+    }
+    return null;
+  }
+
+  private void scheduleCheck(Duration delay, int checks) {
+    long startedBefore = started;
+    loop.schedule(() -> check(startedBefore, checks + 1), delay);
+  }
+
+  private synchronized void check(long startedBefore, int checks) {
+    Thread thread = worker;
+    if (queue.isEmpty()) {
+      checking = false;
+    } else if (started != startedBefore || thread == null || !running.containsKey(thread)) {
+      scheduleCheck(running.size() > 1 ? SHORT_CHECK_INTERVAL : CHECK_INTERVAL, 0);
+    } else if (isParked(thread) || checks >= MAX_BUSY_CHECKS) {
+      scheduleCheck(SHORT_CHECK_INTERVAL, 0);
+      startWorker();
+    } else {
+      scheduleCheck(CHECK_INTERVAL, checks);
+    }
+  }
+
+  private static boolean isParked(Thread thread) {
+    Thread.State state = thread.getState();
+    return state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING;
+  }
+
+  synchronized boolean isCallbackThread() {
+    return running.containsKey(Thread.currentThread());
+  }
+
+  /** Blocks until each callback queued so far has ended, or has run for {@link #MAX_WAIT}. */
+  synchronized void awaitQueued() throws InterruptedException {
+    long end = started + queue.size();
+    while ((started < end && !closed)
+        || running.values().stream()
+            .anyMatch(
+                call ->
+                    call.number < end && loop.nanoTime() - call.startedAt < MAX_WAIT.toNanos())) {
+      wait(CHECK_INTERVAL.toMillis());
+    }
+  }
+
+  /** Ends the thread once the queue is empty. Later callbacks still run. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    notifyAll();
+  }
+}

@@ -1,0 +1,190 @@
+package org.tallyring.client;
+
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.tallyring.client.channel.ShardChannels;
+import org.tallyring.client.loop.EventLoop;
+import org.tallyring.client.recording.MetricCatalog;
+import org.tallyring.client.recording.Recorder;
+import org.tallyring.client.recording.RecordingSettings;
+import org.tallyring.client.topology.TopologyFeed;
+
+/**
+ * Owns the threads, connections and recorders of a client, and flushes and closes them.
+ * Thread-safe.
+ */
+final class ClientRuntime implements AutoCloseable {
+
+  /** How long the JVM's exit waits for each step of reporting, after the exit timeout. */
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
+
+  private final ShardChannels channels;
+  private final EventLoop loop;
+  private final RandomGenerator random;
+  private final CallbackExecutor callbacks;
+  private final FailureReporter failures;
+  private final TopologyFeed feed;
+  private final Reader reader;
+  private final MetricCatalog catalog;
+  private final RecordingSettings settings;
+  private final Recorder recorder;
+  private final Set<Recorder> sources = ConcurrentHashMap.newKeySet();
+  private final Duration exitTimeout;
+  private final Thread exitHook = new Thread(this::flushAtExit, "tallyring-client-exit");
+
+  /** Starts to connect. The runtime closes the channels and the loop. */
+  ClientRuntime(
+      ClientSettings given, ShardChannels channels, EventLoop loop, RandomGenerator random) {
+    this.channels = channels;
+    this.loop = loop;
+    this.random = random;
+    exitTimeout = given.exitTimeout;
+    callbacks = new CallbackExecutor(loop);
+    FailureLog log = new FailureLog(loop, line -> callbacks.execute(() -> FailureLog.write(line)));
+    failures = new FailureReporter(given.onFailure, log, loop);
+    feed = new TopologyFeed(given.servers, channels, loop, random);
+    reader =
+        new Reader(
+            given.namespace,
+            given.servers,
+            given.deadline,
+            feed,
+            channels,
+            loop,
+            callbacks,
+            random);
+    catalog = new MetricCatalog(reader::lookUpNamespace, loop);
+    settings =
+        new RecordingSettings(
+            given.namespace,
+            given.deadline,
+            given.maxBytesInFlight,
+            given.effectiveMaxBlock(),
+            failures::report);
+    recorder = new Recorder(settings, feed, catalog, channels, loop, callbacks, random);
+    feed.start();
+    try {
+      Runtime.getRuntime().addShutdownHook(exitHook);
+    } catch (IllegalStateException exiting) {
+      // A client that is created by a shutdown hook must be closed by it.
+    }
+  }
+
+  Reader reader() {
+    return reader;
+  }
+
+  Recorder recorder() {
+    return recorder;
+  }
+
+  Recorder openSource() {
+    Recorder source =
+        new Recorder(settings.forSource(), feed, catalog, channels, loop, callbacks, random);
+    sources.add(source);
+    return source;
+  }
+
+  void closeSource(Recorder source) {
+    requireOtherThread("close");
+    if (sources.contains(source)) {
+      source.close();
+      sources.remove(source);
+      awaitReports();
+    }
+  }
+
+  /** Blocks until a recorder's increments have outcomes, and these are reported. */
+  void flush(Recorder flushed) {
+    requireOtherThread("flush");
+    flushed.flush().join();
+    awaitReports();
+  }
+
+  /** Like a join, it defers an interrupt, because callers rely on the reports being complete. */
+  private void awaitReports() {
+    boolean interrupted = false;
+    while (true) {
+      try {
+        failures.awaitQueued();
+        callbacks.awaitQueued();
+        break;
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void requireOtherThread(String call) {
+    if (callbacks.isCallbackThread() || failures.isListenerThread()) {
+      throw new IllegalStateException(
+          call
+              + " cannot be called from a client callback, because it waits for callbacks; call it from another thread");
+    }
+  }
+
+  /**
+   * Flushes for the exit timeout, and then fails the rest. The client stays open, because the
+   * application's own shutdown hooks run concurrently and may still use it. The rows of a source do
+   * not fail, because the next run reads them again.
+   */
+  void flushAtExit() {
+    long startedAt = loop.nanoTime();
+    CompletableFuture<?>[] flushes =
+        Stream.concat(Stream.of(recorder), sources.stream())
+            .map(Recorder::flush)
+            .toArray(CompletableFuture<?>[]::new);
+    await(CompletableFuture.allOf(flushes), exitTimeout);
+    await(recorder.abort(startedAt, "before the JVM exited"), REPORT_TIMEOUT);
+    awaitReportsAtExit();
+    failures.logPending();
+    awaitReportsAtExit();
+  }
+
+  private void awaitReportsAtExit() {
+    await(
+        CompletableFuture.runAsync(
+            this::awaitReports, task -> new Thread(task, exitHook.getName()).start()),
+        REPORT_TIMEOUT);
+  }
+
+  private static void await(CompletableFuture<?> step, Duration timeout) {
+    try {
+      step.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException | ExecutionException | InterruptedException unfinished) {
+      // The next step reports what is left.
+    }
+  }
+
+  @Override
+  public void close() {
+    requireOtherThread("close");
+    reader.stopAccepting();
+    sources.forEach(this::closeSource);
+    recorder.close();
+    reader.close();
+    awaitReports();
+    failures.logPending();
+    awaitReports();
+    feed.close();
+    failures.close();
+    callbacks.close();
+    channels.close();
+    loop.close();
+    try {
+      Runtime.getRuntime().removeShutdownHook(exitHook);
+    } catch (IllegalStateException exiting) {
+      // The hook has nothing left to flush.
+    }
+  }
+}

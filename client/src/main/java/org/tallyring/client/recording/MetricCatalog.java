@@ -1,0 +1,175 @@
+package org.tallyring.client.recording;
+
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.client.TallyringException;
+import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
+
+/**
+ * Caches the names and scales of a namespace's metrics. A batch carries only minor units, so a
+ * decimal delta needs the scale. The names keep a misspelled metric from reaching the shards, where
+ * each range would reject its batch and all batches in flight behind it. If a lookup fails, the
+ * shards check the names instead. Thread-safe.
+ */
+public final class MetricCatalog {
+
+  /** A metric can be recreated with another scale, so a scale is not trusted for longer. */
+  static final Duration MAX_AGE = Duration.ofSeconds(10);
+
+  /**
+   * A server may not know a new metric yet, so a row fails only if it is missing this much later.
+   */
+  static final Duration GRACE = Duration.ofSeconds(1);
+
+  /**
+   * The result of a lookup.
+   *
+   * @param scales by metric; those of the previous lookup if this one failed
+   */
+  private record Snapshot(
+      long requestedAt, Map<String, Integer> scales, @Nullable TallyringException error) {
+
+    boolean isUnavailable() {
+      return error != null && error.reason() != ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND;
+    }
+  }
+
+  private final Supplier<CompletableFuture<NamespaceDefinition>> lookup;
+  private final EventLoop loop;
+  private volatile @Nullable Snapshot snapshot;
+  private CompletableFuture<?> refreshing = CompletableFuture.completedFuture(null);
+
+  /**
+   * Creates an empty catalog.
+   *
+   * @param lookup requests the definition without blocking; fails with a {@link TallyringException}
+   */
+  public MetricCatalog(Supplier<CompletableFuture<NamespaceDefinition>> lookup, EventLoop loop) {
+    this.lookup = lookup;
+    this.loop = loop;
+  }
+
+  /** Returns the row in minor units; null if it needs a lookup, or has a {@link #rejection}. */
+  @Nullable Row resolve(Row row) {
+    Snapshot known = snapshot;
+    if (known == null) {
+      return null;
+    }
+    Integer scale = known.scales.get(row.metric());
+    BigDecimal delta = row.decimalDelta();
+    if (delta == null) {
+      return scale != null || (known.isUnavailable() && isFresh(known)) ? row : null;
+    }
+    if (scale == null || !isFresh(known)) {
+      return null;
+    }
+    OptionalLong minorUnits = Decimals.minorUnits(delta.toString(), scale);
+    return minorUnits.isPresent() ? row.withDelta(minorUnits.getAsLong()) : null;
+  }
+
+  /** Why a row cannot be recorded; null if a later lookup may resolve it. */
+  @Nullable TallyringException rejection(Row row, long recordedAt) {
+    Snapshot known = snapshot;
+    if (known == null) {
+      return null;
+    }
+    Integer scale = known.scales.get(row.metric());
+    if (scale == null) {
+      return known.requestedAt - recordedAt >= GRACE.toNanos() ? missing(row) : null;
+    }
+    BigDecimal delta = row.decimalDelta();
+    return delta != null && isFresh(known) && Decimals.minorUnits(delta.toString(), scale).isEmpty()
+        ? inexact(row.metric(), delta, scale)
+        : null;
+  }
+
+  /** The error for a delta that does not fit the scale of its metric. */
+  public static TallyringException inexact(String metric, BigDecimal delta, int scale) {
+    return TallyringException.definite(
+        ErrorReason.ERROR_REASON_BAD_DELTA,
+        "delta: "
+            + delta
+            + " (expected: "
+            + Decimals.rule(scale)
+            + ", because "
+            + metric
+            + " has scale "
+            + scale
+            + ")");
+  }
+
+  /** Why the latest lookup lacks the row's metric; null if it has it, or failed temporarily. */
+  @Nullable TallyringException missing(Row row) {
+    Snapshot known = snapshot;
+    if (known == null || known.scales.containsKey(row.metric())) {
+      return null;
+    }
+    if (known.error != null) {
+      return known.error.isRetryable() ? null : known.error;
+    }
+    return TallyringException.definite(
+        ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
+        "metric: "
+            + row.metric()
+            + " (expected: one of "
+            + String.join(", ", known.scales.keySet())
+            + ")");
+  }
+
+  /** Refreshes at half the maximum age, so that steady traffic never waits for a lookup. */
+  private boolean isFresh(Snapshot known) {
+    long age = loop.nanoTime() - known.requestedAt;
+    if (age > MAX_AGE.toNanos() / 2) {
+      refreshInBackground();
+    }
+    return age <= MAX_AGE.toNanos();
+  }
+
+  void refreshInBackground() {
+    var unused = refresh();
+  }
+
+  /** Starts a lookup, unless one is in flight. The future completes when it has ended. */
+  synchronized CompletableFuture<?> refresh() {
+    if (refreshing.isDone()) {
+      long requestedAt = loop.nanoTime();
+      refreshing =
+          lookup
+              .get()
+              .handle(
+                  (definition, failure) ->
+                      snapshot =
+                          failure == null
+                              ? new Snapshot(requestedAt, scales(definition), null)
+                              : failed(requestedAt, failure));
+    }
+    return refreshing;
+  }
+
+  private static Map<String, Integer> scales(NamespaceDefinition definition) {
+    Map<String, Integer> scales = new LinkedHashMap<>();
+    definition.getMetricsList().forEach(metric -> scales.put(metric.getName(), metric.getScale()));
+    return scales;
+  }
+
+  private Snapshot failed(long requestedAt, Throwable failure) {
+    TallyringException error =
+        (TallyringException)
+            (failure instanceof CompletionException ? failure.getCause() : failure);
+    Snapshot previous = snapshot;
+    Snapshot empty = new Snapshot(requestedAt, Map.of(), error);
+    return previous != null && empty.isUnavailable()
+        ? new Snapshot(requestedAt, previous.scales, error)
+        : empty;
+  }
+}
