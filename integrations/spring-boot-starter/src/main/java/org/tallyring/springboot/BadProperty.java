@@ -1,5 +1,6 @@
 package org.tallyring.springboot;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.tallyring.client.TallyringException;
 
@@ -8,8 +9,14 @@ final class BadProperty extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  private BadProperty(String message, TallyringException cause) {
+  private BadProperty(String message, @Nullable TallyringException cause) {
     super(message, cause);
+  }
+
+  /** A property is set without another that it requires. */
+  static BadProperty without(String set, String missing) {
+    return new BadProperty(
+        "tallyring." + set + " requires tallyring." + missing + "; set both or neither", null);
   }
 
   /** Rewrites an error of the client's builder so that it names the Spring property. */

@@ -13,8 +13,9 @@ import org.tallyring.client.TallyringClient;
  * Registers a {@link TallyringClient} bean, unless the application defines one.
  *
  * <p>Spring closes the client after the web server has stopped and after all beans that use it, so
- * their last increments are flushed. If the cluster is unreachable, this delays shutdown by up to
- * {@code tallyring.deadline}.
+ * their last increments are flushed. If the cluster is unreachable, increments from before the JVM
+ * began to exit fail after {@code tallyring.exit-timeout}, and later ones after {@code
+ * tallyring.deadline}.
  */
 @AutoConfiguration
 @EnableConfigurationProperties(TallyringProperties.class)

@@ -19,8 +19,11 @@ import org.tallyring.client.TallyringException;
  *     the other shards. Rankings and queries need an aggregator in this list.
  * @param namespace Namespace to write to and read from.
  * @param deadline Timeout of each increment and read, including retries.
- * @param maxBytesInFlight Size of the buffer for unacknowledged increments. Recording blocks while
- *     it is full.
+ * @param maxBytesInFlight Size of the buffer for unacknowledged increments.
+ * @param maxBlock How long recording blocks while the buffer is full, before it throws. Default:
+ *     1s, or the deadline if that is less.
+ * @param exitTimeout How long the client flushes when the JVM exits, before it reports the
+ *     remaining increments as failed.
  * @param tls Whether to use TLS. Setting a CA or a client certificate also enables it.
  * @param ca CA certificates that verify the servers, in PEM. Default: the JDK's trust store.
  * @param certificate Client certificate for mutual TLS, in PEM.
@@ -34,6 +37,8 @@ record TallyringProperties(
     @DefaultValue("default") String namespace,
     @DefaultValue("2m") Duration deadline,
     @DefaultValue("32MB") DataSize maxBytesInFlight,
+    @Nullable Duration maxBlock,
+    @DefaultValue("5s") Duration exitTimeout,
     @DefaultValue("false") boolean tls,
     @Nullable Path ca,
     @Nullable Path certificate,
@@ -54,7 +59,11 @@ record TallyringProperties(
               .servers(servers)
               .namespace(namespace)
               .deadline(deadline)
-              .maxBytesInFlight(maxBytesInFlight.toBytes());
+              .maxBytesInFlight(maxBytesInFlight.toBytes())
+              .exitTimeout(exitTimeout);
+      if (maxBlock != null) {
+        builder.maxBlock(maxBlock);
+      }
       addLogin(builder);
       return (onFailure == null ? builder : builder.onFailure(onFailure)).build();
     } catch (TallyringException refused) {
@@ -71,6 +80,10 @@ record TallyringProperties(
     }
     if (certificate != null && key != null) {
       builder.certificate(certificate, key);
+    } else if (certificate != null) {
+      throw BadProperty.without("certificate", "key");
+    } else if (key != null) {
+      throw BadProperty.without("key", "certificate");
     }
     if (tokenFile != null) {
       builder.tokenFile(tokenFile);

@@ -32,6 +32,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 import org.springframework.core.io.support.SpringFactoriesLoader.FailureHandler;
 import org.springframework.core.type.AnnotationMetadata;
+import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 
 /** Tests a Spring Boot 3 application without a cluster: a socket listens but never responds. */
@@ -81,7 +82,7 @@ final class StarterTest {
         .run(
             context -> {
               TallyringClient client = context.getBean(TallyringClient.class);
-              assertThatThrownBy(() -> client.record("clicks", "a"))
+              assertThatThrownBy(() -> client.recordAsync(Increment.of("clicks", "a")).join())
                   .hasMessageContaining("within PT0.15S");
               used.add(client);
             });
@@ -109,6 +110,10 @@ final class StarterTest {
         "servers=shop      | tallyring.servers: shop (expected: host:port)",
         "deadline=-1s      | tallyring.deadline: PT-1S (expected: positive)",
         "max-bytes-in-flight=1B |" + " tallyring.max-bytes-in-flight: 1 (expected: at least 65536)",
+        "max-block=-1s     | tallyring.max-block: PT-1S (expected: zero or positive)",
+        "exit-timeout=-1s  | tallyring.exit-timeout: PT-1S (expected: zero or positive)",
+        "certificate=/none | tallyring.certificate requires tallyring.key; set both or neither",
+        "key=/none         | tallyring.key requires tallyring.certificate; set both or neither",
         "ca=/none          | tallyring.ca: /none (expected: a readable file)",
         "token-file=/none  | tallyring.token: in /none (expected: a readable file)"
       })
