@@ -1,0 +1,162 @@
+package org.tallyring.systemtests.clients;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.tallyring.client.Increment;
+import org.tallyring.client.RecordResult;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TallyringException;
+import org.tallyring.client.WindowSelection;
+
+/**
+ * Drives the Java client with tab-separated commands from standard input, and prints their
+ * outcomes. The arguments are SERVER NAMESPACE DEADLINE_MS MAX_BUFFERED MAX_BLOCK_MS
+ * EXIT_TIMEOUT_MS. With {@code DRIVER_NO_HANDLER=1} in the environment, it sets no failure
+ * listener.
+ */
+public final class JavaDriver {
+
+  /**
+   * The other libraries bound their buffers in increments, and this one in bytes. An increment with
+   * a short key takes up to about this many.
+   */
+  private static final long BYTES_PER_INCREMENT = 176;
+
+  private static final long MIN_BUFFER_BYTES = 64 << 10;
+
+  private final TallyringClient client;
+
+  /** The reports of the awaited increments since the last flush. */
+  private final List<CompletableFuture<?>> awaited = new ArrayList<>();
+
+  private JavaDriver(TallyringClient client) {
+    this.client = client;
+  }
+
+  public static void main(String[] args) throws IOException {
+    TallyringClient.Builder builder =
+        TallyringClient.builder()
+            .servers(args[0].replace("http://", "").split(",", -1))
+            .namespace(args[1])
+            .deadline(millis(args[2]))
+            .maxBytesInFlight(
+                Math.max(MIN_BUFFER_BYTES, Long.parseLong(args[3]) * BYTES_PER_INCREMENT))
+            .maxBlock(millis(args[4]))
+            .exitTimeout(millis(args[5]));
+    if (!"1".equals(System.getenv("DRIVER_NO_HANDLER"))) {
+      builder.onFailure(failure -> printFailure(failure.increment().key(), failure.cause()));
+    }
+    JavaDriver driver = new JavaDriver(builder.build());
+    print("ready");
+    BufferedReader input =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line = input.readLine();
+        line != null && !line.equals("exit");
+        line = input.readLine()) {
+      driver.run(line.split("\t", -1));
+    }
+  }
+
+  private static Duration millis(String text) {
+    return Duration.ofMillis(Long.parseLong(text));
+  }
+
+  private void run(String[] command) {
+    String key = command.length > 2 ? command[2] : "";
+    try {
+      switch (command[0]) {
+        case "record" -> client.record(increment(command, key));
+        case "try" -> {
+          if (!client.tryRecord(increment(command, key))) {
+            print("dropped", key);
+          }
+        }
+        case "await" -> awaited.add(reported(key, client.recordAsync(increment(command, key))));
+        case "nested" ->
+            awaited.add(
+                reported(
+                    key,
+                    client
+                        .recordAsync(increment(command, key))
+                        .thenApply(result -> recordInner(command, result))));
+        case "flush" -> {
+          client.flush();
+          awaited.forEach(CompletableFuture::join);
+          awaited.clear();
+          print("flushed");
+        }
+        case "ping" -> print("pong");
+        case "count" ->
+            print(
+                "count",
+                key,
+                client
+                    .count(command[1], List.of(key), WindowSelection.allTime())
+                    .decimalsByKey()
+                    .getOrDefault(key, BigDecimal.ZERO)
+                    .toPlainString());
+        default -> throw new IllegalArgumentException("unknown command: " + command[0]);
+      }
+    } catch (TallyringException failure) {
+      printFailure(key, failure);
+    }
+  }
+
+  /** Blocks the callback of the outer increment until the inner one has an outcome. */
+  private RecordResult recordInner(String[] command, RecordResult outer) {
+    String key = command[2] + "-inner";
+    try {
+      reported(key, client.recordAsync(increment(command, key))).join();
+    } catch (TallyringException failure) {
+      printFailure(key, failure);
+    }
+    return outer;
+  }
+
+  private static Increment increment(String[] command, String key) {
+    Increment.Builder increment =
+        Increment.builder(command[1], key).delta(new BigDecimal(command[3]));
+    if (command.length > 4 && !command[4].isEmpty()) {
+      increment.eventId(command[4]);
+    }
+    return increment.build();
+  }
+
+  /** Returns a future that completes normally once the outcome is printed. */
+  private static CompletableFuture<?> reported(
+      String key, CompletableFuture<RecordResult> outcome) {
+    return outcome.handle(
+        (result, failure) -> {
+          if (failure == null) {
+            print(result == RecordResult.APPLIED ? "counted" : "duplicate", key);
+          } else {
+            Throwable cause =
+                Objects.requireNonNullElse(
+                    failure instanceof CompletionException ? failure.getCause() : null, failure);
+            printFailure(key, (TallyringException) cause);
+          }
+          return key;
+        });
+  }
+
+  private static void printFailure(String key, TallyringException failure) {
+    print(
+        failure.isInDoubt() ? "in_doubt" : "failed",
+        key,
+        failure.reason().name().replace("ERROR_REASON_", ""));
+  }
+
+  private static void print(String... fields) {
+    System.out.writeBytes((String.join("\t", fields) + "\n").getBytes(StandardCharsets.UTF_8));
+    System.out.flush();
+  }
+}
