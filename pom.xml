@@ -177,20 +177,20 @@
     <!--
       java.io: BookKeeper's journal thread dies without it when assertions are on, as they are in tests.
       sun.nio.ch: the manifest of the launchable jar opens it too; tests run with what users run with.
-      TieredStopAtLevel, UseSerialGC: most tests are over before the slow compiler has paid.
+      TieredStopAtLevel, UseSerialGC: most tests end before C2 compilation pays off.
     -->
     <test.argLine>--add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.argLine>
 
     <!--
-      A test that hangs ends with its name and the stacks of all threads, and not with the patience of whoever waits for
-      the build. Its own thread, because one that waits for a monitor cannot be interrupted.
+      A test that hangs fails with a thread dump. Each test runs in its own thread, because a thread that waits for a
+      monitor cannot be interrupted.
     -->
     <test.timeouts>
       junit.jupiter.execution.timeout.default = 5 m
       junit.jupiter.execution.timeout.thread.mode.default = SEPARATE_THREAD
       junit.jupiter.execution.timeout.threaddump.enabled = true
     </test.timeouts>
-    <!-- The last resort, for what no test can be blamed for. In seconds. -->
+    <!-- Kills a test JVM that hangs outside a test. In seconds. -->
     <test.process.timeout>1200</test.process.timeout>
 
     <!-- The profile "long" overrides both. -->
@@ -1221,6 +1221,40 @@
         <tally.long>true</tally.long>
         <test.process.timeout>3600</test.process.timeout>
       </properties>
+    </profile>
+    <profile>
+      <!-- Runs only the tests tagged "long", on what `mvn verify` has built: see CONTRIBUTING.md. -->
+      <id>long-only</id>
+      <properties>
+        <groups>long</groups>
+        <test.excludedGroups/>
+        <test.process.timeout>3600</test.process.timeout>
+
+        <!-- Jars are still packaged, if only to be found unchanged: other modules resolve them that way. -->
+        <assembly.skipAssembly>true</assembly.skipAssembly>
+        <enforcer.skip>true</enforcer.skip>
+        <exec.skip>true</exec.skip>
+        <jib.skip>true</jib.skip>
+        <maven.main.skip>true</maven.main.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+        <maven.source.skip>true</maven.source.skip>
+        <protobuf.skip>true</protobuf.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <!-- The property maven.test.skip would also skip running the tests. -->
+                <skip>true</skip>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
     <profile>
       <!-- The long run of faults and nothing else: see docs/internals/fault-testing.md. -->
