@@ -2,7 +2,6 @@ package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -17,13 +16,17 @@ import org.tallyring.systemtests.chaos.Workload;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.process.Processes;
 
-/** A short chaos run: kills the controller, then injects random faults. LongChaos has the rest. */
+/**
+ * A short chaos run: kills the controller, then injects four brief faults in an order that the seed
+ * determines. {@link LongChaos} has the other faults.
+ */
 final class ChaosIT {
 
-  private static final List<Fault> FIXED_FAULTS = List.of(Fault.KILL_CONTROLLER);
+  /** Hits all three shards, and keeps both partitions longer than the ZooKeeper session timeout. */
+  private static final long DEFAULT_SEED = 1;
 
   /** Faults that end within a few seconds. */
-  private static final List<Fault> RANDOM_FAULTS =
+  private static final List<Fault> BRIEF_FAULTS =
       List.of(
           Fault.BOUNCE_SHARD,
           Fault.CUT_SHARD_FROM_BOOKIES,
@@ -38,14 +41,14 @@ final class ChaosIT {
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void everyIncrementCountsOnceDespiteFaults() {
-    long seed = Long.getLong("chaos.seed", System.nanoTime());
+    long seed = ChaosRun.seed(DEFAULT_SEED);
     try (ProcessCluster cluster = ProcessCluster.startWithLinks(processes, Map.of());
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load =
             Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
-      FIXED_FAULTS.forEach(run::inject);
-      run.inject(RANDOM_FAULTS, Duration.ofSeconds(1), Integer.MAX_VALUE);
+      run.inject(Fault.KILL_CONTROLLER);
+      run.injectEach(BRIEF_FAULTS);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
     }
   }

@@ -27,8 +27,8 @@ import org.tallyring.systemtests.process.Processes;
 
 /**
  * Injects random faults for a configurable time. Run by the Maven profile {@code chaos}, with
- * {@code chaos.duration}, {@code chaos.count}, {@code chaos.seed}, {@code chaos.quietPeriod},
- * {@code chaos.faults}, {@code chaos.rate} and {@code chaos.traffic}.
+ * {@code chaos.duration}, {@code chaos.count}, {@code chaos.seed}, {@code chaos.calm}, {@code
+ * chaos.faults}, {@code chaos.rate} and {@code chaos.traffic}.
  */
 final class LongChaos {
 
@@ -40,7 +40,7 @@ final class LongChaos {
   @Test
   @Timeout(value = 2, unit = TimeUnit.DAYS)
   void everyIncrementCountsOnceDespiteFaults() {
-    long seed = Long.getLong("chaos.seed", System.nanoTime());
+    long seed = ChaosRun.seed(System.nanoTime());
     Duration duration = Duration.parse(System.getProperty("chaos.duration", "PT10M"));
     List<Fault> faults = Fault.parse(System.getProperty("chaos.faults", ""));
     int count = Integer.getInteger("chaos.count", Integer.MAX_VALUE);
@@ -71,7 +71,7 @@ final class LongChaos {
         Duration left = Duration.ofNanos(end - System.nanoTime());
         run.inject(
             faults, left.compareTo(COMPARISON_INTERVAL) < 0 ? left : COMPARISON_INTERVAL, count);
-        run.compare("on the way");
+        run.compare("during the run");
         load.start();
       }
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();

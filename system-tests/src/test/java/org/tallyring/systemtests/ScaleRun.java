@@ -40,7 +40,7 @@ final class ScaleRun {
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
   void aShardThatJoinsOrLeavesMovesItsShareAndNothingIsLost() {
-    long seed = Long.getLong("chaos.seed", System.nanoTime());
+    long seed = ChaosRun.seed(System.nanoTime());
     int rate = Integer.getInteger("chaos.rate", 1_000);
     try (ProcessCluster cluster = ProcessCluster.startWithLinks(processes, Map.of());
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));

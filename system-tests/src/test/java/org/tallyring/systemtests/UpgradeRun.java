@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.ClusterCounts;
 import org.tallyring.systemtests.chaos.EarlierClients;
 import org.tallyring.systemtests.chaos.Oracle;
@@ -36,7 +37,7 @@ final class UpgradeRun {
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
   void everyIncrementCountsOnceDuringARollingUpgrade() throws IOException {
-    long seed = Long.getLong("chaos.seed", System.nanoTime());
+    long seed = ChaosRun.seed(System.nanoTime());
     int rate = Integer.getInteger("chaos.rate", 1_000);
     Path jar = BuildPaths.earlierJar();
     Path sent = processes.directory().resolve("sent.tsv");

@@ -82,6 +82,13 @@ public final class ChaosRun implements AutoCloseable {
         "before the first fault: worst write gap %d ms", load.gaps().takeWorst().millis());
   }
 
+  /** Returns {@code chaos.seed} or the default, and prints it before anything can fail. */
+  public static long seed(long defaultSeed) {
+    long seed = Long.getLong("chaos.seed", defaultSeed);
+    Figures.print("chaos seed: %d; repeat the run with -Dchaos.seed=%d", seed, seed);
+    return seed;
+  }
+
   /**
    * Sets the quiet period before each fault, counted from when the shards are balanced. Zero also
    * skips the wait for balance, so that faults can hit ranges during a hand-off.
@@ -115,7 +122,7 @@ public final class ChaosRun implements AutoCloseable {
     WriteGaps.Gap gap = load.gaps().takeWorst();
     faultStats.computeIfAbsent(fault, first -> new FaultStats()).gapsMillis.add(gap.millis());
     Figures.print(
-        "%s at %s: %d ms, worst write gap %s, reads: %d answered, %d not, %d stale",
+        "%s at %s: %d ms, worst write gap %s, reads: %d succeeded, %d failed, %d stale",
         fault.text(),
         at,
         (load.now() - startNanos) / 1_000_000,
@@ -140,7 +147,7 @@ public final class ChaosRun implements AutoCloseable {
     load.wrongReads().forEach(this::report);
     printSummary(faults(), load.acknowledged());
     return new AssertionError(
-        "fault: %s, seed %d, ranges that have been silent since it began or for long: %s"
+        "fault: %s, seed %d, ranges without a recent acknowledgement: %s"
             .formatted(fault.text(), seed, Arrays.toString(silent)),
         cause);
   }
@@ -148,6 +155,13 @@ public final class ChaosRun implements AutoCloseable {
   /** The number of faults injected so far. */
   public int faults() {
     return faultStats.values().stream().mapToInt(FaultStats::times).sum();
+  }
+
+  /** Injects each fault once, in random order. */
+  public void injectEach(List<Fault> faults) {
+    List<Fault> shuffled = new ArrayList<>(faults);
+    Collections.shuffle(shuffled, random);
+    shuffled.forEach(this::inject);
   }
 
   /**
@@ -187,7 +201,7 @@ public final class ChaosRun implements AutoCloseable {
     lost = Math.max(lost, verdict.lost());
     doubled = Math.max(doubled, verdict.doubled());
     if (verdict.rejected() > 0) {
-      report(when + ": " + verdict.rejected() + " increments refused (expected: none)");
+      report(when + ": " + verdict.rejected() + " increments rejected (expected: none)");
     }
     Figures.print(
         "%s: compared %d increments: in doubt %d, lost %d, doubled %d",
@@ -217,7 +231,7 @@ public final class ChaosRun implements AutoCloseable {
                 "%s: happened %d times, write gaps %s ms",
                 fault.text(), stats.times(), stats.gapsMillis.stream().sorted().toList()));
     Figures.print(
-        "reads: %d answered, %d not; %d answered by shards that were asked themselves",
+        "reads: %d succeeded, %d failed; %d direct reads from shards succeeded",
         load.successfulReads(), load.failedReads(), load.successfulShardReads());
     List<WriteGaps.Gap> outages = load.gaps().outages();
     List<WriteGaps.Gap> unreported = health.unreported(outages);

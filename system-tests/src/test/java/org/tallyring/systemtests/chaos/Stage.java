@@ -239,7 +239,7 @@ final class Stage {
     paused.clear();
     cluster.startAll();
     long complete = load.now();
-    await("writes to all ranges to go on")
+    await("writes to all ranges to resume")
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(50))
         .atMost(TIMEOUT)
