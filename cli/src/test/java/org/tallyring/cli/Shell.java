@@ -44,7 +44,8 @@ final class Shell {
             new PrintWriter(out),
             new PrintWriter(err),
             Terminal.NONE);
-    int exitCode = Tally.commandLine(console, new RecordingRoles()).execute(arguments);
+    String called = arguments.length == 0 ? "" : arguments[0];
+    int exitCode = Tally.commandLine(console, RecordingRoles::new, called).execute(arguments);
     return new Outcome(exitCode, out.toString(), err.toString());
   }
 
