@@ -104,6 +104,9 @@ final class SourcesIT extends TopicCases {
                   KafkaBroker.TOPIC,
                   "--group",
                   group,
+                  // The group waits this long for a killed reader: 10 s by default.
+                  "--property=session.timeout.ms=3000",
+                  "--property=heartbeat.interval.ms=500",
                   "--namespace",
                   "topic",
                   "--create",
@@ -268,7 +271,7 @@ final class SourcesIT extends TopicCases {
   /** Waits until the total is reached, then compares, which detects both losses and duplicates. */
   private static void assertCounts(String namespace, String metric, Map<String, Long> truth) {
     List<String> keys = List.copyOf(truth.keySet());
-    await("all to be counted")
+    await("the expected total")
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(200))
         .ignoreExceptions()

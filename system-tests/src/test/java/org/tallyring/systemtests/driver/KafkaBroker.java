@@ -61,6 +61,11 @@ public final class KafkaBroker {
             "transaction.state.log.replication.factor=1",
             "transaction.state.log.min.isr=1",
             "group.initial.rebalance.delay.ms=0",
+            "group.min.session.timeout.ms=1000",
+            // A killed broker can register again only after its session has expired: 9 s by
+            // default.
+            "broker.session.timeout.ms=3000",
+            "broker.heartbeat.interval.ms=500",
             "auto.create.topics.enable=false",
             // The default would allocate half of the heap as one block.
             "log.cleaner.dedupe.buffer.size=4194304"));
@@ -70,7 +75,7 @@ public final class KafkaBroker {
   /** Starts a broker and creates {@link #TOPIC}. */
   public static KafkaBroker start(Processes processes) throws IOException {
     KafkaBroker broker = new KafkaBroker(processes);
-    await("the topic to be made")
+    await("the topic to be created")
         .atMost(START_TIMEOUT)
         .ignoreExceptions()
         .until(
