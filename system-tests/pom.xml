@@ -25,7 +25,7 @@
   </properties>
 
   <dependencies>
-    <!-- Not called: they are here so that the program is built and packed before it is tested. -->
+    <!-- The program under test. The archive is listed only so that it is built first. -->
     <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-cli</artifactId>
@@ -124,7 +124,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Much of their time they wait for processes, so that two at a time are a third faster. -->
+          <!-- The tests often wait for processes, so two JVMs are a third faster than one. -->
           <forkCount>2</forkCount>
           <!-- Runs the package sharedcluster consecutively. Any other class stops the shared cluster. -->
           <runOrder>alphabetical</runOrder>

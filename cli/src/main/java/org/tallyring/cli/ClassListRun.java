@@ -13,7 +13,6 @@ import java.util.List;
 import org.apache.commons.io.file.PathUtils;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Terminal;
-import org.tallyring.cli.server.ServerRoles;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.load.process.FreePorts;
 import org.tallyring.standalone.StandaloneCluster;
@@ -81,9 +80,7 @@ final class ClassListRun {
         new Console(InputStream.nullInputStream(), discarded, discarded, Terminal.detect());
     List<String> arguments = new ArrayList<>(List.of(command));
     arguments.addAll(List.of("--server", server));
-    int exitCode =
-        Tally.commandLine(console, () -> new ServerRoles(console), command[0])
-            .execute(arguments.toArray(String[]::new));
+    int exitCode = Tally.run(console, arguments.toArray(String[]::new));
     if (exitCode != ExitCode.DONE) {
       throw new IllegalStateException(arguments + " exited with " + exitCode);
     }

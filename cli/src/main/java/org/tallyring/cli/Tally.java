@@ -133,11 +133,15 @@ public final class Tally {
       // Netty creates its logger eagerly, and initializing Logback takes longer than most queries.
       InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     }
-    Console console = Console.ofProcess();
+    System.exit(run(Console.ofProcess(), args));
+  }
+
+  /** Runs a command on the given streams, and returns its exit code. */
+  public static int run(Console console, String... args) {
     String called = args.length == 0 ? "" : args[0];
     int exitCode = commandLine(console, () -> new ServerRoles(console), called).execute(args);
     console.out().flush();
-    System.exit(exitCode);
+    return exitCode;
   }
 
   /** Loads the aggregator's classes on another thread while this one parses the arguments. */

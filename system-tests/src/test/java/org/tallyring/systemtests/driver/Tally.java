@@ -1,15 +1,23 @@
 package org.tallyring.systemtests.driver;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.process.InProcessCommands;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** Runs {@code tally} commands as processes against one cluster. Thread-safe. */
+/**
+ * Runs {@code tally} commands against one cluster. Methods that return an {@link Outcome} use
+ * {@link InProcessCommands}; the others start a process. Thread-safe.
+ */
 public final class Tally {
 
   /** Disables C2, which would use most of a short command's CPU time. */
@@ -50,14 +58,21 @@ public final class Tally {
     }
   }
 
-  /** Starts a command without waiting for it. */
+  /** Starts a command as a process, without waiting for it. */
   public TallyProcess begin(String command, String... options) {
     return start(command, QUERY_JVM, List.of(options));
   }
 
   /** Runs a command and waits for it to exit. */
   public Outcome run(String command, String... options) {
-    return outcome(start(command, QUERY_JVM, List.of(options)), COMMAND_TIMEOUT);
+    return run(command, List.of(options), COMMAND_TIMEOUT);
+  }
+
+  private Outcome run(String command, List<String> options, Duration atMost) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    int exitCode = InProcessCommands.run(arguments(command, options), out, err, atMost);
+    return new Outcome(exitCode, out.toString(UTF_8), err.toString(UTF_8));
   }
 
   /** Creates a namespace for a data set that retains hour and day buckets for 10,000 days. */
@@ -72,17 +87,21 @@ public final class Tally {
         "hour=10000d,day=10000d");
   }
 
-  /** Imports a data set and waits for the result. Creates the namespace if necessary. */
+  /**
+   * Imports a data set and waits for the result. Creates the namespace if necessary. A full-size
+   * run starts a process, to check that large files fit into the importer's heap.
+   */
   public Outcome replay(DataSet set, String namespace, Duration atMost) {
-    return outcome(startReplay(set, namespace, set.file().toString(), List.of()), atMost);
+    return DataSelection.isFullSize()
+        ? outcome(startReplay(set, namespace), atMost)
+        : run(
+            "replay", replayOptions(namespace, set.replayOptions(), set.file().toString()), atMost);
   }
 
   /** Imports a file with the given format options. Creates the namespace if necessary. */
   public Outcome replay(Path file, String namespace, String... options) {
-    List<String> all = new ArrayList<>(List.of("--namespace", namespace, "--create"));
-    all.addAll(List.of(options));
-    all.add(file.toString());
-    return outcome(start("replay", REPLAY_JVM, all), COMMAND_TIMEOUT);
+    return run(
+        "replay", replayOptions(namespace, List.of(options), file.toString()), COMMAND_TIMEOUT);
   }
 
   /** Starts importing a data set without waiting. */
@@ -108,11 +127,17 @@ public final class Tally {
 
   private TallyProcess startReplay(
       DataSet set, String namespace, String file, List<String> jvmOptions) {
-    List<String> options = new ArrayList<>(List.of("--namespace", namespace, "--create"));
-    options.addAll(set.replayOptions());
-    options.add(file);
     return start(
-        "replay", Stream.concat(REPLAY_JVM.stream(), jvmOptions.stream()).toList(), options);
+        "replay",
+        Stream.concat(REPLAY_JVM.stream(), jvmOptions.stream()).toList(),
+        replayOptions(namespace, set.replayOptions(), file));
+  }
+
+  private static List<String> replayOptions(String namespace, List<String> format, String file) {
+    List<String> options = new ArrayList<>(List.of("--namespace", namespace, "--create"));
+    options.addAll(format);
+    options.add(file);
+    return options;
   }
 
   /** Waits for a started command to exit. */
@@ -122,9 +147,13 @@ public final class Tally {
   }
 
   private TallyProcess start(String command, List<String> jvmOptions, List<String> options) {
+    return processes.start(command, jvmOptions, arguments(command, options));
+  }
+
+  private List<String> arguments(String command, List<String> options) {
     List<String> arguments = new ArrayList<>(List.of(command));
     arguments.addAll(options);
     arguments.addAll(List.of("--server", server));
-    return processes.start(command, jvmOptions, arguments);
+    return arguments;
   }
 }

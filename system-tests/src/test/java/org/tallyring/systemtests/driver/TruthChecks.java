@@ -93,7 +93,7 @@ public final class TruthChecks {
     }
     // Reports only the differences: a failure on two maps would print 60,000 keys.
     assertThat(wrong).as("%s: total %d (expected: %d)", label, total, trueTotal).isEmpty();
-    assertThat(counted).as("%s: keys answered", label).hasSize(truth.size());
+    assertThat(counted).as("%s: keys in the response", label).hasSize(truth.size());
   }
 
   private Path keyFile(String namespace, String metric, Map<String, Long> truth) {
@@ -127,8 +127,8 @@ public final class TruthChecks {
   }
 
   /**
-   * Checks the top 10 of each expected day and hour over REST. Only the first is also checked with
-   * the CLI, because each command starts a process.
+   * Checks the top 10 of each expected day and hour over REST. The first is also checked with the
+   * CLI.
    */
   public void assertNamedWindows(DataSet set, String namespace) {
     Map<NamedWindow, List<String>> windows = set.truth().windows();

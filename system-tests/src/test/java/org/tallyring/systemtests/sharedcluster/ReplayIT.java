@@ -113,7 +113,7 @@ final class ReplayIT {
 
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     Figures.print(
-        "replay of %s: %.2f s from the start of the JVM, %.0f increments/s",
+        "replay of %s: %.2f s including start-up, %.0f increments/s",
         namespace, seconds, set.validRows() / seconds);
     assertThat(replay.exitCode()).as(replay.stderr()).isEqualTo(set.replayExitCode());
     assertThat(replay.lastLine())
