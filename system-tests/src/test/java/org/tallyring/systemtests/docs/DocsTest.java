@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,23 +56,39 @@ final class DocsTest {
 
   @BeforeAll
   static void readTheProject() throws IOException {
-    try (Stream<Path> files = Files.walk(ROOT)) {
-      for (Path file : files.filter(Files::isRegularFile).map(ROOT::relativize).sorted().toList()) {
-        String name = file.toString();
-        if (name.contains("target/") || name.startsWith(".") || name.contains("node_modules/")) {
-          continue;
-        }
-        if (name.endsWith(".md")) {
-          pages.put(file, Files.readString(ROOT.resolve(file)));
-        } else if (name.endsWith(".java") || name.endsWith(".proto")) {
-          sources.put(file, Files.readString(ROOT.resolve(file)));
-        } else if (TEXT_FILE.matcher(name).matches()) {
-          // Test resources need not be UTF-8, and page paths are ASCII.
-          otherFiles.put(file, Files.readString(ROOT.resolve(file), StandardCharsets.ISO_8859_1));
-        }
+    for (Path file : projectFiles(ROOT)) {
+      String name = file.toString();
+      if (name.endsWith(".md")) {
+        pages.put(file, Files.readString(ROOT.resolve(file)));
+      } else if (name.endsWith(".java") || name.endsWith(".proto")) {
+        sources.put(file, Files.readString(ROOT.resolve(file)));
+      } else if (TEXT_FILE.matcher(name).matches()) {
+        // Test resources need not be UTF-8, and page paths are ASCII.
+        otherFiles.put(file, Files.readString(ROOT.resolve(file), StandardCharsets.ISO_8859_1));
       }
     }
     assertThat(pages).hasSizeGreaterThan(5);
+  }
+
+  /** Does not enter build directories, which other modules may be changing concurrently. */
+  private static List<Path> projectFiles(Path directory) throws IOException {
+    List<Path> files = new ArrayList<>();
+    try (Stream<Path> entries = Files.list(directory)) {
+      for (Path entry : entries.toList()) {
+        Path relative = ROOT.relativize(entry);
+        if (relative.toString().startsWith(".")
+            || entry.endsWith("target")
+            || entry.endsWith("node_modules")) {
+          continue;
+        }
+        if (Files.isRegularFile(entry)) {
+          files.add(relative);
+        } else if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+          files.addAll(projectFiles(entry));
+        }
+      }
+    }
+    return files;
   }
 
   @Test
