@@ -1,5 +1,7 @@
 package org.tallyring.systemtests.driver;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.BrowserType;
@@ -13,19 +15,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** The locally installed Chromium, in headless mode. */
-public final class Chromium implements AutoCloseable {
+/**
+ * The locally installed Chromium, in headless mode. All tests of a JVM share it, each in its own
+ * context. It ends with the JVM: Playwright's driver closes the browser when its input ends. Not
+ * thread-safe.
+ */
+public final class Chromium {
 
   /** Allows for slow rendering on two busy cores. */
   private static final double TIMEOUT_MILLIS = 30_000;
 
-  private final Playwright playwright;
+  private static @Nullable Chromium shared;
+
   private final Browser browser;
 
   private Chromium(Path program) {
     PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
-    playwright =
+    Playwright playwright =
         Playwright.create(
             new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
     browser =
@@ -35,18 +43,29 @@ public final class Chromium implements AutoCloseable {
                 new BrowserType.LaunchOptions()
                     .setExecutablePath(program)
                     // The sandbox does not work for root, and tests run as root in containers.
-                    .setArgs(List.of("--no-sandbox")));
+                    // Without a GPU, Chromium would emulate one, which is slower than compositing
+                    // on the CPU.
+                    .setArgs(
+                        List.of("--no-sandbox", "--disable-gpu", "--disable-software-rasterizer")));
   }
 
-  /** Starts the browser on the PATH; empty if there is none. */
-  public static Optional<Chromium> find() {
+  /** Returns the browser, and starts it if necessary. Skips the test if none is on the PATH. */
+  public static synchronized Chromium shared() {
+    if (shared == null) {
+      Optional<Path> program = find();
+      assumeTrue(program.isPresent(), "chromium is not on the PATH");
+      shared = new Chromium(program.orElseThrow());
+    }
+    return shared;
+  }
+
+  private static Optional<Path> find() {
     return Pattern.compile(File.pathSeparator)
         .splitAsStream(System.getenv().getOrDefault("PATH", ""))
         .flatMap(
             directory -> Stream.of("chromium", "google-chrome").map(Path.of(directory)::resolve))
         .filter(Files::isExecutable)
-        .findFirst()
-        .map(Chromium::new);
+        .findFirst();
   }
 
   /** Creates a context without cookies or storage. */
@@ -56,11 +75,5 @@ public final class Chromium implements AutoCloseable {
 
   public BrowserContext newContext(Browser.NewContextOptions options) {
     return browser.newContext(options);
-  }
-
-  @Override
-  public void close() {
-    browser.close();
-    playwright.close();
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.ObjectArrays;
+import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -226,10 +226,8 @@ final class DecimalsIT {
 
   @Test
   void theWebUiShowsEveryDigit() {
-    Optional<Chromium> found = Chromium.find();
-    assumeTrue(found.isPresent(), "chromium is not on the PATH");
-    try (Chromium chromium = found.get()) {
-      Page page = chromium.newContext().newPage();
+    try (BrowserContext browser = Chromium.shared().newContext()) {
+      Page page = browser.newPage();
       page.navigate(
           "http://" + cluster.address() + "/?namespace=decimals&metric=revenue&window=all");
 

@@ -3,8 +3,8 @@ package org.tallyring.systemtests.ui;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.deque.html.axecore.args.AxeRunOptions;
 import com.deque.html.axecore.playwright.AxeBuilder;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Locator;
@@ -14,7 +14,6 @@ import com.microsoft.playwright.options.AriaRole;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -32,22 +31,13 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
   /** On a busy machine, a panel may pause for up to two minutes between refreshes. */
   private static final Duration TIMEOUT = Duration.ofSeconds(150);
 
-  /** Ends with the JVM: Playwright's driver closes the browser when its input ends. */
-  private static @Nullable Chromium chromium;
-
   private final List<String> problems = new CopyOnWriteArrayList<>();
   private @Nullable Page page;
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    assumeTrue(browser().isPresent(), "chromium is not on the PATH");
-  }
-
-  private static Optional<Chromium> browser() {
-    if (chromium == null) {
-      chromium = Chromium.find().orElse(null);
-    }
-    return Optional.ofNullable(chromium);
+    // Without a browser, skips the class before it starts a cluster.
+    Chromium.shared();
   }
 
   @Override
@@ -58,7 +48,7 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
         new Browser.NewContextOptions()
             .setIgnoreHTTPSErrors(true)
             .setTimezoneId("Pacific/Honolulu");
-    page = browser().orElseThrow().newContext(options).newPage();
+    page = Chromium.shared().newContext(options).newPage();
     page.onPageError(problems::add);
     page.onConsoleMessage(
         message -> {
@@ -127,7 +117,11 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
   }
 
   void assertAccessible() {
+    // Otherwise axe also describes and transfers every element that passes a rule.
+    AxeRunOptions options = new AxeRunOptions();
+    options.setResultTypes(List.of("violations"));
     // Without the legacy mode, each analysis opens another tab.
-    assertThat(new AxeBuilder(page()).setLegacyMode(true).analyze().getViolations()).isEmpty();
+    AxeBuilder axe = new AxeBuilder(page()).options(options).setLegacyMode(true);
+    assertThat(axe.analyze().getViolations()).isEmpty();
   }
 }

@@ -1,4 +1,4 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -23,9 +23,9 @@ final class BenchIT {
 
   private static final List<String> JVM =
       List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
-  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  @RegisterExtension static final Processes processes = new Processes();
+  @RegisterExtension static final Processes processes = Processes.withShared();
 
   private static JsonNode bench(int rate, String... options) throws IOException {
     List<String> arguments =
@@ -82,7 +82,7 @@ final class BenchIT {
 
   @Test
   void loadsARunningClusterWithUnaryCallsAndReaders() throws IOException {
-    try (Standalone cluster = Standalone.start(processes)) {
+    try (Standalone cluster = Standalone.shared(processes)) {
       // On a busy machine, a short run can end before one visibility probe does.
       await()
           .atMost(TIMEOUT)

@@ -57,7 +57,7 @@ import org.tallyring.systemtests.process.Processes;
  * Checks that invalid strategies, spans, criteria, page tokens, rules and event ids are rejected
  * with a code and a reason over gRPC, REST and the CLI, and change no definition or count.
  */
-final class BadQuestionsIT {
+final class InvalidQueriesIT {
 
   private static final WindowSelector ALL =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();

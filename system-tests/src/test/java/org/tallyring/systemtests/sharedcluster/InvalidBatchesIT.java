@@ -41,7 +41,7 @@ import org.tallyring.topology.range.RangeTable;
  * Sends batches that no client library would send. All go to one shard, which owns some of their
  * ranges and forwards the rest. The response must be the same either way.
  */
-final class BadBatchesIT {
+final class InvalidBatchesIT {
 
   private static final int RANGES = Standalone.RANGES;
   private static final String KEY = "sku-1";

@@ -3,15 +3,14 @@ package org.tallyring.systemtests;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
+import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Page;
 import io.grpc.StatusRuntimeException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,7 +42,7 @@ import org.tallyring.topology.range.RangeTable;
  * crashes on alerts, minimums and the web UI.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-final class ShardLifeIT {
+final class ShardLifecycleIT {
 
   private static final Duration TOPOLOGY_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration HAND_OFF_TIMEOUT = Duration.ofSeconds(30);
@@ -112,13 +111,13 @@ final class ShardLifeIT {
       // SIGTERM without a prior drain: the shard hands off its ranges automatically.
       probes.resetGaps();
       assertThat(restarted.terminate()).as("exit code").isZero();
-      await("shard-2 to be named nowhere")
+      await("shard-2 to disappear from the assignment")
           .pollInterval(Duration.ofMillis(20))
           .atMost(TOPOLOGY_TIMEOUT)
           .until(() -> rangesOf(cluster.api().topology(), "shard-2") == 0);
       assertThat(restarted.stdout()).doesNotContain("not handed off");
       awaitWritten(probes);
-      printGaps("shard-2 told to stop", probes);
+      printGaps("shard-2 got SIGTERM", probes);
       assertThat(tally.run("shards", "--output", "tsv").lines())
           .last()
           .asString()
@@ -145,7 +144,7 @@ final class ShardLifeIT {
   }
 
   private static void awaitShare(String shard) {
-    await(shard + " to get its share back")
+    await(shard + " to serve its share of the ranges")
         .pollInterval(Duration.ofMillis(50))
         .atMost(HAND_OFF_TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
@@ -169,7 +168,7 @@ final class ShardLifeIT {
   private static void printGaps(String label, WriteProbes probes) {
     List<Long> gaps = probes.gapsMillis();
     Figures.print(
-        "%s: writes to %d ranges stood still for %d ms (median), %d ms (longest)",
+        "%s: writes to %d ranges stalled for %d ms (median), %d ms (longest)",
         label, gaps.size(), gaps.get(gaps.size() / 2), gaps.get(gaps.size() - 1));
   }
 
@@ -210,7 +209,7 @@ final class ShardLifeIT {
       receiver.stop();
       List<String> late = click("late-");
       cluster.role("shard-2").kill9();
-      await("shard-2 to own nothing")
+      await("shard-2 to own no range")
           .atMost(TIMEOUT)
           .until(
               () ->
@@ -270,11 +269,9 @@ final class ShardLifeIT {
   @Test
   @Order(5)
   void theDashboardWarnsWhileRangesAreUnavailable() {
-    Optional<Chromium> found = Chromium.find();
-    assumeTrue(found.isPresent(), "chromium is not on the PATH");
-    try (Chromium chromium = found.get()) {
+    try (BrowserContext browser = Chromium.shared().newContext()) {
       click("seen-");
-      Page page = chromium.newContext().newPage();
+      Page page = browser.newPage();
       page.navigate("http://" + cluster.address());
       assertThat(page.locator("#freshness")).containsText("64 of 64 ranges");
       assertThat(page.locator("#warning")).isEmpty();

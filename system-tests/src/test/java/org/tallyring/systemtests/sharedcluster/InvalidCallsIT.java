@@ -46,7 +46,7 @@ import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.process.Processes;
 
 /** Checks that invalid calls get a clear error, change nothing, and leave the servers running. */
-final class BadCallsIT {
+final class InvalidCallsIT {
 
   private static final WindowSelector ALL =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();

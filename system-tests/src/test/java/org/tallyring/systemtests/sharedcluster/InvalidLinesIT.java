@@ -17,7 +17,7 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
 /** Checks that an import skips and reports invalid lines, and counts the others. */
-final class BadLinesIT {
+final class InvalidLinesIT {
 
   private static final String TIME = "2015-05-17T10:05:03Z";
 
