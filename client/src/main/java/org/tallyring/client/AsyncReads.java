@@ -27,13 +27,13 @@ public final class AsyncReads {
 
   /** As {@link TallyringClient#count(String, List, WindowSelection)}. */
   public CompletableFuture<Counts> count(String metric, List<String> keys, WindowSelection window) {
-    return reader.askAsync(counts.counts(metric, keys, window, false), timeout);
+    return reader.sendAsync(counts.counts(metric, keys, window, false), timeout);
   }
 
   /** As {@link TallyringClient#series(String, String, WindowLevel, Instant, Instant)}. */
   public CompletableFuture<Series> series(
       String metric, String key, WindowLevel step, Instant start, Instant end) {
-    return reader.askAsync(counts.series(metric, key, step, start, end), timeout);
+    return reader.sendAsync(counts.series(metric, key, step, start, end), timeout);
   }
 
   /**
@@ -43,12 +43,12 @@ public final class AsyncReads {
    */
   @Deprecated(since = "0.4.0")
   public CompletableFuture<TopK> top(TopKQuery query) {
-    return reader.askAsync(rankings.top(query), timeout);
+    return reader.sendAsync(rankings.top(query), timeout);
   }
 
   /** As {@link TallyringClient#query}. */
   public CompletableFuture<QueryResult> query(Query query) {
-    return reader.askAsync(new QueryCalls(reader.namespace(), query).once(), timeout);
+    return reader.sendAsync(new QueryCalls(reader.namespace(), query).once(), timeout);
   }
 
   /**
@@ -58,7 +58,7 @@ public final class AsyncReads {
    */
   @Deprecated(since = "0.4.0")
   public CompletableFuture<Breakdown> breakdown(BreakdownQuery query) {
-    return reader.askAsync(rankings.breakdown(query), timeout);
+    return reader.sendAsync(rankings.breakdown(query), timeout);
   }
 
   /**
@@ -69,6 +69,6 @@ public final class AsyncReads {
   @Deprecated(since = "0.4.0")
   public CompletableFuture<KeyRank> rank(
       String metric, String key, WindowSelection window, int neighbors) {
-    return reader.askAsync(rankings.rank(metric, key, window, neighbors), timeout);
+    return reader.sendAsync(rankings.rank(metric, key, window, neighbors), timeout);
   }
 }

@@ -33,7 +33,7 @@ public final class BreakdownQuery {
 
   /** Selects all counts of a metric. */
   public static BreakdownQuery of(String metric, WindowSelection window) {
-    Refusals.checkMetric(metric);
+    Arguments.checkMetric(metric);
     return new BreakdownQuery(
         GetBreakdownRequest.newBuilder()
             .setMetric(metric)
@@ -44,12 +44,12 @@ public final class BreakdownQuery {
 
   /** Counts only this key. */
   public BreakdownQuery key(String key) {
-    return new BreakdownQuery(request.toBuilder().setKey(Refusals.key(key)).build());
+    return new BreakdownQuery(request.toBuilder().setKey(Arguments.key(key)).build());
   }
 
   /** Groups by a label of the metric, such as "country". */
   public BreakdownQuery by(String label) {
-    Refusals.refuse(ErrorReason.ERROR_REASON_BAD_LABEL, NameRules.violation("by", label));
+    Arguments.reject(ErrorReason.ERROR_REASON_BAD_LABEL, NameRules.violation("by", label));
     return new BreakdownQuery(request.toBuilder().setBy(label).build());
   }
 
@@ -58,7 +58,7 @@ public final class BreakdownQuery {
    * remaining values are summed in {@link Breakdown#others}.
    */
   public BreakdownQuery rows(int rows) {
-    Refusals.checkK(rows);
+    Arguments.checkK(rows);
     return new BreakdownQuery(request.toBuilder().setK(rows).build());
   }
 
@@ -72,7 +72,7 @@ public final class BreakdownQuery {
     GetBreakdownRequest.Builder changed = request.toBuilder();
     for (String condition : conditions) {
       changed.putAllLabels(
-          Refusals.read(
+          Arguments.read(
               text -> CriterionText.both(changed.getLabelsMap(), CriterionText.labels(text)),
               condition));
     }

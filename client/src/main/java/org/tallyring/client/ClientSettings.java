@@ -18,11 +18,7 @@ final class ClientSettings {
 
   static final long MIN_BUFFER_BYTES = 64 << 10;
 
-  /**
-   * A healthy cluster frees buffer space within milliseconds, so backpressure still works. In an
-   * outage, a request thread is held for less than a typical request timeout.
-   */
-  private static final Duration DEFAULT_MAX_BLOCK = Duration.ofSeconds(1);
+  
 
   List<String> servers = List.of();
   String namespace = "default";
@@ -40,8 +36,9 @@ final class ClientSettings {
   @Nullable Path key;
   @Nullable ShownToken token;
 
-  Duration effectiveMaxBlock() {
-    return maxBlock != null ? maxBlock : Collections.min(List.of(DEFAULT_MAX_BLOCK, deadline));
+  /** Bulk loads written against earlier releases rely on backpressure through a failover. */
+Duration effectiveMaxBlock() {
+    return maxBlock != null ? maxBlock : deadline;
   }
 
   Credentials credentials() {
@@ -63,7 +60,7 @@ final class ClientSettings {
     if (credentials.isFromFiles()) {
       loop.schedule(
           () -> {
-            credentials.readAgain();
+            credentials.reload();
             scheduleReload(credentials, loop);
           },
           Credentials.READ_EVERY);
@@ -72,7 +69,7 @@ final class ClientSettings {
 
   void requireServers() {
     if (servers.isEmpty()) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "servers: none (expected: at least one host:port)");
     }
@@ -90,7 +87,7 @@ final class ClientSettings {
     int port = valid ? Integer.parseInt(address.substring(colon + 1)) : 0;
     valid = port > 0 && port <= 65_535;
     if (!valid) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_PARAMETER, "servers: " + address + " (expected: host:port)");
     }
   }

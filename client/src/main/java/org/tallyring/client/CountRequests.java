@@ -19,11 +19,11 @@ import org.tallyring.topology.window.WindowLevel;
 /** Builds the count and series requests of a namespace. Every method validates its arguments. */
 record CountRequests(String namespace) {
 
-  Question<GetCountsResponse, Counts> counts(
+  ReadRequest<GetCountsResponse, Counts> counts(
       String metric, List<String> keys, WindowSelection window, boolean requireComplete) {
-    Refusals.checkMetric(metric);
+    Arguments.checkMetric(metric);
     if (keys.isEmpty() || keys.size() > TallyringClient.MAX_KEYS) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_SIZE,
           "keys: " + keys.size() + " (expected: 1.." + TallyringClient.MAX_KEYS + ")");
     }
@@ -33,17 +33,17 @@ record CountRequests(String namespace) {
             .setMetric(metric)
             .setWindow(window.toSelector())
             .setRequireComplete(requireComplete);
-    keys.forEach(key -> request.addKeys(Refusals.key(key)));
-    return new Question<>(
+    keys.forEach(key -> request.addKeys(Arguments.key(key)));
+    return new ReadRequest<>(
         "count",
         request.getKeys(0),
-        Question.calling(
+        ReadRequest.calling(
             CounterServiceGrpc::newStub, CounterServiceStub::getCounts, request.build()),
         Counts::of);
   }
 
   /** A series with an explicit step. */
-  Question<GetSeriesResponse, Series> series(
+  ReadRequest<GetSeriesResponse, Series> series(
       String metric, String key, WindowLevel step, Instant start, Instant end) {
     try {
       SeriesPeriod.of(
@@ -52,33 +52,33 @@ record CountRequests(String namespace) {
           ProtoTimes.millis(WindowSelection.timestamp(start)),
           ProtoTimes.millis(WindowSelection.timestamp(end)));
     } catch (IllegalArgumentException invalid) {
-      Refusals.refuse(ErrorReason.ERROR_REASON_BAD_WINDOW, invalid.getMessage());
+      Arguments.reject(ErrorReason.ERROR_REASON_BAD_WINDOW, invalid.getMessage());
     }
     return series(metric, key, Windows.window(step), start, end);
   }
 
   /** A series at the metric's base resolution. */
-  Question<GetSeriesResponse, Series> series(
+  ReadRequest<GetSeriesResponse, Series> series(
       String metric, String key, Instant start, Instant end) {
     return series(metric, key, Window.WINDOW_BUCKET, start, end);
   }
 
-  private Question<GetSeriesResponse, Series> series(
+  private ReadRequest<GetSeriesResponse, Series> series(
       String metric, String key, Window step, Instant start, Instant end) {
-    Refusals.checkMetric(metric);
+    Arguments.checkMetric(metric);
     GetSeriesRequest request =
         GetSeriesRequest.newBuilder()
             .setNamespace(namespace)
             .setMetric(metric)
-            .setKey(Refusals.key(key))
+            .setKey(Arguments.key(key))
             .setStep(step)
             .setStartTime(WindowSelection.timestamp(start))
             .setEndTime(WindowSelection.timestamp(end))
             .build();
-    return new Question<>(
+    return new ReadRequest<>(
         "series",
         request.getKey(),
-        Question.calling(CounterServiceGrpc::newStub, CounterServiceStub::getSeries, request),
+        ReadRequest.calling(CounterServiceGrpc::newStub, CounterServiceStub::getSeries, request),
         Series::of);
   }
 }

@@ -12,11 +12,11 @@ import org.tallyring.proto.v1.TopologyServiceGrpc.TopologyServiceStub;
  */
 final class HealthCheck {
 
-  private static final Question<GetTopologyResponse, ClusterHealth> REQUEST =
-      new Question<>(
+  private static final ReadRequest<GetTopologyResponse, ClusterHealth> REQUEST =
+      new ReadRequest<>(
           "health",
           null,
-          Question.calling(
+          ReadRequest.calling(
               TopologyServiceGrpc::newStub,
               TopologyServiceStub::getTopology,
               GetTopologyRequest.getDefaultInstance()),
@@ -27,7 +27,7 @@ final class HealthCheck {
   /** Returns the health, which is DOWN if no server responds within the timeout. */
   static ClusterHealth run(Reader reader, Duration timeout) {
     try {
-      return reader.askAny(REQUEST, timeout);
+      return reader.sendToAny(REQUEST, timeout);
     } catch (TallyringException failure) {
       return ClusterHealth.unknown(String.valueOf(failure.getMessage()));
     }

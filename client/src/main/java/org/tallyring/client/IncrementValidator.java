@@ -49,18 +49,18 @@ final class IncrementValidator {
     check(increment.metric(), increment.sharedKey());
     byte[] user = increment.sharedUser();
     if (user.length > 0) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_USER, KeyRules.violation("user", user, 0, user.length));
     }
     checkEventId(increment.sharedEventId());
     if (increment.isZero()) {
-      Refusals.refuse(ErrorReason.ERROR_REASON_BAD_DELTA, "delta: 0 (expected: any other number)");
+      Arguments.reject(ErrorReason.ERROR_REASON_BAD_DELTA, "delta: 0 (expected: any other number)");
     }
     if (increment.isTimed()) {
       long time = increment.sharedTime();
       if (time < WindowLevel.MIN_TIME_MILLIS || time >= WindowLevel.MAX_TIME_MILLIS) {
         String unit = EpochUnits.mistaken(time);
-        Refusals.refuse(
+        Arguments.reject(
             ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
             "event_time_millis: "
                 + time
@@ -74,15 +74,15 @@ final class IncrementValidator {
   private void check(String metric, byte[] key) {
     // Usually the same string instance as in the previous increment.
     if (!metric.equals(validMetric)) {
-      Refusals.checkMetric(metric);
+      Arguments.checkMetric(metric);
       validMetric = metric;
     }
-    Refusals.refuse(ErrorReason.ERROR_REASON_BAD_KEY, KeyRules.violation(key, 0, key.length));
+    Arguments.reject(ErrorReason.ERROR_REASON_BAD_KEY, KeyRules.violation(key, 0, key.length));
   }
 
   private static void checkEventId(byte @Nullable [] eventId) {
     if (eventId != null) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_EVENT_ID, EventIdRules.violation(eventId.length));
     }
   }

@@ -35,9 +35,9 @@ final class LabelValidator {
         .toMap()
         .forEach(
             (name, value) -> {
-              Refusals.refuse(
+              Arguments.reject(
                   ErrorReason.ERROR_REASON_BAD_LABEL, NameRules.violation("label", name));
-              Refusals.refuse(
+              Arguments.reject(
                   ErrorReason.ERROR_REASON_BAD_LABEL, LabelRules.violation("label " + name, value));
             });
     if (valid.size() >= MAX_CACHED) {

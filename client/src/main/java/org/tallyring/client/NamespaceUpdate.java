@@ -21,7 +21,7 @@ public final class NamespaceUpdate {
 
   /** An update of a namespace that changes nothing yet. */
   public static NamespaceUpdate of(String namespace) {
-    Refusals.refuse(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
+    Arguments.reject(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
     return new NamespaceUpdate(UpdateNamespaceRequest.newBuilder().setNamespace(namespace));
   }
 
@@ -41,7 +41,7 @@ public final class NamespaceUpdate {
       case HOUR -> levels.setHourMillis(retention.toMillis());
       case DAY -> levels.setDayMillis(retention.toMillis());
       case MONTH, ALL ->
-          Refusals.refuse(
+          Arguments.reject(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,
               "level: " + level + " (expected: MINUTE, HOUR or DAY; the others never expire)");
     }

@@ -78,18 +78,18 @@ public final class Namespaces {
    *     (BAD_PARAMETER), or the metric exists with another scale or minimum (NAMESPACE_EXISTS)
    */
   public void createMetric(String namespace, String metric, MetricOptions options) {
-    Refusals.refuse(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
-    Refusals.checkMetric(metric);
+    Arguments.reject(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
+    Arguments.checkMetric(metric);
     CreateMetricRequest request =
         CreateMetricRequest.newBuilder()
             .setNamespace(namespace)
             .setMetric(options.toProto(metric))
             .build();
-    reader.ask(
-        new Question<>(
+    reader.send(
+        new ReadRequest<>(
             "create_metric",
             null,
-            Question.calling(AdminServiceGrpc::newStub, AdminServiceStub::createMetric, request),
+            ReadRequest.calling(AdminServiceGrpc::newStub, AdminServiceStub::createMetric, request),
             CreateMetricResponse::getNamespace));
   }
 
@@ -137,18 +137,18 @@ public final class Namespaces {
   public long deleteKeys(String namespace, String... keys) {
     return deleteKeys(
         namespace,
-        DeleteKeysRequest.newBuilder().addAllKeys(Stream.of(keys).map(Refusals::key).toList()));
+        DeleteKeysRequest.newBuilder().addAllKeys(Stream.of(keys).map(Arguments::key).toList()));
   }
 
   /** Deletes all keys that start with a prefix, and returns their number. */
   public long deleteKeysWithPrefix(String namespace, String prefix) {
-    return deleteKeys(namespace, DeleteKeysRequest.newBuilder().setPrefix(Refusals.key(prefix)));
+    return deleteKeys(namespace, DeleteKeysRequest.newBuilder().setPrefix(Arguments.key(prefix)));
   }
 
   /** The number of keys that {@link #deleteKeysWithPrefix} would delete. */
   public long countKeysWithPrefix(String namespace, String prefix) {
     return deleteKeys(
-        namespace, DeleteKeysRequest.newBuilder().setPrefix(Refusals.key(prefix)).setDryRun(true));
+        namespace, DeleteKeysRequest.newBuilder().setPrefix(Arguments.key(prefix)).setDryRun(true));
   }
 
   private long deleteKeys(String namespace, DeleteKeysRequest.Builder request) {
@@ -161,27 +161,27 @@ public final class Namespaces {
   }
 
   private static String checked(String namespace) {
-    Refusals.refuse(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
+    Arguments.reject(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
     return namespace;
   }
 
-  <Q, R> R call(String name, Question.Method<AdminServiceStub, Q, R> method, Q request) {
-    return reader.ask(
-        new Question<R, R>(
+  <Q, R> R call(String name, ReadRequest.Method<AdminServiceStub, Q, R> method, Q request) {
+    return reader.send(
+        new ReadRequest<R, R>(
             name,
             null,
-            Question.calling(AdminServiceGrpc::newStub, method, request),
+            ReadRequest.calling(AdminServiceGrpc::newStub, method, request),
             response -> response));
   }
 
   private void create(String name, List<String> metrics, TimeZone timeZone) {
-    Refusals.refuse(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", name));
+    Arguments.reject(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", name));
     if (metrics.isEmpty()) {
-      Refusals.refuse(ErrorReason.ERROR_REASON_BAD_SIZE, "metrics: none (expected: at least one)");
+      Arguments.reject(ErrorReason.ERROR_REASON_BAD_SIZE, "metrics: none (expected: at least one)");
     }
     NamespaceDefinition.Builder definition = NamespaceDefinition.newBuilder().setName(name);
     for (String metric : metrics) {
-      Refusals.checkMetric(metric);
+      Arguments.checkMetric(metric);
       definition.addMetrics(MetricDefinition.newBuilder().setName(metric));
     }
     if (!timeZone.getName().isEmpty()) {
@@ -189,11 +189,11 @@ public final class Namespaces {
     }
     CreateNamespaceRequest request =
         CreateNamespaceRequest.newBuilder().setNamespace(definition).build();
-    reader.ask(
-        new Question<>(
+    reader.send(
+        new ReadRequest<>(
             "create_namespace",
             null,
-            Question.calling(AdminServiceGrpc::newStub, AdminServiceStub::createNamespace, request),
+            ReadRequest.calling(AdminServiceGrpc::newStub, AdminServiceStub::createNamespace, request),
             CreateNamespaceResponse::getNamespace));
   }
 }

@@ -39,7 +39,7 @@ public final class Query {
 
   /** The total of a metric. */
   public static Query of(String metric) {
-    Refusals.checkMetric(metric);
+    Arguments.checkMetric(metric);
     return with(QueryRequest.newBuilder().setMetric(metric));
   }
 
@@ -58,7 +58,7 @@ public final class Query {
    * each of its steps then needs a count of 1.
    */
   public static Query funnel(String... metrics) {
-    Refusals.refuse(
+    Arguments.reject(
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
         metrics.length < 2 ? "steps: " + metrics.length + " (expected: at least 2 metrics)" : null);
     return with(QueryRequest.newBuilder().addAllFunnel(checked(metrics)));
@@ -77,7 +77,7 @@ public final class Query {
   public Query where(String... filters) {
     QueryRequest.Builder next = request.toBuilder();
     for (String filter : filters) {
-      next.addAllWhere(Refusals.read(FilterText::parse, filter));
+      next.addAllWhere(Arguments.read(FilterText::parse, filter));
     }
     return with(next);
   }
@@ -100,12 +100,12 @@ public final class Query {
 
   /** Reads only keys that start with a string. */
   public Query prefix(String prefix) {
-    return with(request.toBuilder().setPrefix(Refusals.key(prefix)));
+    return with(request.toBuilder().setPrefix(Arguments.key(prefix)));
   }
 
   /** Reads only keys that contain a string. */
   public Query contains(String part) {
-    return with(request.toBuilder().setContains(Refusals.key(part)));
+    return with(request.toBuilder().setContains(Arguments.key(part)));
   }
 
   /** Reads only these keys, 1 to 10,000. */
@@ -116,11 +116,11 @@ public final class Query {
   /** Reads only these keys, 1 to 10,000. */
   public Query keys(Collection<String> keys) {
     // The API reads an empty list as all keys.
-    Refusals.refuse(
+    Arguments.reject(
         ErrorReason.ERROR_REASON_BAD_SIZE,
         keys.isEmpty() ? "keys: none (expected: at least 1)" : null);
     return with(
-        request.toBuilder().clearKeys().addAllKeys(keys.stream().map(Refusals::key).toList()));
+        request.toBuilder().clearKeys().addAllKeys(keys.stream().map(Arguments::key).toList()));
   }
 
   /** Groups by at most one label, and by {@code hour_of_day} or {@code weekday}. */
@@ -157,7 +157,7 @@ public final class Query {
    * Ranks by a weighted sum, {@code 0.1*views+10*purchases}, or a ratio, {@code purchases/views}.
    */
   public Query score(String score) {
-    return with(Refusals.read(text -> CriterionText.rankBy(text, request.toBuilder()), score));
+    return with(Arguments.read(text -> CriterionText.rankBy(text, request.toBuilder()), score));
   }
 
   /** Adds the number of matching keys to each group. */
@@ -188,7 +188,7 @@ public final class Query {
    * 1,000 label values with {@link #keys(String...)}.
    */
   public Query k(int k) {
-    Refusals.checkK(k);
+    Arguments.checkK(k);
     return with(request.toBuilder().setK(k));
   }
 
@@ -204,7 +204,7 @@ public final class Query {
 
   /** Returns a key and 0 to 100 rows on each side of it, instead of the top keys. */
   public Query rankOf(String key, int neighbors) {
-    return with(request.toBuilder().setRankOf(Refusals.key(key)).setNeighbors(neighbors));
+    return with(request.toBuilder().setRankOf(Arguments.key(key)).setNeighbors(neighbors));
   }
 
   /**
@@ -245,7 +245,7 @@ public final class Query {
 
   private static List<String> checked(String... metrics) {
     List<String> names = List.of(metrics);
-    names.forEach(Refusals::checkMetric);
+    names.forEach(Arguments::checkMetric);
     return names;
   }
 

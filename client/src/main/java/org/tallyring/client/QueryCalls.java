@@ -19,11 +19,11 @@ final class QueryCalls {
     request = query.toProto().toBuilder().setNamespace(namespace).build();
   }
 
-  Question<QueryResponse, QueryResult> once() {
-    return new Question<>(
+  ReadRequest<QueryResponse, QueryResult> once() {
+    return new ReadRequest<>(
         "query",
         null,
-        Question.calling(QueryServiceGrpc::newStub, QueryServiceStub::query, request),
+        ReadRequest.calling(QueryServiceGrpc::newStub, QueryServiceStub::query, request),
         this::result,
         ATTEMPT_LIMIT);
   }

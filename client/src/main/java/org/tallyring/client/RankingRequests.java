@@ -21,12 +21,12 @@ record RankingRequests(String namespace) {
 
   private static final int MAX_NEIGHBORS = 100;
 
-  Question<GetTopKResponse, TopK> top(TopKQuery query) {
+  ReadRequest<GetTopKResponse, TopK> top(TopKQuery query) {
     GetTopKRequest request = query.toRequest(namespace);
-    return new Question<>(
+    return new ReadRequest<>(
         "top",
         null,
-        Question.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTopK, request),
+        ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTopK, request),
         response -> TopK.of(request, response));
   }
 
@@ -38,11 +38,11 @@ record RankingRequests(String namespace) {
             message.getUnchanged() ? Optional.empty() : Optional.of(TopK.of(request, message)));
   }
 
-  Question<GetRankResponse, KeyRank> rank(
+  ReadRequest<GetRankResponse, KeyRank> rank(
       String metric, String key, WindowSelection window, int neighbors) {
-    Refusals.checkMetric(metric);
+    Arguments.checkMetric(metric);
     if (neighbors < 0 || neighbors > MAX_NEIGHBORS) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "neighbors: " + neighbors + " (expected: 0.." + MAX_NEIGHBORS + ")");
     }
@@ -50,22 +50,22 @@ record RankingRequests(String namespace) {
         GetRankRequest.newBuilder()
             .setNamespace(namespace)
             .setMetric(metric)
-            .setKey(Refusals.key(key))
+            .setKey(Arguments.key(key))
             .setWindow(window.toSelector())
             .setNeighbors(neighbors)
             .build();
-    return new Question<>(
+    return new ReadRequest<>(
         "rank",
         null,
-        Question.calling(TopKServiceGrpc::newStub, TopKServiceStub::getRank, request),
+        ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::getRank, request),
         KeyRank::of);
   }
 
-  Question<ListRankingResponse, RankingPage> page(
+  ReadRequest<ListRankingResponse, RankingPage> page(
       String metric, WindowSelection window, int size, String pageToken) {
-    Refusals.checkMetric(metric);
+    Arguments.checkMetric(metric);
     if (size < 1 || size > TallyringClient.MAX_K) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_SIZE,
           "size: " + size + " (expected: 1.." + TallyringClient.MAX_K + ")");
     }
@@ -77,31 +77,31 @@ record RankingRequests(String namespace) {
             .setPageSize(size)
             .setPageToken(pageToken)
             .build();
-    return new Question<>(
+    return new ReadRequest<>(
         "page",
         null,
-        Question.calling(TopKServiceGrpc::newStub, TopKServiceStub::listRanking, request),
+        ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::listRanking, request),
         RankingPage::of);
   }
 
-  Question<GetBreakdownResponse, Breakdown> breakdown(BreakdownQuery query) {
-    return new Question<>(
+  ReadRequest<GetBreakdownResponse, Breakdown> breakdown(BreakdownQuery query) {
+    return new ReadRequest<>(
         "breakdown",
         null,
-        Question.calling(
+        ReadRequest.calling(
             TopKServiceGrpc::newStub, TopKServiceStub::getBreakdown, query.toRequest(namespace)),
         Breakdown::of);
   }
 
-  Question<GetTrendingResponse, Trending> trending(String metric, int k) {
-    Refusals.checkMetric(metric);
-    Refusals.checkK(k);
+  ReadRequest<GetTrendingResponse, Trending> trending(String metric, int k) {
+    Arguments.checkMetric(metric);
+    Arguments.checkK(k);
     GetTrendingRequest request =
         GetTrendingRequest.newBuilder().setNamespace(namespace).setMetric(metric).setK(k).build();
-    return new Question<>(
+    return new ReadRequest<>(
         "trending",
         null,
-        Question.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTrending, request),
+        ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTrending, request),
         Trending::of);
   }
 }

@@ -25,7 +25,7 @@ public final class Rankings {
 
   /** Returns the top keys. */
   public TopK top(TopKQuery query) {
-    return reader.ask(requests.top(query));
+    return reader.send(requests.top(query));
   }
 
   /**
@@ -37,7 +37,7 @@ public final class Rankings {
    * @throws TallyringException with BAD_PARAMETER if the query uses {@link TopKQuery#compare}
    */
   public TopKWatch watch(TopKQuery query, Consumer<TopK> listener) {
-    Refusals.refuse(
+    Arguments.reject(
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
         query.isCompared()
             ? "compare cannot be used with Rankings.watch; use TallyringClient.watch"
@@ -52,7 +52,7 @@ public final class Rankings {
    * @param neighbors the number of rows to return on each side of the key, 0 to 100
    */
   public KeyRank rank(String metric, String key, WindowSelection window, int neighbors) {
-    return reader.ask(requests.rank(metric, key, window, neighbors));
+    return reader.send(requests.rank(metric, key, window, neighbors));
   }
 
   /**
@@ -64,7 +64,7 @@ public final class Rankings {
    * @throws TallyringException also with CURSOR_EXPIRED; restart from the first page
    */
   public RankingPage page(String metric, WindowSelection window, int size, String pageToken) {
-    return reader.ask(requests.page(metric, window, size, pageToken));
+    return reader.send(requests.page(metric, window, size, pageToken));
   }
 
   /**
@@ -88,7 +88,7 @@ public final class Rankings {
 
   /** Groups counts by a label, with optional label filters. */
   public Breakdown breakdown(BreakdownQuery query) {
-    return reader.ask(requests.breakdown(query));
+    return reader.send(requests.breakdown(query));
   }
 
   /**
@@ -99,6 +99,6 @@ public final class Rankings {
    * @param k the number of keys, 1 to {@value TallyringClient#MAX_K}
    */
   public Trending trending(String metric, int k) {
-    return reader.ask(requests.trending(metric, k));
+    return reader.send(requests.trending(metric, k));
   }
 }

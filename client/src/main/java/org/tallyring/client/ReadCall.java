@@ -135,7 +135,7 @@ final class ReadCall<A> {
                 failure));
         return;
       }
-    } else if (!isWorthRepeating(failure)) {
+    } else if (!isTransient(failure)) {
       result.completeExceptionally(
           TallyringException.definite(reason, ShardChannels.textOf(failure), failure));
       return;
@@ -157,7 +157,7 @@ final class ReadCall<A> {
   }
 
   /** Whether a failed read may succeed later or on another server. */
-  static boolean isWorthRepeating(Throwable failure) {
+  static boolean isTransient(Throwable failure) {
     return switch (Status.fromThrowable(failure).getCode()) {
       case UNAVAILABLE, DEADLINE_EXCEEDED, ABORTED, RESOURCE_EXHAUSTED, CANCELLED -> true;
       default -> false;

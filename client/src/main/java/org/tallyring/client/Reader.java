@@ -95,17 +95,17 @@ final class Reader implements AutoCloseable {
    * @throws TallyringException if the request fails
    * @throws IllegalStateException if the client is closed
    */
-  <R, A> A ask(Question<R, A> request) {
-    return ask(request, deadline);
+  <R, A> A send(ReadRequest<R, A> request) {
+    return send(request, deadline);
   }
 
-  /** As {@link #ask(Question)}, with a timeout instead of the deadline. */
-  <R, A> A ask(Question<R, A> request, Duration timeout) {
+  /** As {@link #send(ReadRequest)}, with a timeout instead of the deadline. */
+  <R, A> A send(ReadRequest<R, A> request, Duration timeout) {
     return request.converter().apply(await(start(request, timeout)));
   }
 
   /** Sends a request without blocking. */
-  <R, A> CompletableFuture<A> askAsync(Question<R, A> request, Duration timeout) {
+  <R, A> CompletableFuture<A> sendAsync(ReadRequest<R, A> request, Duration timeout) {
     CompletableFuture<A> result = new CompletableFuture<>();
     // Unlike thenApplyAsync, this uses the executor for a failure too.
     var unused =
@@ -133,7 +133,7 @@ final class Reader implements AutoCloseable {
    * @throws TallyringException if no server responds within the timeout
    * @throws IllegalStateException if the client is closed
    */
-  <R, A> A askAny(Question<R, A> request, Duration timeout) {
+  <R, A> A sendToAny(ReadRequest<R, A> request, Duration timeout) {
     return request.converter().apply(await(start(request, toAnyServer(request.call(), timeout))));
   }
 
@@ -143,7 +143,7 @@ final class Reader implements AutoCloseable {
    */
   CompletableFuture<NamespaceDefinition> lookUpNamespace() {
     ReadCall.Attempt<GetNamespaceResponse> attempt =
-        Question.calling(
+        ReadRequest.calling(
             AdminServiceGrpc::newStub,
             AdminServiceStub::getNamespace,
             GetNamespaceRequest.newBuilder().setName(namespace).build());
@@ -178,8 +178,8 @@ final class Reader implements AutoCloseable {
         attempt);
   }
 
-  private <R> CompletableFuture<R> start(Question<R, ?> request, Duration timeout) {
-    Refusals.requirePositive("timeout", timeout);
+  private <R> CompletableFuture<R> start(ReadRequest<R, ?> request, Duration timeout) {
+    Arguments.requirePositive("timeout", timeout);
     ByteString key = request.key();
     return start(
         request,
@@ -190,7 +190,7 @@ final class Reader implements AutoCloseable {
             request.call()));
   }
 
-  private <R> CompletableFuture<R> start(Question<R, ?> request, ReadCall<R> call) {
+  private <R> CompletableFuture<R> start(ReadRequest<R, ?> request, ReadCall<R> call) {
     register(call::cancel, call.result());
     long startedAt = loop.nanoTime();
     // A separate branch of the future, so that a failing listener cannot affect the result.

@@ -58,13 +58,13 @@ public final class SourceRecorder implements AutoCloseable {
     this.assignedTimes = assignedTimes;
     reader = runtime.reader();
     recorder = runtime.openSource();
-    validator = new IncrementValidator(recorder::noteRefused);
+    validator = new IncrementValidator(recorder::countRejected);
   }
 
   /** Queries the counted positions of a source, and returns a recorder that starts from them. */
   static SourceRecorder open(String source, boolean assignedTimes, ClientRuntime runtime) {
     checkName("source", source);
-    GetSourcePositionsResponse known = ask(runtime.reader(), source);
+    GetSourcePositionsResponse known = send(runtime.reader(), source);
     SourceRecorder opened =
         new SourceRecorder(
             source,
@@ -75,12 +75,12 @@ public final class SourceRecorder implements AutoCloseable {
     return opened;
   }
 
-  private static GetSourcePositionsResponse ask(Reader reader, String source) {
-    return reader.ask(
-        new Question<>(
+  private static GetSourcePositionsResponse send(Reader reader, String source) {
+    return reader.send(
+        new ReadRequest<>(
             "source_positions",
             null,
-            Question.calling(
+            ReadRequest.calling(
                 CounterServiceGrpc::newStub,
                 CounterServiceStub::getSourcePositions,
                 GetSourcePositionsRequest.newBuilder()
@@ -128,7 +128,7 @@ public final class SourceRecorder implements AutoCloseable {
    * @throws TallyringException if no response arrives before the deadline
    */
   public long countedUpTo(String part) {
-    updatePositions(ask(reader, source));
+    updatePositions(send(reader, source));
     SourceSection known = parts.get(part);
     return known == null ? SourceSection.NOTHING : known.countedEverywhere();
   }
@@ -138,7 +138,7 @@ public final class SourceRecorder implements AutoCloseable {
    * when several readers count different metrics from one source.
    */
   public long countedUpTo(String part, String metric) {
-    updatePositions(ask(reader, source));
+    updatePositions(send(reader, source));
     SourceSection known = parts.get(part);
     return known == null ? SourceSection.NOTHING : known.countedEverywhere(metric);
   }
@@ -182,7 +182,7 @@ public final class SourceRecorder implements AutoCloseable {
    * @throws TallyringException if no response arrives before the deadline
    */
   public boolean isReplaced() {
-    long currentId = ask(reader, source).getNamespaceUid();
+    long currentId = send(reader, source).getNamespaceUid();
     // Shards of earlier releases report 0.
     return currentId != 0 && countsId != 0 && currentId != countsId;
   }
@@ -215,7 +215,7 @@ public final class SourceRecorder implements AutoCloseable {
 
   private void record(String part, long position, Row row) {
     if (position < 0) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "position: " + position + " (expected: at least 0)");
     }
@@ -273,7 +273,7 @@ public final class SourceRecorder implements AutoCloseable {
 
   private static void checkName(String what, String name) {
     byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
-    Refusals.refuse(
+    Arguments.reject(
         ErrorReason.ERROR_REASON_BAD_PARAMETER, KeyRules.violation(what, bytes, 0, bytes.length));
   }
 }

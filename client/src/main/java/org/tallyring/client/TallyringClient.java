@@ -48,7 +48,7 @@ public final class TallyringClient implements AutoCloseable {
     this.runtime = runtime;
     recorder = runtime.recorder();
     reader = runtime.reader();
-    validator = new IncrementValidator(recorder::noteRefused);
+    validator = new IncrementValidator(recorder::countRejected);
     requests = new CountRequests(reader.namespace());
   }
 
@@ -141,7 +141,7 @@ public final class TallyringClient implements AutoCloseable {
    * @throws IllegalStateException if the client is closed
    */
   public ClusterHealth health(Duration limit) {
-    Refusals.requirePositive("limit", limit);
+    Arguments.requirePositive("limit", limit);
     return HealthCheck.run(reader, limit);
   }
 
@@ -162,7 +162,7 @@ public final class TallyringClient implements AutoCloseable {
   /** As {@link #count(String, String)}, with a timeout that replaces the deadline. */
   public long count(String metric, String key, Duration timeout) {
     return reader
-        .ask(requests.counts(metric, List.of(key), WindowSelection.allTime(), true), timeout)
+        .send(requests.counts(metric, List.of(key), WindowSelection.allTime(), true), timeout)
         .byKey()
         .getOrDefault(key, 0L);
   }
@@ -176,7 +176,7 @@ public final class TallyringClient implements AutoCloseable {
    *     deadline
    */
   public Counts count(String metric, List<String> keys, WindowSelection window) {
-    return reader.ask(requests.counts(metric, keys, window, false));
+    return reader.send(requests.counts(metric, keys, window, false));
   }
 
   /**
@@ -189,7 +189,7 @@ public final class TallyringClient implements AutoCloseable {
    *     arrives before the deadline
    */
   public Series series(String metric, String key, WindowLevel step, Instant start, Instant end) {
-    return reader.ask(requests.series(metric, key, step, start, end));
+    return reader.send(requests.series(metric, key, step, start, end));
   }
 
   /**
@@ -201,7 +201,7 @@ public final class TallyringClient implements AutoCloseable {
    *     arrives before the deadline
    */
   public Series series(String metric, String key, Instant start, Instant end) {
-    return reader.ask(requests.series(metric, key, start, end));
+    return reader.send(requests.series(metric, key, start, end));
   }
 
   /**
@@ -215,7 +215,7 @@ public final class TallyringClient implements AutoCloseable {
    */
   @SuppressWarnings("deprecation")
   public TopK topK(String metric, WindowSelection window, int k) {
-    return reader.ask(
+    return reader.send(
         new RankingRequests(reader.namespace()).top(TopKQuery.of(metric, window).k(k)));
   }
 
@@ -230,7 +230,7 @@ public final class TallyringClient implements AutoCloseable {
 
   /** As {@link #query(Query)}, with a timeout that replaces the deadline. */
   public QueryResult query(Query query, Duration timeout) {
-    return reader.ask(new QueryCalls(reader.namespace(), query).once(), timeout);
+    return reader.send(new QueryCalls(reader.namespace(), query).once(), timeout);
   }
 
   /**
@@ -333,7 +333,7 @@ public final class TallyringClient implements AutoCloseable {
 
     /** Sets the namespace. The default is {@code default}. */
     public Builder namespace(String namespace) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
       settings.namespace = namespace;
       return this;
@@ -344,7 +344,7 @@ public final class TallyringClient implements AutoCloseable {
      * is accurate to 10% or 1 second, whichever is less.
      */
     public Builder deadline(Duration deadline) {
-      Refusals.requirePositive("deadline", deadline);
+      Arguments.requirePositive("deadline", deadline);
       settings.deadline = deadline;
       return this;
     }
@@ -355,7 +355,7 @@ public final class TallyringClient implements AutoCloseable {
      */
     public Builder maxBytesInFlight(long bytes) {
       if (bytes < ClientSettings.MIN_BUFFER_BYTES) {
-        Refusals.refuse(
+        Arguments.reject(
             ErrorReason.ERROR_REASON_BAD_PARAMETER,
             "maxBytesInFlight: "
                 + bytes
@@ -369,11 +369,11 @@ public final class TallyringClient implements AutoCloseable {
 
     /**
      * Sets how long recording blocks while the buffer is full (backpressure) before it throws; zero
-     * throws at once. The default is 1 second, or the deadline if that is less. A {@link
-     * SourceRecorder} blocks until the deadline instead.
+     * throws at once. The default is the deadline, which suits a bulk load but not a request path. A
+ * {@link SourceRecorder} always blocks until the deadline.
      */
     public Builder maxBlock(Duration maxBlock) {
-      Refusals.requireNotNegative("maxBlock", maxBlock);
+      Arguments.requireNotNegative("maxBlock", maxBlock);
       settings.maxBlock = maxBlock;
       return this;
     }
@@ -383,7 +383,7 @@ public final class TallyringClient implements AutoCloseable {
      * increments as failed. The default is 5 seconds.
      */
     public Builder exitTimeout(Duration timeout) {
-      Refusals.requireNotNegative("exitTimeout", timeout);
+      Arguments.requireNotNegative("exitTimeout", timeout);
       settings.exitTimeout = timeout;
       return this;
     }

@@ -32,7 +32,7 @@ public final class TopKQuery {
 
   /** Selects the 10 keys with the highest counts of a metric. */
   public static TopKQuery of(String metric, WindowSelection window) {
-    Refusals.checkMetric(metric);
+    Arguments.checkMetric(metric);
     return new TopKQuery(
         GetTopKRequest.newBuilder()
             .setMetric(metric)
@@ -43,7 +43,7 @@ public final class TopKQuery {
 
   /** Sets the number of keys, 1 to {@value TallyringClient#MAX_K}. */
   public TopKQuery k(int k) {
-    Refusals.checkK(k);
+    Arguments.checkK(k);
     return new TopKQuery(request.toBuilder().setK(k).build());
   }
 
@@ -52,7 +52,7 @@ public final class TopKQuery {
    */
   public TopKQuery include(String... metrics) {
     for (String metric : metrics) {
-      Refusals.checkMetric(metric);
+      Arguments.checkMetric(metric);
     }
     return new TopKQuery(request.toBuilder().addAllInclude(List.of(metrics)).build());
   }
@@ -69,11 +69,11 @@ public final class TopKQuery {
   public TopKQuery where(String... conditions) {
     GetTopKRequest.Builder changed = request.toBuilder();
     for (String condition : conditions) {
-      CriterionText.Conditions read = Refusals.read(CriterionText::conditions, condition);
+      CriterionText.Conditions read = Arguments.read(CriterionText::conditions, condition);
       changed
           .addAllWhere(read.filters())
           .putAllLabels(
-              Refusals.read(
+              Arguments.read(
                   labels -> CriterionText.both(changed.getLabelsMap(), labels), read.labels()));
     }
     return new TopKQuery(changed.build());
@@ -95,7 +95,7 @@ public final class TopKQuery {
    * @throws TallyringException with BAD_PARAMETER if the sum is malformed
    */
   public TopKQuery score(String sum) {
-    List<ScoreTerm> terms = Refusals.read(CriterionText::score, sum);
+    List<ScoreTerm> terms = Arguments.read(CriterionText::score, sum);
     return new TopKQuery(request.toBuilder().clearScore().addAllScore(terms).build());
   }
 

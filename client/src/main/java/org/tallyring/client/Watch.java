@@ -158,7 +158,7 @@ final class Watch<R, A> {
     boolean tryNextServer =
         Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
             && ++unimplementedCount < servers.size();
-    if (!tryNextServer && !ReadCall.isWorthRepeating(failure)) {
+    if (!tryNextServer && !ReadCall.isTransient(failure)) {
       ended.completeExceptionally(
           TallyringException.definite(
               Errors.reasonOf(Errors.toProto(failure)), ShardChannels.textOf(failure), failure));

@@ -174,7 +174,7 @@ public final class WindowSelection {
    */
   public static WindowSelection parse(String level, @Nullable String at) {
     if (level.contains(RANGE_SEPARATOR)) {
-      Refusals.refuse(
+      Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_WINDOW,
           at == null ? null : "at cannot be used with a date range");
       return parseRange(level);

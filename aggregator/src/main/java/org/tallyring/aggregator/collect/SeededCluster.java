@@ -31,7 +31,7 @@ public final class SeededCluster implements Cluster, AutoCloseable {
     feed = new TopologyFeed(seeds, channels, loop, new SecureRandom());
     feed.addListener(
         topology -> {
-          snapshot = TopologySnapshot.of(topology.picture());
+          snapshot = TopologySnapshot.of(topology.message());
           listeners.forEach(listener -> listener.accept(snapshot));
         });
     feed.start();

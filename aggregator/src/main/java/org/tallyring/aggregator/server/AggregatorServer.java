@@ -157,7 +157,7 @@ public final class AggregatorServer implements AutoCloseable {
   private void scheduleReload(ServerSecurity security) {
     services.schedule(
         () -> {
-          security.readAgain();
+          security.reload();
           scheduleReload(security);
         },
         Credentials.READ_EVERY);

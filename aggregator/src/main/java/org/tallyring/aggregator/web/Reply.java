@@ -22,16 +22,16 @@ final class Reply {
   private static final int TAG_BYTES = 12;
 
   private final String ifNoneMatch;
-  private final boolean countsAsTexts;
+  private final boolean countsAsStrings;
 
-  /** With {@code countsAsTexts}, counts are strings: JavaScript rounds numbers above 2^53. */
-  Reply(RequestHeaders request, boolean countsAsTexts) {
+  /** With {@code countsAsStrings}, counts are strings: JavaScript rounds numbers above 2^53. */
+  Reply(RequestHeaders request, boolean countsAsStrings) {
     this.ifNoneMatch = request.get(HttpHeaderNames.IF_NONE_MATCH, "");
-    this.countsAsTexts = countsAsTexts;
+    this.countsAsStrings = countsAsStrings;
   }
 
   HttpResponse with(ObjectNode document) {
-    String tag = "W/\"" + tag(document) + (countsAsTexts ? "t" : "") + "\"";
+    String tag = "W/\"" + tag(document) + (countsAsStrings ? "t" : "") + "\"";
     boolean notModified =
         Arrays.stream(ifNoneMatch.split(",")).map(String::strip).anyMatch(tag::equals);
     ResponseHeaders headers =
@@ -48,11 +48,11 @@ final class Reply {
 
   /** Serializes a document in the requested number format. */
   byte[] bytes(ObjectNode document) {
-    return countsAsTexts ? Json.bytesWithStringCounts(document) : Json.bytes(document);
+    return countsAsStrings ? Json.bytesWithStringCounts(document) : Json.bytes(document);
   }
 
-  boolean countsAsTexts() {
-    return countsAsTexts;
+  boolean countsAsStrings() {
+    return countsAsStrings;
   }
 
   /** Hashes a document without its {@code as_of} fields. */

@@ -77,7 +77,7 @@ final class TopKStreamResource {
   private HttpResponse begin(
       ServiceRequestContext context, QueryRequest request, QueryResponse first, Reply reply) {
     Cache<QueryResponse, RankingEvent> encoded =
-        reply.countsAsTexts() ? eventsWithStringCounts : events;
+        reply.countsAsStrings() ? eventsWithStringCounts : events;
     HttpResponseWriter response = HttpResponse.streaming();
     TopKStream stream =
         new TopKStream(

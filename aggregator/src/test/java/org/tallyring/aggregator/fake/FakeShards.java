@@ -220,13 +220,13 @@ public final class FakeShards {
   /** Adds a shard to the topology. */
   public synchronized void join(String shardId, String address) {
     addresses.put(shardId, address);
-    tellWatchers();
+    notifyWatchers();
   }
 
   /** Removes a shard from the topology. */
   public synchronized void leave(String shardId) {
     addresses.remove(shardId);
-    tellWatchers();
+    notifyWatchers();
   }
 
   /** Defines a namespace or redefines it. */
@@ -235,7 +235,7 @@ public final class FakeShards {
   }
 
   /** Sends the current topology to all watchers. */
-  public synchronized void tellWatchers() {
+  public synchronized void notifyWatchers() {
     watchers.forEach(watcher -> watcher.onNext(topologyResponse()));
   }
 

@@ -374,7 +374,7 @@ final class GrpcTest {
     for (int range = 0; range < 4; range++) {
       running.shards.move(range, "dead-shard");
     }
-    running.shards.tellWatchers();
+    running.shards.notifyWatchers();
 
     String message = "4 of 4 ranges are unavailable";
     assertThatThrownBy(() -> watch.forEachRemaining(result -> {})).hasMessageContaining(message);

@@ -603,7 +603,7 @@ final class RankingsGrpcTest {
       for (int range = 0; range < 4; range++) {
         running.shards.move(range, ++pages % 2 == 0 ? "shard-1" : "shard-2");
       }
-      running.shards.tellWatchers();
+      running.shards.notifyWatchers();
       running.shards.count(ALL, "k0", 1_000);
     } while (!request.getPageToken().isEmpty());
 
@@ -618,7 +618,7 @@ final class RankingsGrpcTest {
     for (int range = 0; range < 4; range++) {
       running.shards.move(range, "shard-1");
     }
-    running.shards.tellWatchers();
+    running.shards.notifyWatchers();
     assertRejected(
         () -> service.listRanking(ranking().setPageToken(token).build()),
         Status.Code.FAILED_PRECONDITION,

@@ -41,13 +41,13 @@ final class SecuredAggregator implements AutoCloseable {
 
   String token(String caller, String roles) {
     String token = callers.add(caller, Grant.parse("", roles), null);
-    security.readAgain();
+    security.reload();
     return token;
   }
 
   void revoke(String caller) {
     callers.remove(caller);
-    security.readAgain();
+    security.reload();
   }
 
   HttpRequest.Builder request(String token, String target) {

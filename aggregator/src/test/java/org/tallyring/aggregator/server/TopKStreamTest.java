@@ -163,7 +163,7 @@ final class TopKStreamTest {
       assertThat(events.next().data().path("ranges_included").intValue()).isEqualTo(4);
 
       running.shards.leave("shard-2");
-      running.shards.tellWatchers();
+      running.shards.notifyWatchers();
 
       assertThat(events.next("ranking").data().path("ranges_included").intValue()).isLessThan(4);
     }

@@ -63,7 +63,6 @@ final class AgedCluster implements AutoCloseable {
         .servers("127.0.0.1:" + (port + SHARDS), "127.0.0.1:" + (port + SHARDS - 1))
         .namespace(AgingRun.NAMESPACE)
         .deadline(LIMIT)
-        .maxBlock(LIMIT)
         .build();
   }
 

@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TopK;
-import org.tallyring.load.Destination;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine;
@@ -290,7 +289,6 @@ public final class AgingRun implements Callable<Integer> {
 
   private TallyringClient connect(AgedServer server) {
     return TallyringClient.builder()
-        .maxBlock(Destination.MAX_BLOCK)
         .servers(server.address())
         .namespace(NAMESPACE)
         .onFailure(

@@ -12,7 +12,6 @@ import org.tallyring.client.NamespaceUpdate;
 import org.tallyring.client.Query;
 import org.tallyring.client.QueryResult;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.load.Destination;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine;
@@ -54,11 +53,7 @@ public final class ChurnRun implements Callable<Integer> {
     server.cleanUpAtExit(false);
     server.start();
     try (TallyringClient client =
-            TallyringClient.builder()
-                .maxBlock(Destination.MAX_BLOCK)
-                .servers(server.address())
-                .namespace(NAMESPACE)
-                .build();
+            TallyringClient.builder().servers(server.address()).namespace(NAMESPACE).build();
         ProgressBar progress = AgingRun.progress("days", days)) {
       client.namespaces().create(NAMESPACE, List.of(SentCounts.METRIC));
       client.namespaces().update(NamespaceUpdate.of(NAMESPACE).keyTtl(Duration.ofDays(TTL_DAYS)));

@@ -18,7 +18,6 @@ import org.tallyring.client.Increment;
 import org.tallyring.client.QueryResult;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
-import org.tallyring.load.Destination;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine;
@@ -68,11 +67,7 @@ public final class QueryShapesRun implements Callable<Integer> {
     server.start();
     try (ShopTables tables = new ShopTables(directory.resolve("shop.duckdb"));
         TallyringClient client =
-            TallyringClient.builder()
-                .maxBlock(Destination.MAX_BLOCK)
-                .servers(server.address())
-                .namespace(NAMESPACE)
-                .build()) {
+            TallyringClient.builder().servers(server.address()).namespace(NAMESPACE).build()) {
       client.namespaces().create(NAMESPACE, List.of(ShopTables.PURCHASES));
       client.namespaces().createMetric(NAMESPACE, ShopTables.VIEWS, "country", "device");
       load(client, tables);

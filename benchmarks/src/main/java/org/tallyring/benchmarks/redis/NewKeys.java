@@ -7,7 +7,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.LongAdder;
 import org.tallyring.benchmarks.redis.RedisServer.Fsync;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.load.Destination;
 import org.tallyring.load.LoadProgress;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
@@ -84,7 +83,6 @@ final class NewKeys implements Callable<Integer> {
     try (StandaloneProcess cluster = StandaloneProcess.start(settings);
         TallyringClient client =
             TallyringClient.builder()
-                .maxBlock(Destination.MAX_BLOCK)
                 .servers(cluster.address())
                 .onFailure(failure -> failures.increment())
                 .build()) {

@@ -1,6 +1,5 @@
 package org.tallyring.load;
 
-import java.time.Duration;
 import java.util.List;
 import org.tallyring.client.TallyringClient;
 
@@ -30,9 +29,6 @@ public record Destination(
   /** The label names. The load uses 20 countries and 5 devices. */
   public static final List<String> LABELS = List.of("country", "device");
 
-  /** How long a bulk producer accepts backpressure: the client's default deadline. */
-  public static final Duration MAX_BLOCK = Duration.ofMinutes(2);
-
   private static final int MAX_CONNECTIONS = 1_000;
   private static final int MAX_DEPTH = 10_000;
 
@@ -59,11 +55,6 @@ public record Destination(
 
   /** A client builder for this destination. */
   TallyringClient.Builder client() {
-    return visitor
-        .clients()
-        .apply(TallyringClient.builder())
-        .servers(server)
-        .namespace(namespace)
-        .maxBlock(MAX_BLOCK);
+    return visitor.clients().apply(TallyringClient.builder()).servers(server).namespace(namespace);
   }
 }

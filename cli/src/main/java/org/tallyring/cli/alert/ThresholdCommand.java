@@ -263,7 +263,7 @@ public final class ThresholdCommand {
     public void run() {
       GetNamespaceRequest request =
           GetNamespaceRequest.newBuilder().setName(namespace.name()).build();
-      print(console, output, ask(stub -> stub.getNamespace(request)).getNamespace());
+      print(console, output, callAdmin(stub -> stub.getNamespace(request)).getNamespace());
     }
   }
 
@@ -288,7 +288,7 @@ public final class ThresholdCommand {
               .setNamespace(namespace.name())
               .setName(NameChecks.checked("name", name))
               .build();
-      ask(stub -> stub.deleteThreshold(request));
+      callAdmin(stub -> stub.deleteThreshold(request));
       printDeleted(name);
     }
   }

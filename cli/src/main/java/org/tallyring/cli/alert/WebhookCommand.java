@@ -115,7 +115,7 @@ public final class WebhookCommand {
               .setSecretOverlapMillis(DurationText.parse("--overlap", overlap).toMillis())
               .setNewSecret(newSecret)
               .build();
-      String secret = ask(stub -> stub.setWebhook(request)).getSecret();
+      String secret = callAdmin(stub -> stub.setWebhook(request)).getSecret();
       Listing listing = new Listing("webhooks", "name", "url", "secret");
       listing.add(name, url, secret);
       listing.print(output.format(), console.out());
@@ -156,7 +156,7 @@ public final class WebhookCommand {
               "given_up",
               "failing_since",
               "failure");
-      for (WebhookState state : ask(stub -> stub.listWebhooks(request)).getWebhooksList()) {
+      for (WebhookState state : callAdmin(stub -> stub.listWebhooks(request)).getWebhooksList()) {
         listing.add(
             state.getWebhook().getName(),
             state.getWebhook().getUrl(),
@@ -191,7 +191,7 @@ public final class WebhookCommand {
               .setNamespace(namespace.name())
               .setName(NameChecks.checked("name", name))
               .build();
-      ask(stub -> stub.deleteWebhook(request));
+      callAdmin(stub -> stub.deleteWebhook(request));
       printDeleted(name);
     }
   }

@@ -85,7 +85,7 @@ public final class BackupCommand extends AdminCommand {
 
   private List<String> namespaces() {
     List<String> names =
-        ask(stub -> stub.listNamespaces(ListNamespacesRequest.getDefaultInstance()))
+        callAdmin(stub -> stub.listNamespaces(ListNamespacesRequest.getDefaultInstance()))
             .getNamespacesList()
             .stream()
             .map(NamespaceDefinition::getName)

@@ -51,7 +51,7 @@ final class DefaultNamespace {
       return false;
     }
     GetMetricStatsResponse stats =
-        cluster.ask(stub -> stub.getMetricStats(GetMetricStatsRequest.getDefaultInstance()));
+        cluster.callAdmin(stub -> stub.getMetricStats(GetMetricStatsRequest.getDefaultInstance()));
     if (stats.getRangesIncluded() != stats.getRangesTotal()) {
       throw CliException.failed(
           "cannot restore: some ranges are not served. Check `tally ranges`, then retry");
@@ -84,13 +84,13 @@ final class DefaultNamespace {
   /** Creates the backup's metrics, after removing the rules and limits that could prevent that. */
   void beforeRestore() {
     for (Webhook webhook : present.getWebhooksList()) {
-      cluster.ask(
+      cluster.callAdmin(
           stub ->
               stub.deleteWebhook(
                   DeleteWebhookRequest.newBuilder().setName(webhook.getName()).build()));
     }
     for (ThresholdRule rule : present.getRulesList()) {
-      cluster.ask(
+      cluster.callAdmin(
           stub ->
               stub.deleteThreshold(
                   DeleteThresholdRequest.newBuilder().setName(rule.getName()).build()));
@@ -106,7 +106,7 @@ final class DefaultNamespace {
     wanted.getMetricsList().forEach(this::restore);
     for (MetricDefinition metric : present.getMetricsList()) {
       if (find(wanted, metric.getName()) == null) {
-        cluster.ask(
+        cluster.callAdmin(
             stub ->
                 stub.deleteMetric(
                     DeleteMetricRequest.newBuilder().setMetric(metric.getName()).build()));
@@ -117,7 +117,7 @@ final class DefaultNamespace {
   /** Runs before the counts are restored, because a shorter retention would drop some of them. */
   private void restoreDurations() {
     if (!durations(wanted).equals(durations(present))) {
-      cluster.ask(stub -> stub.updateNamespace(durations(wanted)));
+      cluster.callAdmin(stub -> stub.updateNamespace(durations(wanted)));
     }
   }
 
@@ -137,14 +137,14 @@ final class DefaultNamespace {
   private void restore(MetricDefinition metric) {
     MetricDefinition existing = find(present, metric.getName());
     if (existing == null) {
-      cluster.ask(
+      cluster.callAdmin(
           stub -> stub.createMetric(CreateMetricRequest.newBuilder().setMetric(metric).build()));
     } else if (!metric.equals(existing)) {
       SwapMetricRequest swap =
           SwapMetricRequest.newBuilder().setMetric(withStrategy(metric)).build();
-      cluster.ask(stub -> stub.swapMetric(swap));
+      cluster.callAdmin(stub -> stub.swapMetric(swap));
       for (String label : metric.getLabelsList()) {
-        cluster.ask(
+        cluster.callAdmin(
             stub ->
                 stub.addLabel(
                     AddLabelRequest.newBuilder()
@@ -165,11 +165,11 @@ final class DefaultNamespace {
   /** Sets the backup's threshold rules, webhooks and limits. */
   void afterRestore() {
     for (ThresholdRule rule : wanted.getRulesList()) {
-      cluster.ask(
+      cluster.callAdmin(
           stub -> stub.setThreshold(SetThresholdRequest.newBuilder().setRule(rule).build()));
     }
     for (Webhook webhook : wanted.getWebhooksList()) {
-      cluster.ask(
+      cluster.callAdmin(
           stub -> stub.setWebhook(SetWebhookRequest.newBuilder().setWebhook(webhook).build()));
     }
     if (wanted.hasLimits()) {
@@ -178,6 +178,6 @@ final class DefaultNamespace {
   }
 
   private void setLimits(SetNamespaceLimitsRequest request) {
-    cluster.ask(stub -> stub.setNamespaceLimits(request));
+    cluster.callAdmin(stub -> stub.setNamespaceLimits(request));
   }
 }

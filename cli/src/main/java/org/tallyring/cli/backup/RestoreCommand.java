@@ -67,7 +67,7 @@ public final class RestoreCommand extends AdminCommand {
   public void run() {
     List<SnapshotFile> files = new BackupDirectory(from).verify(selected);
     Map<String, NamespaceDefinition> existing =
-        ask(stub -> stub.listNamespaces(ListNamespacesRequest.getDefaultInstance()))
+        callAdmin(stub -> stub.listNamespaces(ListNamespacesRequest.getDefaultInstance()))
             .getNamespacesList()
             .stream()
             .collect(Collectors.toMap(NamespaceDefinition::getName, Function.identity()));
@@ -136,7 +136,7 @@ public final class RestoreCommand extends AdminCommand {
       namespace.afterRestore();
     } else {
       // A restore in place would keep the current definition.
-      ask(stub -> stub.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName(name).build()));
+      callAdmin(stub -> stub.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName(name).build()));
       keys = snapshots.restore(snapshot, name).getKeys();
     }
     snapshots.delete(snapshot);

@@ -85,7 +85,7 @@ public final class KeyCommand {
     }
 
     private DeleteKeysResponse delete(DeleteKeysRequest.Builder request, boolean dryRun) {
-      return ask(stub -> stub.deleteKeys(request.setDryRun(dryRun).build()));
+      return callAdmin(stub -> stub.deleteKeys(request.setDryRun(dryRun).build()));
     }
 
     private void print(DeleteKeysResponse deleted) {

@@ -77,7 +77,7 @@ public final class MetricCommand {
       CreateMetricRequest request =
           CreateMetricRequest.newBuilder().setNamespace(namespace.name()).setMetric(metric).build();
       NamespaceCommand.print(
-          console, output, List.of(ask(stub -> stub.createMetric(request)).getNamespace()));
+          console, output, List.of(callAdmin(stub -> stub.createMetric(request)).getNamespace()));
     }
   }
 
@@ -114,7 +114,7 @@ public final class MetricCommand {
               .setMetric(MetricFields.parseSwap(NameChecks.checked("name", name), fields))
               .build();
       NamespaceCommand.print(
-          console, output, List.of(ask(stub -> stub.swapMetric(request)).getNamespace()));
+          console, output, List.of(callAdmin(stub -> stub.swapMetric(request)).getNamespace()));
     }
   }
 
@@ -171,7 +171,7 @@ public final class MetricCommand {
   static GetMetricStatsResponse stats(AdminCommand command, String namespace) {
     GetMetricStatsRequest request =
         GetMetricStatsRequest.newBuilder().setNamespace(namespace).build();
-    return command.ask(stub -> stub.getMetricStats(request));
+    return command.callAdmin(stub -> stub.getMetricStats(request));
   }
 
   private static void print(

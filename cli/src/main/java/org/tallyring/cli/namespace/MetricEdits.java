@@ -47,7 +47,7 @@ final class MetricEdits {
               .setLabel(NameChecks.checked("label", label))
               .build();
       NamespaceCommand.print(
-          console, output, List.of(ask(stub -> stub.addLabel(request)).getNamespace()));
+          console, output, List.of(callAdmin(stub -> stub.addLabel(request)).getNamespace()));
     }
   }
 
@@ -84,7 +84,7 @@ final class MetricEdits {
               .setMetric(metric)
               .setDryRun(dryRun)
               .build();
-      return ask(stub -> stub.deleteMetric(request)).getNamespace();
+      return callAdmin(stub -> stub.deleteMetric(request)).getNamespace();
     }
 
     /** Describes what the deletion would remove. Its dry run fails wherever the deletion would. */

@@ -137,7 +137,7 @@ public final class NamespaceCommand {
     }
     GetNamespaceUseRequest request =
         GetNamespaceUseRequest.newBuilder().setNamespace(namespace.getName()).build();
-    GetNamespaceUseResponse use = command.ask(stub -> stub.getNamespaceUse(request));
+    GetNamespaceUseResponse use = command.callAdmin(stub -> stub.getNamespaceUse(request));
     Listing limits = new Listing("limits", "limit", "value", "used");
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       if (limit.isSet(namespace.getLimits())) {
@@ -218,7 +218,7 @@ public final class NamespaceCommand {
       }
       CreateNamespaceRequest request =
           CreateNamespaceRequest.newBuilder().setNamespace(definition).build();
-      show(this, output, ask(stub -> stub.createNamespace(request)).getNamespace());
+      show(this, output, callAdmin(stub -> stub.createNamespace(request)).getNamespace());
     }
   }
 
@@ -272,7 +272,7 @@ public final class NamespaceCommand {
         changed = update(update.setNamespace(name));
       }
       if (hasLimits) {
-        changed = ask(stub -> stub.setNamespaceLimits(request)).getNamespace();
+        changed = callAdmin(stub -> stub.setNamespaceLimits(request)).getNamespace();
       }
       show(this, output, changed);
     }
@@ -285,14 +285,14 @@ public final class NamespaceCommand {
       }
       confirmation.require(console, () -> loss(dryRun));
       update.setDryRun(confirmation.isDryRun());
-      return ask(stub -> stub.updateNamespace(update.build())).getNamespace();
+      return callAdmin(stub -> stub.updateNamespace(update.build())).getNamespace();
     }
 
     private @Nullable String loss(UpdateNamespaceRequest dryRun) {
       GetNamespaceRequest lookup = GetNamespaceRequest.newBuilder().setName(name).build();
       return describeLoss(
-          ask(stub -> stub.getNamespace(lookup)).getNamespace(),
-          ask(stub -> stub.updateNamespace(dryRun)).getNamespace());
+          callAdmin(stub -> stub.getNamespace(lookup)).getNamespace(),
+          callAdmin(stub -> stub.updateNamespace(dryRun)).getNamespace());
     }
   }
 
@@ -310,7 +310,7 @@ public final class NamespaceCommand {
     @Override
     public void run() {
       ListNamespacesRequest request = ListNamespacesRequest.getDefaultInstance();
-      print(console, output, ask(stub -> stub.listNamespaces(request)).getNamespacesList());
+      print(console, output, callAdmin(stub -> stub.listNamespaces(request)).getNamespacesList());
     }
   }
 
@@ -336,7 +336,7 @@ public final class NamespaceCommand {
     public void run() {
       GetNamespaceRequest request =
           GetNamespaceRequest.newBuilder().setName(NameChecks.checked("name", name)).build();
-      show(this, output, ask(stub -> stub.getNamespace(request)).getNamespace());
+      show(this, output, callAdmin(stub -> stub.getNamespace(request)).getNamespace());
     }
   }
 
@@ -360,7 +360,7 @@ public final class NamespaceCommand {
       if (name.equals(Namespaces.DEFAULT)) {
         throw CliException.usage("name", name, "a namespace other than default");
       }
-      ask(stub -> stub.deleteNamespace(request));
+      callAdmin(stub -> stub.deleteNamespace(request));
       printDeleted(name);
     }
   }

@@ -29,7 +29,7 @@ public abstract class AdminCommand implements Callable<Integer> {
   }
 
   /** Makes one admin call on a new connection. */
-  public final <T> T ask(Function<AdminServiceBlockingStub, T> rpc) {
+  public final <T> T callAdmin(Function<AdminServiceBlockingStub, T> rpc) {
     try (ServerConnection connection = server.connection()) {
       return connection.admin(rpc);
     }

@@ -11,7 +11,6 @@ import org.tallyring.console.connection.Login;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.load.Destination;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -48,7 +47,6 @@ final class Demo implements AutoCloseable {
             namespace ->
                 login
                     .applyTo(TallyringClient.builder())
-                    .maxBlock(Destination.MAX_BLOCK)
                     .servers(server)
                     .namespace(namespace)
                     .build(),

@@ -56,7 +56,7 @@ final class StorageTlsSetup {
               return thread;
             });
     long seconds = Credentials.READ_EVERY.toSeconds();
-    var unused = timer.scheduleWithFixedDelay(files::readAgain, seconds, seconds, TimeUnit.SECONDS);
+    var unused = timer.scheduleWithFixedDelay(files::reload, seconds, seconds, TimeUnit.SECONDS);
     return files;
   }
 }

@@ -141,7 +141,7 @@ public final class Recorder implements AutoCloseable {
     if (mayBlock) {
       acquire(bytes);
     } else if (!budget.tryAcquire(bytes)) {
-      noteRefused(ErrorReason.ERROR_REASON_OVERLOADED);
+      countRejected(ErrorReason.ERROR_REASON_OVERLOADED);
       return false;
     }
     try {
@@ -161,7 +161,7 @@ public final class Recorder implements AutoCloseable {
     try {
       budget.acquire(bytes);
     } catch (TallyringException full) {
-      noteRefused(full.reason());
+      countRejected(full.reason());
       throw full;
     }
   }
@@ -249,7 +249,7 @@ public final class Recorder implements AutoCloseable {
   }
 
   /** Counts an increment that was rejected before it was buffered. */
-  public void noteRefused(ErrorReason reason) {
+  public void countRejected(ErrorReason reason) {
     counts.refused(reason, 1);
   }
 

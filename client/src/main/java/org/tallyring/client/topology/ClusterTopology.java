@@ -59,7 +59,7 @@ public final class ClusterTopology {
   }
 
   /** The underlying message. */
-  public Topology picture() {
+  public Topology message() {
     return message;
   }
 

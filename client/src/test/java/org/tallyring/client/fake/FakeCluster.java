@@ -195,7 +195,7 @@ public final class FakeCluster implements AutoCloseable {
   /** Sends the current topology to the watchers of all shards. */
   public synchronized void publish() {
     WatchTopologyResponse topology =
-        WatchTopologyResponse.newBuilder().setTopology(picture()).build();
+        WatchTopologyResponse.newBuilder().setTopology(message()).build();
     watchers.forEach(set -> List.copyOf(set).forEach(watcher -> watcher.onNext(topology)));
   }
 
@@ -284,7 +284,7 @@ public final class FakeCluster implements AutoCloseable {
   }
 
   /** The current topology. */
-  public synchronized Topology picture() {
+  public synchronized Topology message() {
     Topology.Builder topology =
         Topology.newBuilder()
             .setCluster("fake")
@@ -343,7 +343,7 @@ public final class FakeCluster implements AutoCloseable {
     @Override
     public void getTopology(
         GetTopologyRequest request, StreamObserver<GetTopologyResponse> responses) {
-      responses.onNext(GetTopologyResponse.newBuilder().setTopology(picture()).build());
+      responses.onNext(GetTopologyResponse.newBuilder().setTopology(message()).build());
       responses.onCompleted();
     }
 
@@ -360,7 +360,7 @@ public final class FakeCluster implements AutoCloseable {
           });
       synchronized (FakeCluster.this) {
         watchers.get(shard).add(watcher);
-        watcher.onNext(WatchTopologyResponse.newBuilder().setTopology(picture()).build());
+        watcher.onNext(WatchTopologyResponse.newBuilder().setTopology(message()).build());
       }
     }
   }

@@ -16,7 +16,7 @@ final class ClusterTopologyTest {
   @Test
   void onlyLiveShardsHaveAnAddress() {
     cluster.start(1);
-    ClusterTopology topology = ClusterTopology.of(cluster.picture());
+    ClusterTopology topology = ClusterTopology.of(cluster.message());
     cluster.close();
 
     assertThat(topology.addressOf("shard-0")).isNull();
@@ -27,18 +27,18 @@ final class ClusterTopologyTest {
 
   @Test
   void rejectsAnUnknownHashFunction() {
-    assertRejected(cluster.picture().toBuilder().setHashName("murmur3").build(), "hash_name");
+    assertRejected(cluster.message().toBuilder().setHashName("murmur3").build(), "hash_name");
   }
 
   @Test
   void rejectsAMissingRange() {
-    assertRejected(cluster.picture().toBuilder().removeRanges(2).build(), "ranges");
+    assertRejected(cluster.message().toBuilder().removeRanges(2).build(), "ranges");
   }
 
   @Test
   void rejectsRangesOutOfOrder() {
     assertRejected(
-        cluster.picture().toBuilder()
+        cluster.message().toBuilder()
             .setRanges(1, RangeOwnership.newBuilder().setRangeId(3))
             .build(),
         "ranges[1].range_id: 3 (expected: 1)");

@@ -85,7 +85,6 @@ final class ClientSink implements IncrementSink {
             .servers(server.toString())
             .namespace(namespace)
             .deadline(deadline)
-            .maxBlock(deadline)
             .onFailure(this::failed)
             .build();
     this.source = source;

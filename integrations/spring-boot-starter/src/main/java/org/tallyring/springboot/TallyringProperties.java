@@ -21,7 +21,7 @@ import org.tallyring.client.TallyringException;
  * @param deadline Timeout of each increment and read, including retries.
  * @param maxBytesInFlight Size of the buffer for unacknowledged increments.
  * @param maxBlock How long recording blocks while the buffer is full, before it throws. Default:
- *     1s, or the deadline if that is less.
+ *     the deadline.
  * @param exitTimeout How long the client flushes when the JVM exits, before it reports the
  *     remaining increments as failed.
  * @param tls Whether to use TLS. Setting a CA or a client certificate also enables it.

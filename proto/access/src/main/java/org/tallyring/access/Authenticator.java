@@ -99,28 +99,28 @@ public final class Authenticator {
   }
 
   /** Reloads the files, then ends the streams of callers that are no longer authorized. */
-  public void readAgain() {
-    reload();
+  public void reload() {
+    loadCallers();
     for (Runnable check : streamChecks) {
       try {
         check.run();
       } catch (RuntimeException e) {
-        // An exception would end the periodic reload, and with it all revocation.
+        // An exception would end the periodic loadCallers, and with it all revocation.
         log.warn("Cannot check the authorization of an open stream", e);
       }
     }
   }
 
-  /** Runs a check after each reload, until the returned task is run. */
+  /** Runs a check after each loadCallers, until the returned task is run. */
   Runnable afterEachReload(Runnable check) {
     streamChecks.add(check);
     return () -> streamChecks.remove(check);
   }
 
   /** An invalid file changes nothing, and is logged once. */
-  private synchronized void reload() {
+  private synchronized void loadCallers() {
     if (jwtVerifier != null) {
-      jwtVerifier.readAgain();
+      jwtVerifier.reload();
     }
     try {
       Map<String, Caller> now = read();
@@ -140,7 +140,7 @@ public final class Authenticator {
     }
   }
 
-  /** Returns a counter that increases whenever a reload changes the callers. */
+  /** Returns a counter that increases whenever a loadCallers changes the callers. */
   long changes() {
     return changes;
   }

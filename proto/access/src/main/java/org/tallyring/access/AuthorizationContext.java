@@ -89,7 +89,7 @@ public final class AuthorizationContext {
 
   /**
    * Reports that the caller's credential has expired or lost the role, even if the call is idle.
-   * The check runs at each {@link Authenticator#readAgain}.
+   * The check runs at each {@link Authenticator#reload}.
    *
    * @param revoked must not block; may be called more than once
    * @return stops the checks; run it when the call ends

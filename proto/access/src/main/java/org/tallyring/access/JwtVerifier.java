@@ -124,7 +124,7 @@ final class JwtVerifier {
   }
 
   /** Fetches the keys again when that is due. Does not wait for them. */
-  void readAgain() {
+  void reload() {
     issuer.refreshIfDue();
   }
 

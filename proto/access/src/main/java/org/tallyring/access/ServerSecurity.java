@@ -70,12 +70,12 @@ public record ServerSecurity(
   }
 
   /** Reloads the certificate, callers and token files. */
-  public void readAgain() {
+  public void reload() {
     if (certificates != null) {
-      certificates.readAgain();
+      certificates.reload();
     }
-    authenticator.readAgain();
-    peers.readAgain();
+    authenticator.reload();
+    peers.reload();
   }
 
   /**

@@ -57,7 +57,7 @@ final class AuthenticatorTest {
     String second = file.add("second", grants("read:*,write:other"), null);
     assertThatThrownBy(() -> authenticator.identify("Bearer " + second, null))
         .hasMessageContaining("invalid or has expired");
-    authenticator.readAgain();
+    authenticator.reload();
     assertThat(authenticator.identify("Bearer " + second, null).may(Role.READ, "any")).isTrue();
     authorization.renew();
 
@@ -72,7 +72,7 @@ final class AuthenticatorTest {
     other.require("other");
     file.remove("second");
     other.renew();
-    authenticator.readAgain();
+    authenticator.reload();
     assertThatThrownBy(other::renew).hasMessageStartingWith("UNAUTHENTICATED");
   }
 
@@ -85,7 +85,7 @@ final class AuthenticatorTest {
         List.of(
             "one", "two admin sha256:00", "two admin:* token", "two write:* x:y", "a b c d e")) {
       Files.writeString(callers, "# mine\n\n" + line + "\n");
-      authenticator.readAgain();
+      authenticator.reload();
       assertThat(authenticator.identify("Bearer " + token, null).name()).isEqualTo("one");
       assertThatThrownBy(() -> authenticator(null))
           .as(line)
@@ -109,7 +109,7 @@ final class AuthenticatorTest {
     now = now.minusSeconds(3_600);
     String header = "Bearer " + signed(next, "https://login.example", now.plusSeconds(60));
 
-    authenticator.readAgain();
+    authenticator.reload();
 
     await()
         .ignoreExceptions()

@@ -85,7 +85,7 @@ final class JwtVerifierTest {
     publish("new");
 
     now = now.plus(Duration.ofMinutes(5));
-    verifier.readAgain();
+    verifier.reload();
 
     retrying().until(() -> verifier.find(old).isEmpty());
   }

@@ -124,11 +124,11 @@ final class ShardInterceptorsTest {
     Iterator<WatchEventsResponse> watch =
         admin.watchEvents(WatchEventsRequest.newBuilder().setNamespace("shop").build());
     watch.next();
-    authenticator.readAgain();
+    authenticator.reload();
     assertThat(watchCancelled).isFalse();
 
     now = now.plus(Duration.ofDays(1));
-    authenticator.readAgain();
+    authenticator.reload();
 
     assertThatThrownBy(watch::next).hasMessageStartingWith("UNAUTHENTICATED");
     assertThat(watchCancelled).isTrue();

@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A process's TLS certificate and trusted CAs, loaded from PEM files. {@link #readAgain()} affects
+ * A process's TLS certificate and trusted CAs, loaded from PEM files. {@link #reload()} affects
  * new connections only. Thread-safe.
  */
 public final class CertificateFiles {
@@ -118,7 +118,7 @@ public final class CertificateFiles {
    * Reloads the files if they have changed and are valid. Invalid contents are logged once, on the
    * second read, because files that are replaced one by one are briefly inconsistent.
    */
-  public synchronized void readAgain() {
+  public synchronized void reload() {
     Contents current;
     try {
       current = read();

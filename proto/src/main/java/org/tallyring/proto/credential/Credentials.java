@@ -80,12 +80,12 @@ public final class Credentials {
   }
 
   /** Reloads the certificate and token files. */
-  public void readAgain() {
+  public void reload() {
     if (certificates != null) {
-      certificates.readAgain();
+      certificates.reload();
     }
     if (token != null) {
-      token.readAgain();
+      token.reload();
     }
   }
 }

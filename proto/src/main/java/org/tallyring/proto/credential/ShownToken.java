@@ -46,7 +46,7 @@ public final class ShownToken extends CallCredentials {
   }
 
   /** Reloads the file, if any. On failure, logs a warning and keeps the previous token. */
-  public void readAgain() {
+  public void reload() {
     if (file == null) {
       return;
     }

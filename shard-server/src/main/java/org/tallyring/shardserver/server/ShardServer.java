@@ -306,7 +306,7 @@ public final class ShardServer implements AutoCloseable {
   }
 
   private void reloadSecurityFiles() {
-    settings.security().readAgain();
+    settings.security().reload();
     MemberLifecycle started = lifecycle;
     if (started != null) {
       started.follow(coordination.watch().view());

@@ -104,7 +104,7 @@ final class ZooKeeperTlsTest {
     assertThat(handshake(sockets.createSSLSocket(), "localhost")).isEqualTo(first);
 
     issue();
-    files.readAgain();
+    files.reload();
 
     await()
         .atMost(Duration.ofSeconds(10))
@@ -122,7 +122,7 @@ final class ZooKeeperTlsTest {
   @Test
   void aClientVerifiesTheConfiguredAddressAndNotItsReverseName() throws Exception {
     issue("127.0.0.1");
-    files.readAgain();
+    files.reload();
     ZKClientConfig config;
     try {
       ZooKeeperTls.useInClients(files);

@@ -102,7 +102,7 @@ public final class AlertReceiver implements AutoCloseable {
       String time = exchange.getRequestHeaders().getFirst("webhook-timestamp");
       if (!sign(id + "." + time + ".", body)
           .equals(exchange.getRequestHeaders().getFirst("webhook-signature"))) {
-        violations.add(id + ": signed by somebody else");
+        violations.add(id + ": wrong signature");
       }
       JsonNode data = json.readTree(body).path("data");
       String before = keys.put(id, data.path("key").textValue());

@@ -57,7 +57,6 @@ public final class KeyFlood implements AutoCloseable {
             .servers(server)
             .namespace("default")
             .deadline(Duration.ofMinutes(5))
-            .maxBlock(Duration.ofMinutes(5))
             .build();
     padding = "x".repeat(Math.max(0, keyBytes - 12));
   }

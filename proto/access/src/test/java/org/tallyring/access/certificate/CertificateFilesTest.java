@@ -66,19 +66,19 @@ final class CertificateFilesTest {
   void reloadsACertificateOnlyOnceItsKeyMatches() throws IOException {
     CertificateFiles files = open();
     String first = serial(files);
-    files.readAgain();
+    files.reload();
     assertThat(serial(files)).isEqualTo(first);
 
     byte[] oldKey = Files.readAllBytes(key);
     issue(Instant.now());
     byte[] newKey = Files.readAllBytes(key);
     Files.write(key, oldKey);
-    files.readAgain();
-    files.readAgain();
+    files.reload();
+    files.reload();
     assertThat(serial(files)).as("the key has not come yet").isEqualTo(first);
 
     Files.write(key, newKey);
-    files.readAgain();
+    files.reload();
     assertThat(serial(files)).isNotEqualTo(first);
   }
 

@@ -114,18 +114,18 @@ class EventIdsInRangeTest {
   @Test
   void anIdConflictsIfItsMetricDeltaOrTimeDiffers() {
     apply(Batches.batch().row("a", 1).eventId("x"));
-    assertThat(contradicts(Batches.batch().row("a", 1).eventId("x"))).isFalse();
-    assertThat(contradicts(Batches.batch().row("a", 2).eventId("x"))).isTrue();
-    assertThat(contradicts(Batches.batch().row("views", "a", 1, Batches.NOON).eventId("x")))
+    assertThat(conflicts(Batches.batch().row("a", 1).eventId("x"))).isFalse();
+    assertThat(conflicts(Batches.batch().row("a", 2).eventId("x"))).isTrue();
+    assertThat(conflicts(Batches.batch().row("views", "a", 1, Batches.NOON).eventId("x")))
         .isTrue();
     assertThat(
-            contradicts(Batches.batch().row(Batches.METRIC, "a", 1, Batches.NOON + 1).eventId("x")))
+            conflicts(Batches.batch().row(Batches.METRIC, "a", 1, Batches.NOON + 1).eventId("x")))
         .isTrue();
-    assertThat(contradicts(Batches.batch().row("b", 2).eventId("x"))).isFalse();
-    assertThat(contradicts(Batches.batch().row("a", 2).eventId("y"))).isFalse();
+    assertThat(conflicts(Batches.batch().row("b", 2).eventId("x"))).isFalse();
+    assertThat(conflicts(Batches.batch().row("a", 2).eventId("y"))).isFalse();
   }
 
-  private boolean contradicts(Batches batch) {
+  private boolean conflicts(Batches batch) {
     AcceptedBatch accepted = batch.accepted();
     return engine
         .dryRun()
@@ -145,22 +145,22 @@ class EventIdsInRangeTest {
             .untimed()
             .row(Batches.METRIC, "a", 1, 0)
             .eventId("x");
-    assertThat(contradicts(again)).isFalse();
+    assertThat(conflicts(again)).isFalse();
     assertThat(apply(again)).containsExactly(0);
     Batches timed = Batches.batch().row(Batches.METRIC, "a", 1, Batches.NOON).eventId("x");
-    assertThat(contradicts(timed)).isTrue();
+    assertThat(conflicts(timed)).isTrue();
   }
 
   @Test
   void anIdExpiresAfterTheHorizonInJournalTime() {
     apply(Batches.batch().row("a", 1).eventId("x"));
     Batches within = Batches.batch().acceptedAt(Batches.NOON + HOUR).row("a", 2).eventId("x");
-    assertThat(contradicts(within)).isTrue();
+    assertThat(conflicts(within)).isTrue();
     assertThat(apply(Batches.batch().acceptedAt(Batches.NOON + HOUR).row("a", 1).eventId("x")))
         .containsExactly(0);
     Batches after =
         Batches.batch().acceptedAt(Batches.NOON + HOUR + 16_000).row("a", 2).eventId("x");
-    assertThat(contradicts(after)).isFalse();
+    assertThat(conflicts(after)).isFalse();
     assertThat(apply(after)).isEmpty();
     assertThat(count("a")).isEqualTo(3);
   }

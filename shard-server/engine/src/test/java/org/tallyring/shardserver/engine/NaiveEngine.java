@@ -94,7 +94,7 @@ public final class NaiveEngine {
 
   final Set<Long> deleted = new HashSet<>();
   private final Map<Event, Known> events = new HashMap<>();
-  private final Map<Long, Long> forgottenBefore = new HashMap<>();
+  private final Map<Long, Long> expiredBefore = new HashMap<>();
 
   /** For each batch of the last entry, the duplicate rows. */
   final List<List<Integer>> duplicateRows = new ArrayList<>();
@@ -124,7 +124,7 @@ public final class NaiveEngine {
     logs.keySet().removeIf(metric -> metric.namespaceUid == uid);
     latestHits.keySet().removeIf(metric -> metric.namespaceUid == uid);
     events.keySet().removeIf(event -> event.namespaceUid == uid);
-    forgottenBefore.remove(uid);
+    expiredBefore.remove(uid);
     keys.remove(uid);
     definitions.remove(uid);
     watermarks.remove(uid);
@@ -213,7 +213,7 @@ public final class NaiveEngine {
     List<Row> rows = rows(accepted);
     rows.forEach(row -> watermarks.merge(uid, row.time, Math::max));
     retire(uid);
-    forgottenBefore.put(uid, forgottenBefore(uid, journalTimeMillis));
+    expiredBefore.put(uid, expiredBefore(uid, journalTimeMillis));
     Set<WindowKey> late = new HashSet<>();
     for (Row row : rows) {
       if (isNew(uid, row)) {
@@ -320,7 +320,7 @@ public final class NaiveEngine {
     Event event = new Event(uid, row.key, row.id);
     Known known = events.get(event);
     if (known != null
-        && known.tick >= forgottenBefore.getOrDefault(uid, 0L)
+        && known.tick >= expiredBefore.getOrDefault(uid, 0L)
         && known.payload.equals(row.payload)) {
       return false;
     }
@@ -335,7 +335,7 @@ public final class NaiveEngine {
     for (Row row : rows(accepted)) {
       Known known = events.get(new Event(uid, row.key, row.id));
       if (known != null
-          && known.tick >= forgottenBefore(uid, accepted.getAcceptedAtMillis())
+          && known.tick >= expiredBefore(uid, accepted.getAcceptedAtMillis())
           && !known.payload.equals(row.payload)) {
         contradictions.add(row.number);
       }
@@ -343,14 +343,14 @@ public final class NaiveEngine {
     return contradictions;
   }
 
-  private long forgottenBefore(long uid, long nowMillis) {
+  private long expiredBefore(long uid, long nowMillis) {
     long horizon =
         definition(uid).hasEventIdHorizonMillis()
             ? definition(uid).getEventIdHorizonMillis()
             : 3_600_000;
     long tick = EventIdTable.TICK_MILLIS;
     return Math.max(
-        forgottenBefore.getOrDefault(uid, 0L), tick(nowMillis) - (horizon + tick - 1) / tick);
+        expiredBefore.getOrDefault(uid, 0L), tick(nowMillis) - (horizon + tick - 1) / tick);
   }
 
   private static long tick(long millis) {

@@ -30,10 +30,10 @@ abstract class EventIdCursor {
    * Merges runs. If an id is in several, the newest entry wins.
    *
    * @param runs oldest first
-   * @param forgottenBefore ids with earlier ticks have expired and are skipped
+   * @param expiredBefore ids with earlier ticks have expired and are skipped
    */
-  static EventIdCursor union(List<? extends EventIdRun> runs, int forgottenBefore) {
-    return new Union(runs, forgottenBefore);
+  static EventIdCursor union(List<? extends EventIdRun> runs, int expiredBefore) {
+    return new Union(runs, expiredBefore);
   }
 
   private static int compare(EventIdCursor one, EventIdCursor other) {
@@ -58,10 +58,10 @@ abstract class EventIdCursor {
               int order = compare(one.cursor, other.cursor);
               return order != 0 ? order : Integer.compare(one.age, other.age);
             });
-    private final int forgottenBefore;
+    private final int expiredBefore;
 
-    Union(List<? extends EventIdRun> runs, int forgottenBefore) {
-      this.forgottenBefore = forgottenBefore;
+    Union(List<? extends EventIdRun> runs, int expiredBefore) {
+      this.expiredBefore = expiredBefore;
       for (int i = 0; i < runs.size(); i++) {
         advance(new Input(runs.get(i).cursor(), runs.size() - i));
       }
@@ -79,7 +79,7 @@ abstract class EventIdCursor {
         do {
           advance(inputs.remove());
         } while (!inputs.isEmpty() && compare(inputs.element().cursor, this) == 0);
-        if (EventIdSegment.tickOf(meta) >= forgottenBefore) {
+        if (EventIdSegment.tickOf(meta) >= expiredBefore) {
           return true;
         }
       }

@@ -145,12 +145,12 @@ final class EventIdSegment {
   /**
    * Adds an id, which must be absent.
    *
-   * @param forgottenBefore entries with earlier ticks have expired and may be dropped
+   * @param expiredBefore entries with earlier ticks have expired and may be dropped
    */
-  void add(long hash, EventId id, int slot, long payload, int tick, int forgottenBefore) {
+  void add(long hash, EventId id, int slot, long payload, int tick, int expiredBefore) {
     copyIfShared();
     if (size >= capacity() / 4 * 3) {
-      rehash(forgottenBefore);
+      rehash(expiredBefore);
     }
     int at = freeCell((int) hash) * ENTRY_WORDS;
     entries[at] = id.high();
@@ -172,11 +172,11 @@ final class EventIdSegment {
   /**
    * Drops expired entries, and doubles the capacity unless the load falls below half of its limit.
    */
-  private void rehash(int forgottenBefore) {
+  private void rehash(int expiredBefore) {
     long[] old = entries;
     int unexpired = 0;
     for (int at = 0; at < old.length; at += ENTRY_WORDS) {
-      if (old[at + META] != 0 && tick(at) >= forgottenBefore) {
+      if (old[at + META] != 0 && tick(at) >= expiredBefore) {
         unexpired++;
       }
     }
@@ -184,7 +184,7 @@ final class EventIdSegment {
     long[] rehashed = new long[Math.multiplyExact(old.length, factor)];
     int mask = rehashed.length / ENTRY_WORDS - 1;
     for (int at = 0; at < old.length; at += ENTRY_WORDS) {
-      if (old[at + META] == 0 || tick(at) < forgottenBefore) {
+      if (old[at + META] == 0 || tick(at) < expiredBefore) {
         continue;
       }
       int cell = (int) hashAt(at) & mask;
@@ -204,11 +204,11 @@ final class EventIdSegment {
    * @param steps the work limit; each step skips a cell or removes an entry
    * @return the cell at which to resume, or the capacity at the end
    */
-  int sweep(int cell, int steps, int forgottenBefore) {
+  int sweep(int cell, int steps, int expiredBefore) {
     int next = cell;
     for (int step = 0; step < steps && next < capacity(); step++) {
       int at = next * ENTRY_WORDS;
-      if (entries[at + META] != 0 && tick(at) < forgottenBefore) {
+      if (entries[at + META] != 0 && tick(at) < expiredBefore) {
         // The next step checks the entry that shifts into this cell.
         remove(next);
       } else {
@@ -237,14 +237,14 @@ final class EventIdSegment {
   }
 
   /** Returns the offsets of the unexpired entries in a deterministic order: by hash, id and key. */
-  int[] unexpired(int forgottenBefore) {
+  int[] unexpired(int expiredBefore) {
     // Sort primitive longs that pack the top bits of the hash and the cell. An insertion sort then
     // orders the few ties.
     long[] order = new long[size];
     int count = 0;
     for (int cell = 0; cell < capacity(); cell++) {
       int at = cell * ENTRY_WORDS;
-      if (entries[at + META] != 0 && tick(at) >= forgottenBefore) {
+      if (entries[at + META] != 0 && tick(at) >= expiredBefore) {
         order[count++] = (hashAt(at) & -CAPACITY_LIMIT) | cell;
       }
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * hash, and it only distinguishes a duplicate from a conflict.
  *
  * <p><b>Expiry.</b> Time is journal time in ticks of {@value #TICK_MILLIS} ms. An id expires when
- * its tick is before {@link #forgottenBefore}, which never decreases, so a longer horizon revives
+ * its tick is before {@link #expiredBefore}, which never decreases, so a longer horizon revives
  * no id. An id is retained for at least the horizon and at most two ticks longer, regardless of
  * sweeping.
  *
@@ -48,7 +48,7 @@ public final class EventIdTable {
   private static final int STEPS_PER_EMPTY_BATCH = 1 << 16;
 
   private final @Nullable EventIdSegment[] segments = new @Nullable EventIdSegment[SEGMENTS];
-  private int forgottenBefore;
+  private int expiredBefore;
 
   // The sweep's cursor.
   private int sweptSegment;
@@ -65,15 +65,15 @@ public final class EventIdTable {
   }
 
   /** Ids with earlier ticks have expired. */
-  int forgottenBefore() {
-    return forgottenBefore;
+  int expiredBefore() {
+    return expiredBefore;
   }
 
-  /** The value of {@link #forgottenBefore()} after a batch accepted at the given time. */
-  int forgottenBefore(long journalTimeMillis, long horizonMillis) {
+  /** The value of {@link #expiredBefore()} after a batch accepted at the given time. */
+  int expiredBefore(long journalTimeMillis, long horizonMillis) {
     // Round up, so that a horizon that ends within a tick expires no id early.
     int horizonTicks = (int) ((horizonMillis + TICK_MILLIS - 1) / TICK_MILLIS);
-    return Math.max(forgottenBefore, tickOf(journalTimeMillis) - horizonTicks);
+    return Math.max(expiredBefore, tickOf(journalTimeMillis) - horizonTicks);
   }
 
   /**
@@ -82,7 +82,7 @@ public final class EventIdTable {
    * @param ids the number of ids in the batch
    */
   void advance(long journalTimeMillis, long horizonMillis, int ids) {
-    forgottenBefore = forgottenBefore(journalTimeMillis, horizonMillis);
+    expiredBefore = expiredBefore(journalTimeMillis, horizonMillis);
     sweep(STEPS_PER_BATCH + STEPS_PER_ID * ids);
   }
 
@@ -104,10 +104,10 @@ public final class EventIdTable {
     EventIdSegment segment = segmentForWriting(hash);
     int at = segment.find(hash, id, slot);
     if (at == EventIdSegment.ABSENT) {
-      segment.add(hash, id, slot, payload, tick, forgottenBefore);
+      segment.add(hash, id, slot, payload, tick, expiredBefore);
       return true;
     }
-    if (segment.tick(at) >= forgottenBefore && segment.payload(at) == payload) {
+    if (segment.tick(at) >= expiredBefore && segment.payload(at) == payload) {
       return false;
     }
     segment.set(at, tick, payload);
@@ -142,7 +142,7 @@ public final class EventIdTable {
       EventIdSegment segment = segments[i];
       frozen.segments[i] = segment == null ? null : segment.frozen();
     }
-    frozen.forgottenBefore = forgottenBefore;
+    frozen.expiredBefore = expiredBefore;
     return frozen;
   }
 
@@ -170,7 +170,7 @@ public final class EventIdTable {
             return false;
           }
           segment = segments[nextSegment++];
-          unexpired = segment == null ? new int[0] : segment.unexpired(forgottenBefore);
+          unexpired = segment == null ? new int[0] : segment.unexpired(expiredBefore);
           next = 0;
         }
         segment.copyTo(unexpired[next++], this);
@@ -180,8 +180,8 @@ public final class EventIdTable {
   }
 
   /** Restores the expiry tick from a snapshot. */
-  void restoreForgottenBefore(int restored) {
-    forgottenBefore = restored;
+  void restoreExpiredBefore(int restored) {
+    expiredBefore = restored;
   }
 
   /**
@@ -195,7 +195,7 @@ public final class EventIdTable {
     if (segment.find(hash, id, slot) != EventIdSegment.ABSENT) {
       return false;
     }
-    segment.add(hash, id, slot, payload, tick, forgottenBefore);
+    segment.add(hash, id, slot, payload, tick, expiredBefore);
     return true;
   }
 
@@ -206,7 +206,7 @@ public final class EventIdTable {
       EventIdSegment segment = segments[sweptSegment];
       if (segment != null) {
         int from = sweptCell;
-        sweptCell = segment.sweep(from, left, forgottenBefore);
+        sweptCell = segment.sweep(from, left, expiredBefore);
         left -= Math.max(1, sweptCell - from);
         if (sweptCell < segment.capacity()) {
           return;

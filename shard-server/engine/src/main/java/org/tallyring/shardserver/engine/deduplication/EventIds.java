@@ -66,39 +66,39 @@ public final class EventIds {
   }
 
   /** Ids with earlier ticks have expired. */
-  public int forgottenBefore() {
-    return head.forgottenBefore();
+  public int expiredBefore() {
+    return head.expiredBefore();
   }
 
-  /** The value of {@link #forgottenBefore()} after a batch accepted at the given time. */
-  public int forgottenBefore(long journalTimeMillis, long horizonMillis) {
-    return head.forgottenBefore(journalTimeMillis, horizonMillis);
+  /** The value of {@link #expiredBefore()} after a batch accepted at the given time. */
+  public int expiredBefore(long journalTimeMillis, long horizonMillis) {
+    return head.expiredBefore(journalTimeMillis, horizonMillis);
   }
 
   /** No id has a later tick. The result does not depend on flushes or on swept ids. */
   public int latestTick() {
     return runs.stream()
         .mapToInt(EventIdRun::newestTick)
-        .reduce(Math.max(newestTick, forgottenBefore()), Math::max);
+        .reduce(Math.max(newestTick, expiredBefore()), Math::max);
   }
 
   /** Expires ids at the start of a batch, as {@link EventIdTable#advance} does. */
   public void advance(long journalTimeMillis, long horizonMillis, int ids) {
-    int before = forgottenBefore();
+    int before = expiredBefore();
     head.advance(journalTimeMillis, horizonMillis, ids);
-    if (forgottenBefore() != before) {
+    if (expiredBefore() != before) {
       dropExpiredRuns();
     }
   }
 
   /** Expires all ids up to a tick, regardless of the horizon. */
   public void expireUntil(int tick) {
-    head.restoreForgottenBefore(Math.max(forgottenBefore(), tick + 1));
+    head.restoreExpiredBefore(Math.max(expiredBefore(), tick + 1));
     dropExpiredRuns();
   }
 
   private void dropExpiredRuns() {
-    runs = runs.stream().filter(run -> run.newestTick() >= forgottenBefore()).toList();
+    runs = runs.stream().filter(run -> run.newestTick() >= expiredBefore()).toList();
   }
 
   /** See {@link EventIdTable#sweepIdle}. */
@@ -115,7 +115,7 @@ public final class EventIds {
    * Classifies a row's id. Blocks to read any run that the lookup does not cover.
    *
    * @param slot the slot of the key, negative if it has none
-   * @param expiryTick see {@link #forgottenBefore(long, long)}
+   * @param expiryTick see {@link #expiredBefore(long, long)}
    */
   public Verdict verdict(
       EventId id,
@@ -170,11 +170,11 @@ public final class EventIds {
     newestTick = Math.max(newestTick, tick);
     if (slot >= 0 && !keyless) {
       return (runs.isEmpty()
-              || verdict(id, slot, payload, forgottenBefore(), lookup) != Verdict.REPEAT)
+              || verdict(id, slot, payload, expiredBefore(), lookup) != Verdict.REPEAT)
           && head.add(id, slot, payload, tick);
     }
     byte[] bytes = key.get();
-    if (verdict(id, slot, bytes, payload, forgottenBefore(), lookup) == Verdict.REPEAT) {
+    if (verdict(id, slot, bytes, payload, expiredBefore(), lookup) == Verdict.REPEAT) {
       return false;
     }
     keyless = true;
@@ -189,7 +189,7 @@ public final class EventIds {
    */
   public void forget(EventId id, int slot, @Nullable EventIdLookup lookup) {
     KnownId known = find(id, slot, lookup);
-    if (known != null && known.tick() >= forgottenBefore()) {
+    if (known != null && known.tick() >= expiredBefore()) {
       newestTick = Math.max(newestTick, known.tick());
       head.add(id, slot, UNDONE, known.tick());
     }
@@ -219,9 +219,9 @@ public final class EventIds {
     if (head.size() > 0) {
       append(new FrozenRun(head, ++generation, newestTick));
     }
-    int forgottenBefore = forgottenBefore();
+    int expiredBefore = expiredBefore();
     head = new EventIdTable();
-    head.restoreForgottenBefore(forgottenBefore);
+    head.restoreExpiredBefore(expiredBefore);
   }
 
   private void append(EventIdRun run) {
@@ -253,8 +253,8 @@ public final class EventIds {
   }
 
   /** Restores the expiry tick from a snapshot. */
-  public void restoreForgottenBefore(int restored) {
-    head.restoreForgottenBefore(restored);
+  public void restoreExpiredBefore(int restored) {
+    head.restoreExpiredBefore(restored);
   }
 
   /**

@@ -37,8 +37,8 @@ public final class FrozenEventIds {
   }
 
   /** Ids with earlier ticks have expired. */
-  public int forgottenBefore() {
-    return head.table().forgottenBefore();
+  public int expiredBefore() {
+    return head.table().expiredBefore();
   }
 
   /**
@@ -50,7 +50,7 @@ public final class FrozenEventIds {
     List<EventIdRun> visited = new ArrayList<>(runs);
     visited.removeIf(run -> !stored && run instanceof StoredRun);
     visited.add(head);
-    for (EventIdCursor ids = EventIdCursor.union(visited, forgottenBefore()); ids.next(); ) {
+    for (EventIdCursor ids = EventIdCursor.union(visited, expiredBefore()); ids.next(); ) {
       visitor.visit(
           new EventId(ids.high, ids.low, EventIdSegment.lengthOf(ids.meta)),
           EventIdSegment.slotOf(ids.meta),
@@ -95,7 +95,7 @@ public final class FrozenEventIds {
     long newIds = runs.stream().skip(stored.size()).mapToLong(EventIdRun::count).sum();
     RunMerge merge = RunMerge.of(stored.subList(mergeable, stored.size()), newIds);
     inputs = runs.subList(mergeable + merge.first(), runs.size());
-    EventIdCursor ids = EventIdCursor.union(inputs, forgottenBefore());
+    EventIdCursor ids = EventIdCursor.union(inputs, expiredBefore());
     if (ids.next()) {
       EventIdRunReference reference =
           StoredRun.write(ids, merge.maxCount(), newFile.get())

@@ -127,8 +127,8 @@ public final class NamespaceMerge {
             && piece.getForgottenBefore() <= EventIdTable.MAX_TICK,
         "the snapshot's event ids are incomplete");
     EventIds table = namespace.eventIdsForWriting();
-    table.restoreForgottenBefore(
-        Math.max(table.forgottenBefore(), Math.toIntExact(piece.getForgottenBefore())));
+    table.restoreExpiredBefore(
+        Math.max(table.expiredBefore(), Math.toIntExact(piece.getForgottenBefore())));
     ByteBuffer ids = piece.getIds().asReadOnlyByteBuffer();
     int start = 0;
     for (int i = 0; i < count; i++) {
@@ -144,7 +144,7 @@ public final class NamespaceMerge {
       require(
           SnapshotReader.isSlotOfEventId(namespace, slot),
           "the snapshot has counts of an unknown key");
-      if (tick >= table.forgottenBefore()) {
+      if (tick >= table.expiredBefore()) {
         // An earlier restore may have copied keyless ids to every part.
         require(
             table.restore(EventId.of(ids, start, length), slot, piece.getPayloads(i), tick)

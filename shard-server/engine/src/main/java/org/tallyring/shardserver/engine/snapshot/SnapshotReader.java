@@ -188,12 +188,12 @@ public final class SnapshotReader {
     requireEqual("idLengths", piece.getIdLengthsCount(), count);
     requireEqual("payloads", piece.getPayloadsCount(), count);
     requireEqual("acceptedAt", piece.getAcceptedAtCount(), count);
-    int forgottenBefore = piece.getForgottenBefore();
+    int expiredBefore = piece.getForgottenBefore();
     require(
-        forgottenBefore >= 0 && forgottenBefore <= EventIdTable.MAX_TICK,
+        expiredBefore >= 0 && expiredBefore <= EventIdTable.MAX_TICK,
         "the snapshot has an invalid expiry time for event ids");
     EventIds table = namespace.eventIdsForWriting();
-    table.restoreForgottenBefore(forgottenBefore);
+    table.restoreExpiredBefore(expiredBefore);
     ByteBuffer ids = piece.getIds().asReadOnlyByteBuffer();
     int start = 0;
     for (int i = 0; i < count; i++) {
@@ -205,7 +205,7 @@ public final class SnapshotReader {
           "the snapshot's event ids are truncated");
       require(isSlotOfEventId(namespace, slot), "the snapshot has event ids of an unknown key");
       require(
-          tick >= forgottenBefore && tick <= EventIdTable.MAX_TICK,
+          tick >= expiredBefore && tick <= EventIdTable.MAX_TICK,
           "the snapshot has an event id outside the deduplication window");
       require(
           table.restore(EventId.of(ids, start, length), slot, piece.getPayloads(i), tick),

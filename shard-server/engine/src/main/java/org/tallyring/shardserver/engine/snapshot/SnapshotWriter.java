@@ -300,7 +300,7 @@ public final class SnapshotWriter {
       SnapshotEventIds.Builder piece,
       ByteString.Output ids,
       Consumer<SnapshotPiece> pieces) {
-    piece.setForgottenBefore(table.forgottenBefore()).setIds(ids.toByteString());
+    piece.setForgottenBefore(table.expiredBefore()).setIds(ids.toByteString());
     pieces.accept(SnapshotPiece.newBuilder().setEventIds(piece).build());
     piece.clear();
     ids.reset();

@@ -90,7 +90,7 @@ public final class BatchApplier {
       if (columns.rows() == 0) {
         ids.sweepIdle();
       }
-      namespace.deletedKeys().release(ids.forgottenBefore());
+      namespace.deletedKeys().release(ids.expiredBefore());
     }
   }
 

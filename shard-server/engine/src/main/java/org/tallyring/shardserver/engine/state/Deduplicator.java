@@ -159,7 +159,7 @@ final class Deduplicator {
   private boolean isRetry(RowBlock rows, int i, EventId id, int slot, long payload) {
     EventIds known = namespace.eventIdsForWriting();
     return known.verdict(
-            id, slot, rows.key(i).toByteArray(), payload, known.forgottenBefore(), lookup)
+            id, slot, rows.key(i).toByteArray(), payload, known.expiredBefore(), lookup)
         == EventIdTable.Verdict.REPEAT;
   }
 

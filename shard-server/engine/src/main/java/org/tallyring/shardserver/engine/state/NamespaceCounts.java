@@ -317,7 +317,7 @@ public final class NamespaceCounts {
       return EventIdTable.Verdict.NEW;
     }
     int expiredBefore =
-        ids.forgottenBefore(acceptedAtMillis, Namespaces.eventIdHorizonMillis(definition()));
+        ids.expiredBefore(acceptedAtMillis, Namespaces.eventIdHorizonMillis(definition()));
     return ids.verdict(
         id, keys.slotOfEventIds(key, 0, key.length), key, payload, expiredBefore, lookup);
   }

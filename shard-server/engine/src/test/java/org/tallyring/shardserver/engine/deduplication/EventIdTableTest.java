@@ -29,16 +29,16 @@ class EventIdTableTest {
   /** A reference model of the table. */
   private static final class Oracle {
     final Map<Event, Seen> seen = new HashMap<>();
-    int forgottenBefore;
+    int expiredBefore;
 
     void advance(long nowMillis, long horizonMillis) {
       int horizonTicks = (int) -Math.floorDiv(-horizonMillis, TICK);
-      forgottenBefore = Math.max(forgottenBefore, (int) (nowMillis / TICK) - horizonTicks);
+      expiredBefore = Math.max(expiredBefore, (int) (nowMillis / TICK) - horizonTicks);
     }
 
     Verdict verdict(Event event, long payload) {
       Seen last = seen.get(event);
-      if (last == null || last.tick < forgottenBefore) {
+      if (last == null || last.tick < expiredBefore) {
         return Verdict.NEW;
       }
       return last.payload == payload ? Verdict.REPEAT : Verdict.CONTRADICTION;
@@ -66,7 +66,7 @@ class EventIdTableTest {
         Event event = event(random, ids);
         long payload = random.nextInt(8) == 0 ? 2 : 1;
         Verdict expected = oracle.verdict(event, payload);
-        assertThat(verdict(table, event.id, event.slot, payload, table.forgottenBefore()))
+        assertThat(verdict(table, event.id, event.slot, payload, table.expiredBefore()))
             .isEqualTo(expected);
         int tick = EventIdTable.tickOf(now);
         assertThat(add(table, event.id, event.slot, payload, tick))
@@ -82,7 +82,7 @@ class EventIdTableTest {
       }
     }
     Map<Event, Seen> known = new HashMap<>(oracle.seen);
-    known.values().removeIf(seen -> seen.tick < oracle.forgottenBefore);
+    known.values().removeIf(seen -> seen.tick < oracle.expiredBefore);
     Map<Event, Seen> held = new HashMap<>();
     table
         .frozen()
@@ -105,7 +105,7 @@ class EventIdTableTest {
 
   private static EventIds copy(EventIds table) {
     EventIds copy = new EventIds();
-    copy.restoreForgottenBefore(table.forgottenBefore());
+    copy.restoreExpiredBefore(table.expiredBefore());
     table
         .frozen()
         .forEach(
@@ -148,7 +148,7 @@ class EventIdTableTest {
       // These ids expire, leaving a larger table with a different layout.
       add(backwards, event(random, 40_000).id, 9, 1, 1);
     }
-    backwards.restoreForgottenBefore(2);
+    backwards.restoreExpiredBefore(2);
     for (int i = events.size() - 1; i >= 0; i--) {
       add(backwards, events.get(i).id, events.get(i).slot, 1, 5);
     }
@@ -164,11 +164,11 @@ class EventIdTableTest {
         EventId id = new EventId(1, 2, 16);
         table.advance(accepted, horizon, 1);
         add(table, id, 0, 7, EventIdTable.tickOf(accepted));
-        assertThat(verdict(table, id, 0, 7, table.forgottenBefore(accepted + horizon, horizon)))
+        assertThat(verdict(table, id, 0, 7, table.expiredBefore(accepted + horizon, horizon)))
             .isEqualTo(Verdict.REPEAT);
         assertThat(
                 verdict(
-                    table, id, 0, 7, table.forgottenBefore(accepted + horizon + 2 * TICK, horizon)))
+                    table, id, 0, 7, table.expiredBefore(accepted + horizon + 2 * TICK, horizon)))
             .isEqualTo(Verdict.NEW);
       }
     }
@@ -182,7 +182,7 @@ class EventIdTableTest {
     add(table, id, 0, 7, EventIdTable.tickOf(Batches.NOON));
     table.advance(Batches.NOON + HOUR, 60_000, 0);
     table.advance(Batches.NOON + HOUR, 48 * HOUR, 0);
-    assertThat(verdict(table, id, 0, 7, table.forgottenBefore())).isEqualTo(Verdict.NEW);
+    assertThat(verdict(table, id, 0, 7, table.expiredBefore())).isEqualTo(Verdict.NEW);
     assertThat(add(table, id, 0, 7, EventIdTable.tickOf(Batches.NOON + HOUR))).isTrue();
   }
 

@@ -10,16 +10,16 @@ import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.NameRules;
 
 /** Validates arguments before they are sent, with the same reasons and messages as the servers. */
-final class Refusals {
+final class Arguments {
 
-  private Refusals() {}
+  private Arguments() {}
 
   /**
    * Throws a {@link TallyringException} if there is a violation.
    *
    * @param violation the error message; null if the argument is valid
    */
-  static void refuse(ErrorReason reason, @Nullable String violation) {
+  static void reject(ErrorReason reason, @Nullable String violation) {
     if (violation != null) {
       throw TallyringException.definite(reason, violation);
     }
@@ -38,12 +38,12 @@ final class Refusals {
   }
 
   static void checkMetric(String metric) {
-    refuse(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("metric", metric));
+    reject(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("metric", metric));
   }
 
   static void checkK(int k) {
     if (k < 1 || k > TallyringClient.MAX_K) {
-      refuse(
+      reject(
           ErrorReason.ERROR_REASON_BAD_K,
           "k: " + k + " (expected: 1.." + TallyringClient.MAX_K + ")");
     }
@@ -52,20 +52,20 @@ final class Refusals {
   /** Validates a key and encodes it as UTF-8. */
   static ByteString key(String key) {
     byte[] bytes = Increment.utf8(key);
-    refuse(ErrorReason.ERROR_REASON_BAD_KEY, KeyRules.violation(bytes, 0, bytes.length));
+    reject(ErrorReason.ERROR_REASON_BAD_KEY, KeyRules.violation(bytes, 0, bytes.length));
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   static void requirePositive(String name, Duration duration) {
     if (duration.isNegative() || duration.isZero()) {
-      refuse(
+      reject(
           ErrorReason.ERROR_REASON_BAD_PARAMETER, name + ": " + duration + " (expected: positive)");
     }
   }
 
   static void requireNotNegative(String name, Duration duration) {
     if (duration.isNegative()) {
-      refuse(
+      reject(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           name + ": " + duration + " (expected: zero or positive)");
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the response type
  * @param <A> the result type
  */
-record Question<R, A>(
+record ReadRequest<R, A>(
     String name,
     @Nullable ByteString key,
     ReadCall.Attempt<R> call,
@@ -30,7 +30,7 @@ record Question<R, A>(
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
   /** Creates a request with the default timeout per attempt. */
-  Question(
+  ReadRequest(
       String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> converter) {
     this(name, key, call, converter, ATTEMPT_TIMEOUT);
   }

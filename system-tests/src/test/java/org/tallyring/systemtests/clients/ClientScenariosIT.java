@@ -1,0 +1,263 @@
+package org.tallyring.systemtests.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.v1.CreateNamespaceRequest;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.driver.Scrape;
+import org.tallyring.systemtests.process.Processes;
+import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.systemtests.proxy.Link;
+
+/**
+ * Runs the same scenarios through the Java, Python and Node.js libraries at once, against one real
+ * server. In each, the final counts must equal the outcomes that the library reported.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class ClientScenariosIT {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+  /** The settings of a client. It never blocks on a full buffer. */
+  private record Settings(int deadlineMillis, int maxBuffered, int exitMillis, boolean handler) {
+    static final Settings PATIENT = new Settings(120_000, 100_000, 30_000, true);
+  }
+
+  @RegisterExtension static final Processes processes = new Processes();
+  private final List<Library> libraries = Library.available();
+  private Standalone cluster;
+
+  @BeforeAll
+  void startServerAndTestLibraries() {
+    List<TallyProcess> checks = new ArrayList<>();
+    for (Library library : libraries) {
+      if (library != Library.JAVA) {
+        // Also compiles the TypeScript that the driver imports.
+        String check = library.directory().resolve("check").toString();
+        checks.add(processes.startProgram("check", List.of(check, "--tests"), Map.of()));
+      }
+    }
+    cluster = Standalone.start(processes);
+    for (TallyProcess check : checks) {
+      assertThat(check.awaitExit(Duration.ofMinutes(3))).as(check.stdout() + check.stderr()).isZero();
+    }
+  }
+
+  @AfterAll
+  void stop() {
+    cluster.close();
+  }
+
+  private static String namespace(String scenario, Library library) {
+    return scenario + "-" + library.name().toLowerCase(Locale.ROOT);
+  }
+
+  private void createNamespaces(String scenario, NamespaceLimits limits) {
+    for (Library library : libraries) {
+      NamespaceDefinition.Builder namespace =
+          NamespaceDefinition.newBuilder()
+              .setName(namespace(scenario, library))
+              .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
+              .addMetrics(MetricDefinition.newBuilder().setName("revenue").setScale(2))
+              .setLimits(limits);
+      cluster.api().admin().createNamespace(CreateNamespaceRequest.newBuilder().setNamespace(namespace).build());
+    }
+  }
+
+  private void createNamespaces(String scenario) {
+    createNamespaces(scenario, NamespaceLimits.getDefaultInstance());
+  }
+
+  private List<Service> start(String scenario, Settings settings) {
+    return start(scenario, settings, library -> cluster.address(), List.of());
+  }
+
+  private List<Service> start(String scenario, Settings settings, Function<Library, String> server, List<String> jvmOptions) {
+    List<Service> services = new ArrayList<>();
+    for (Library library : libraries) {
+      String namespace = namespace(scenario, library);
+      List<String> command = new ArrayList<>(library.command(jvmOptions));
+      command.addAll(List.of(server.apply(library), namespace));
+      List.of(settings.deadlineMillis, settings.maxBuffered, 0, settings.exitMillis).forEach(number -> command.add(number.toString()));
+      Map<String, String> environment = settings.handler ? Map.of() : Map.of("DRIVER_NO_HANDLER", "1");
+      services.add(new Service(library, namespace, processes.startProgram(namespace, command, environment)));
+    }
+    services.forEach(service -> service.awaitLine("ready"));
+    return services;
+  }
+
+  @Test
+  void invalidIncrementsFailAloneAndInputMeansTheSameAsOverRest() {
+    createNamespaces("input");
+    for (Service service : start("input", Settings.PATIENT)) {
+      service.record("record", "before", 100);
+      service.send("record", "clikcs", "typo", "1", "");
+      service.send("record", "clicks", "", "1", "");
+      service.send("record", "revenue", "lamp", "20", "");
+      service.send("record", "revenue", "lamp", "0.05", "");
+      service.record("record", "after", 100);
+      service.flush();
+      String event = "{\"key\":\"order\",\"metric\":\"clicks\",\"event_id\":\"order-2026-12-26-000123\"}";
+      cluster.api().post("/v1/namespaces/" + service.namespace + "/events", event);
+      service.send("await", "clicks", "order", "1", "order-2026-12-26-000123");
+      service.send("nested", "clicks", "outer", "1", "");
+      service.send("count", "revenue", "lamp");
+
+      service.awaitLine("failed", "typo", "METRIC_NOT_FOUND");
+      service.awaitLine("duplicate", "order");
+      service.awaitLine("counted", "outer");
+      service.awaitLine("counted", "outer-inner");
+      service.awaitLine("count", "lamp", "20.05");
+      service.exit();
+      assertThat(service.outcomes()).containsEntry("", "failed").hasSize(5);
+      service.assertCountsMatchOutcomes(cluster.api());
+    }
+  }
+
+  @Test
+  void aProgramWithoutHandlerOrCloseLosesNothingAndLogsItsTypo() {
+    createNamespaces("exit");
+    for (Service service : start("exit", new Settings(120_000, 100_000, 30_000, false))) {
+      service.record("record", "key", 1_000);
+      service.send("record", "clikcs", "typo", "1", "");
+
+      assertThat(service.exit()).as("%s", service.library).contains("clikcs");
+      service.assertCountsMatchOutcomes(cluster.api());
+    }
+  }
+
+  @Test
+  void incrementsSurviveACrashOrAreReported() throws IOException {
+    List.of("crash", "late", "short").forEach(this::createNamespaces);
+    List<Service> running = start("crash", Settings.PATIENT);
+    running.forEach(service -> service.record("await", "early", 100));
+    running.forEach(Service::flush);
+    running.forEach(service -> service.record("record", "in-flight", 2_000));
+    cluster.process().kill9();
+    running.forEach(service -> service.record("await", "down", 100));
+
+    // These start during the outage, and fill their buffers.
+    List<Service> late = start("late", new Settings(120_000, 50, 30_000, true));
+    late.forEach(service -> service.record("try", "tried", 100));
+    late.forEach(service -> service.record("record", "full", 10));
+    late.forEach(Service::ping);
+    Instant recorded = Instant.now();
+
+    // For these, the outage is longer than the deadline, and then than the process.
+    List<Service> impatient = start("short", new Settings(1_000, 100_000, 200, true));
+    for (Service service : impatient) {
+      service.record("record", "expired", 20);
+      service.record("await", "awaited", 20);
+    }
+    impatient.forEach(Service::flush);
+    for (Service service : impatient) {
+      service.record("record", "at-exit", 20);
+      service.exit();
+    }
+    Instant restarting = Instant.now();
+    cluster.restart();
+
+    for (Service service : running) {
+      service.flush();
+      service.exit();
+      assertThat(service.outcomes().values()).hasSize(200).isSubsetOf("counted", "duplicate");
+      service.assertCountsMatchOutcomes(cluster.api());
+    }
+    for (Service service : late) {
+      service.flush();
+      service.exit();
+      assertThat(service.outcomes().values()).hasSize(60).containsOnly("dropped", "failed");
+      service.assertCountsMatchOutcomes(cluster.api());
+      assertThat(eventTimes(service.namespace))
+          .as("%s recorded before %s", service.library, recorded)
+          .hasSize(50)
+          .allMatch(time -> time.isBefore(restarting.plusSeconds(2)));
+    }
+    for (Service service : impatient) {
+      assertThat(service.outcomes().values()).hasSize(60).containsOnly("failed");
+      service.assertCountsMatchOutcomes(cluster.api());
+    }
+  }
+
+  private List<Instant> eventTimes(String namespace) throws IOException {
+    List<Instant> times = new ArrayList<>();
+    for (String line : cluster.tally().run("log", "--all", "--counted", "--namespace", namespace, "--output", "json").lines()) {
+      JsonNode row = new ObjectMapper().readTree(line);
+      times.add(Instant.parse(row.path("event_time").asText()));
+    }
+    return times;
+  }
+
+  @Test
+  void aLostResponseIsRetriedWithoutCountingTwice() throws IOException {
+    createNamespaces("lost");
+    int port = Integer.parseInt(cluster.address().substring(cluster.address().indexOf(':') + 1));
+    // The Java client finds the shards through the topology, so only a proxy sees all its traffic.
+    try (Link rest = Link.to(InetAddress.getByName("127.0.0.2"), port);
+        Link grpc = Link.ofHttpProxy()) {
+      List<Service> services =
+          start(
+              "lost",
+              Settings.PATIENT,
+              library -> library == Library.JAVA ? cluster.address() : "127.0.0.2:" + port,
+              List.of("-Dhttps.proxyHost=127.0.0.1", "-Dhttps.proxyPort=" + grpc.port(), "-Dhttp.nonProxyHosts="));
+      services.forEach(service -> service.record("await", "connect", 100));
+      services.forEach(Service::flush);
+
+      List.of(rest, grpc).forEach(Link::dropResponses);
+      for (Service service : services) {
+        List<String> keys = service.record("await", "unacknowledged", 20);
+        service.send("record", "clikcs", "typo", "1", "");
+        await().atMost(TIMEOUT).until(() -> cluster.api().counts(service.namespace, "clicks", keys).containsValue(1L));
+        assertThat(service.outcomes()).doesNotContainKeys(keys.toArray(String[]::new));
+      }
+      List.of(rest, grpc).forEach(Link::reset);
+
+      for (Service service : services) {
+        service.flush();
+        service.awaitLine("failed", "typo", "METRIC_NOT_FOUND");
+        service.exit();
+        assertThat(service.outcomes().values()).filteredOn(outcome -> !outcome.equals("failed")).hasSize(120).isSubsetOf("counted", "duplicate");
+        service.assertCountsMatchOutcomes(cluster.api());
+      }
+    }
+  }
+
+  @Test
+  void aRateLimitDelaysIncrementsWithoutLosingThem() {
+    createNamespaces("limited", NamespaceLimits.newBuilder().setMaxRate(200).build());
+    List<Service> services = start("limited", Settings.PATIENT);
+    for (String burst : List.of("first", "second")) {
+      services.forEach(service -> service.record("record", burst, 400));
+      services.forEach(Service::flush);
+    }
+
+    String metrics = String.join("\n", Scrape.of(cluster.address()).samples());
+    for (Service service : services) {
+      service.exit();
+      assertThat(metrics).containsPattern("tallyring_limited_increments_total\\{.*\"" + service.namespace + "\"");
+      assertThat(service.outcomes()).isEmpty();
+      service.assertCountsMatchOutcomes(cluster.api());
+    }
+  }
+}
