@@ -2,7 +2,6 @@ package org.tallyring.client;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -17,8 +16,6 @@ import org.tallyring.proto.v1.ErrorReason;
 final class ClientSettings {
 
   static final long MIN_BUFFER_BYTES = 64 << 10;
-
-  
 
   List<String> servers = List.of();
   String namespace = "default";
@@ -37,7 +34,7 @@ final class ClientSettings {
   @Nullable ShownToken token;
 
   /** Bulk loads written against earlier releases rely on backpressure through a failover. */
-Duration effectiveMaxBlock() {
+  Duration effectiveMaxBlock() {
     return maxBlock != null ? maxBlock : deadline;
   }
 

@@ -21,7 +21,8 @@ public final class NamespaceUpdate {
 
   /** An update of a namespace that changes nothing yet. */
   public static NamespaceUpdate of(String namespace) {
-    Arguments.reject(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
+    Arguments.reject(
+        ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
     return new NamespaceUpdate(UpdateNamespaceRequest.newBuilder().setNamespace(namespace));
   }
 

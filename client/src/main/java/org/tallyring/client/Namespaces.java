@@ -78,7 +78,8 @@ public final class Namespaces {
    *     (BAD_PARAMETER), or the metric exists with another scale or minimum (NAMESPACE_EXISTS)
    */
   public void createMetric(String namespace, String metric, MetricOptions options) {
-    Arguments.reject(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
+    Arguments.reject(
+        ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
     Arguments.checkMetric(metric);
     CreateMetricRequest request =
         CreateMetricRequest.newBuilder()
@@ -161,7 +162,8 @@ public final class Namespaces {
   }
 
   private static String checked(String namespace) {
-    Arguments.reject(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
+    Arguments.reject(
+        ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
     return namespace;
   }
 
@@ -193,7 +195,8 @@ public final class Namespaces {
         new ReadRequest<>(
             "create_namespace",
             null,
-            ReadRequest.calling(AdminServiceGrpc::newStub, AdminServiceStub::createNamespace, request),
+            ReadRequest.calling(
+                AdminServiceGrpc::newStub, AdminServiceStub::createNamespace, request),
             CreateNamespaceResponse::getNamespace));
   }
 }

@@ -369,8 +369,8 @@ public final class TallyringClient implements AutoCloseable {
 
     /**
      * Sets how long recording blocks while the buffer is full (backpressure) before it throws; zero
-     * throws at once. The default is the deadline, which suits a bulk load but not a request path. A
- * {@link SourceRecorder} always blocks until the deadline.
+     * throws at once. The default is the deadline, which suits a bulk load but not a request path.
+     * A {@link SourceRecorder} always blocks until the deadline.
      */
     public Builder maxBlock(Duration maxBlock) {
       Arguments.requireNotNegative("maxBlock", maxBlock);

@@ -11,14 +11,14 @@ import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
-import org.tallyring.aggregator.query.Queries;
-import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.OpenStreams;
+import org.tallyring.aggregator.query.Queries;
+import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.aggregator.web.RestAuthorizer.ReadOnly;
 
 /** Registers the HTTP services other than gRPC. */

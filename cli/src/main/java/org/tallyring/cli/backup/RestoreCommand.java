@@ -136,7 +136,8 @@ public final class RestoreCommand extends AdminCommand {
       namespace.afterRestore();
     } else {
       // A restore in place would keep the current definition.
-      callAdmin(stub -> stub.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName(name).build()));
+      callAdmin(
+          stub -> stub.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName(name).build()));
       keys = snapshots.restore(snapshot, name).getKeys();
     }
     snapshots.delete(snapshot);

@@ -29,7 +29,8 @@ public final class BookiesCommand extends AdminCommand {
   public void run() {
     Listing listing = new Listing("bookies", "bookie", "address", "zone", "state");
     for (Bookie bookie :
-        callAdmin(stub -> stub.listBookies(ListBookiesRequest.getDefaultInstance())).getBookiesList()) {
+        callAdmin(stub -> stub.listBookies(ListBookiesRequest.getDefaultInstance()))
+            .getBookiesList()) {
       listing.add(
           bookie.getId(),
           bookie.getAddress(),

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A process's TLS certificate and trusted CAs, loaded from PEM files. {@link #reload()} affects
- * new connections only. Thread-safe.
+ * A process's TLS certificate and trusted CAs, loaded from PEM files. {@link #reload()} affects new
+ * connections only. Thread-safe.
  */
 public final class CertificateFiles {
 

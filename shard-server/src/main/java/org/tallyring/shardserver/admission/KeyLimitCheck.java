@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.admission;
 
-
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.Arrays;

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.ListBookiesResponse;
@@ -89,8 +88,7 @@ final class AdminEndpoint implements BindableService {
                     .build()));
     var usage = new NamespaceUsageReader(shardId, watch, namespaces, ranges, peers);
     unary(AdminServiceGrpc.getGetNamespaceUseMethod(), request -> usage.of(request.getNamespace()));
-    var stats =
-        new MetricStatsReader(fanOut, namespaces);
+    var stats = new MetricStatsReader(fanOut, namespaces);
     unary(AdminServiceGrpc.getGetMetricStatsMethod(), stats::stats);
     guarded(AdminServiceGrpc.getDeleteKeysMethod(), corrections::deleteKeys);
     guarded(AdminServiceGrpc.getResetUndoneSourceMethod(), corrections::reset);

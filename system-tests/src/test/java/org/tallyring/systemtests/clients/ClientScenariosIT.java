@@ -59,7 +59,9 @@ final class ClientScenariosIT {
     }
     cluster = Standalone.start(processes);
     for (TallyProcess check : checks) {
-      assertThat(check.awaitExit(Duration.ofMinutes(3))).as(check.stdout() + check.stderr()).isZero();
+      assertThat(check.awaitExit(Duration.ofMinutes(3)))
+          .as(check.stdout() + check.stderr())
+          .isZero();
     }
   }
 
@@ -80,7 +82,10 @@ final class ClientScenariosIT {
               .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
               .addMetrics(MetricDefinition.newBuilder().setName("revenue").setScale(2))
               .setLimits(limits);
-      cluster.api().admin().createNamespace(CreateNamespaceRequest.newBuilder().setNamespace(namespace).build());
+      cluster
+          .api()
+          .admin()
+          .createNamespace(CreateNamespaceRequest.newBuilder().setNamespace(namespace).build());
     }
   }
 
@@ -92,15 +97,22 @@ final class ClientScenariosIT {
     return start(scenario, settings, library -> cluster.address(), List.of());
   }
 
-  private List<Service> start(String scenario, Settings settings, Function<Library, String> server, List<String> jvmOptions) {
+  private List<Service> start(
+      String scenario,
+      Settings settings,
+      Function<Library, String> server,
+      List<String> jvmOptions) {
     List<Service> services = new ArrayList<>();
     for (Library library : libraries) {
       String namespace = namespace(scenario, library);
       List<String> command = new ArrayList<>(library.command(jvmOptions));
       command.addAll(List.of(server.apply(library), namespace));
-      List.of(settings.deadlineMillis, settings.maxBuffered, 0, settings.exitMillis).forEach(number -> command.add(number.toString()));
-      Map<String, String> environment = settings.handler ? Map.of() : Map.of("DRIVER_NO_HANDLER", "1");
-      services.add(new Service(library, namespace, processes.startProgram(namespace, command, environment)));
+      List.of(settings.deadlineMillis, settings.maxBuffered, 0, settings.exitMillis)
+          .forEach(number -> command.add(number.toString()));
+      Map<String, String> environment =
+          settings.handler ? Map.of() : Map.of("DRIVER_NO_HANDLER", "1");
+      services.add(
+          new Service(library, namespace, processes.startProgram(namespace, command, environment)));
     }
     services.forEach(service -> service.awaitLine("ready"));
     return services;
@@ -117,7 +129,8 @@ final class ClientScenariosIT {
       service.send("record", "revenue", "lamp", "0.05", "");
       service.record("record", "after", 100);
       service.flush();
-      String event = "{\"key\":\"order\",\"metric\":\"clicks\",\"event_id\":\"order-2026-12-26-000123\"}";
+      String event =
+          "{\"key\":\"order\",\"metric\":\"clicks\",\"event_id\":\"order-2026-12-26-000123\"}";
       cluster.api().post("/v1/namespaces/" + service.namespace + "/events", event);
       service.send("await", "clicks", "order", "1", "order-2026-12-26-000123");
       service.send("nested", "clicks", "outer", "1", "");
@@ -201,7 +214,11 @@ final class ClientScenariosIT {
 
   private List<Instant> eventTimes(String namespace) throws IOException {
     List<Instant> times = new ArrayList<>();
-    for (String line : cluster.tally().run("log", "--all", "--counted", "--namespace", namespace, "--output", "json").lines()) {
+    for (String line :
+        cluster
+            .tally()
+            .run("log", "--all", "--counted", "--namespace", namespace, "--output", "json")
+            .lines()) {
       JsonNode row = new ObjectMapper().readTree(line);
       times.add(Instant.parse(row.path("event_time").asText()));
     }
@@ -220,7 +237,10 @@ final class ClientScenariosIT {
               "lost",
               Settings.PATIENT,
               library -> library == Library.JAVA ? cluster.address() : "127.0.0.2:" + port,
-              List.of("-Dhttps.proxyHost=127.0.0.1", "-Dhttps.proxyPort=" + grpc.port(), "-Dhttp.nonProxyHosts="));
+              List.of(
+                  "-Dhttps.proxyHost=127.0.0.1",
+                  "-Dhttps.proxyPort=" + grpc.port(),
+                  "-Dhttp.nonProxyHosts="));
       services.forEach(service -> service.record("await", "connect", 100));
       services.forEach(Service::flush);
 
@@ -228,7 +248,9 @@ final class ClientScenariosIT {
       for (Service service : services) {
         List<String> keys = service.record("await", "unacknowledged", 20);
         service.send("record", "clikcs", "typo", "1", "");
-        await().atMost(TIMEOUT).until(() -> cluster.api().counts(service.namespace, "clicks", keys).containsValue(1L));
+        await()
+            .atMost(TIMEOUT)
+            .until(() -> cluster.api().counts(service.namespace, "clicks", keys).containsValue(1L));
         assertThat(service.outcomes()).doesNotContainKeys(keys.toArray(String[]::new));
       }
       List.of(rest, grpc).forEach(Link::reset);
@@ -237,7 +259,10 @@ final class ClientScenariosIT {
         service.flush();
         service.awaitLine("failed", "typo", "METRIC_NOT_FOUND");
         service.exit();
-        assertThat(service.outcomes().values()).filteredOn(outcome -> !outcome.equals("failed")).hasSize(120).isSubsetOf("counted", "duplicate");
+        assertThat(service.outcomes().values())
+            .filteredOn(outcome -> !outcome.equals("failed"))
+            .hasSize(120)
+            .isSubsetOf("counted", "duplicate");
         service.assertCountsMatchOutcomes(cluster.api());
       }
     }
@@ -255,7 +280,8 @@ final class ClientScenariosIT {
     String metrics = String.join("\n", Scrape.of(cluster.address()).samples());
     for (Service service : services) {
       service.exit();
-      assertThat(metrics).containsPattern("tallyring_limited_increments_total\\{.*\"" + service.namespace + "\"");
+      assertThat(metrics)
+          .containsPattern("tallyring_limited_increments_total\\{.*\"" + service.namespace + "\"");
       assertThat(service.outcomes()).isEmpty();
       service.assertCountsMatchOutcomes(cluster.api());
     }

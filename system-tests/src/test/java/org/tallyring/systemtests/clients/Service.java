@@ -23,7 +23,8 @@ import org.tallyring.systemtests.process.TallyProcess;
 final class Service {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
-  private static final Set<String> OUTCOMES = Set.of("counted", "duplicate", "dropped", "failed", "in_doubt");
+  private static final Set<String> OUTCOMES =
+      Set.of("counted", "duplicate", "dropped", "failed", "in_doubt");
 
   final Library library;
   final String namespace;

@@ -116,8 +116,7 @@ class EventIdsInRangeTest {
     apply(Batches.batch().row("a", 1).eventId("x"));
     assertThat(conflicts(Batches.batch().row("a", 1).eventId("x"))).isFalse();
     assertThat(conflicts(Batches.batch().row("a", 2).eventId("x"))).isTrue();
-    assertThat(conflicts(Batches.batch().row("views", "a", 1, Batches.NOON).eventId("x")))
-        .isTrue();
+    assertThat(conflicts(Batches.batch().row("views", "a", 1, Batches.NOON).eventId("x"))).isTrue();
     assertThat(
             conflicts(Batches.batch().row(Batches.METRIC, "a", 1, Batches.NOON + 1).eventId("x")))
         .isTrue();

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * hash, and it only distinguishes a duplicate from a conflict.
  *
  * <p><b>Expiry.</b> Time is journal time in ticks of {@value #TICK_MILLIS} ms. An id expires when
- * its tick is before {@link #expiredBefore}, which never decreases, so a longer horizon revives
- * no id. An id is retained for at least the horizon and at most two ticks longer, regardless of
+ * its tick is before {@link #expiredBefore}, which never decreases, so a longer horizon revives no
+ * id. An id is retained for at least the horizon and at most two ticks longer, regardless of
  * sweeping.
  *
  * <p><b>Pauses.</b> Expired entries are swept incrementally, in proportion to the ids added: one
