@@ -1,7 +1,7 @@
 package org.tallyring.aggregator.web;
 
+import com.google.common.base.Utf8;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -62,11 +62,10 @@ final class PercentDecoder {
   /** Encodes a string as UTF-8; null if it has an unpaired surrogate. */
   static byte @Nullable [] utf8(String text) {
     try {
-      ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-      byte[] bytes = new byte[encoded.remaining()];
-      encoded.get(bytes);
-      return bytes;
-    } catch (CharacterCodingException unpairedSurrogate) {
+      // Unlike getBytes, this rejects an unpaired surrogate, and it allocates no encoder.
+      var unused = Utf8.encodedLength(text);
+      return text.getBytes(StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException unpairedSurrogate) {
       return null;
     }
   }

@@ -1,7 +1,7 @@
 package org.tallyring.aggregator.web;
 
+import com.google.common.collect.ContiguousSet;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * The events of a request, after conversion.
@@ -14,6 +14,6 @@ record SentEvents(EventsBody events, List<Integer> indexes, int ignored) {
 
   /** Wraps a body in which every object is a native event. */
   static SentEvents all(EventsBody events) {
-    return new SentEvents(events, IntStream.range(0, events.objects().size()).boxed().toList(), 0);
+    return new SentEvents(events, ContiguousSet.closedOpen(0, events.objects().size()).asList(), 0);
   }
 }

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.grpc.record;
 
 import com.google.protobuf.ByteString;
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -76,20 +77,23 @@ final class RowBatches {
   }
 
   private void add(int row, Increment increment) {
-    int rangeId = table.rangeOf(hash.hash(increment.getKey().toByteArray()));
-    boolean timed = increment.hasEventTimeMillis();
-    long sequence =
-        RequestIdentity.firstSequence(request.getSequence())
-            + (parts.containsKey(new Part(rangeId, !timed)) ? 1 : 0);
-    parts
-        .computeIfAbsent(new Part(rangeId, timed), part -> new Columns(part, sequence))
-        .add(row, increment);
+    byte[] key = increment.getKey().toByteArray();
+    Part part = new Part(table.rangeOf(hash.hash(key)), increment.hasEventTimeMillis());
+    Columns columns = parts.get(part);
+    if (columns == null) {
+      boolean second = parts.containsKey(new Part(part.rangeId, !part.timed));
+      columns =
+          new Columns(
+              part, RequestIdentity.firstSequence(request.getSequence()) + (second ? 1 : 0));
+      parts.put(part, columns);
+    }
+    columns.add(row, key, increment);
   }
 
   private final class Columns {
     private final RecordBatch.Builder batch;
     private final Map<String, Integer> metrics = new LinkedHashMap<>();
-    private final List<ByteString> keys = new ArrayList<>();
+    private final ByteArrayOutputStream keys = new ByteArrayOutputStream();
     private final List<ByteString> users = new ArrayList<>();
     private final List<ByteString> eventIds = new ArrayList<>();
 
@@ -115,9 +119,9 @@ final class RowBatches {
       }
     }
 
-    void add(int row, Increment increment) {
+    void add(int row, byte[] key, Increment increment) {
       rows.add(row);
-      keys.add(increment.getKey());
+      keys.writeBytes(key);
       users.add(increment.getUser());
       batch.addKeyLengths(increment.getKey().size());
       batch.addMetricIndexes(
@@ -128,7 +132,9 @@ final class RowBatches {
       }
       eventIds.add(increment.getEventId());
       labelSetIndexes.add(
-          labelSets.computeIfAbsent(increment.getLabelsMap(), labels -> labelSets.size()));
+          increment.getLabelsCount() == 0
+              ? 0
+              : labelSets.computeIfAbsent(increment.getLabelsMap(), labels -> labelSets.size()));
     }
 
     RangeBatch build() {
@@ -148,7 +154,7 @@ final class RowBatches {
             .forEach(labels -> batch.addLabelSets(LabelSet.newBuilder().putAllLabels(labels)));
         batch.addAllLabelSetIndexes(labelSetIndexes);
       }
-      batch.addAllMetrics(metrics.keySet()).setKeys(ByteString.copyFrom(keys));
+      batch.addAllMetrics(metrics.keySet()).setKeys(ByteString.copyFrom(keys.toByteArray()));
       return new RangeBatch(ReceivedBatch.of(batch.build()), rows);
     }
   }
