@@ -11,6 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.Fault;
 import org.tallyring.systemtests.chaos.GeneratedTraffic;
+import org.tallyring.systemtests.chaos.PartialRequests;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.Workload;
 import org.tallyring.systemtests.cluster.ProcessCluster;
@@ -46,10 +47,12 @@ final class ChaosIT {
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load =
             Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND);
+        PartialRequests partial = new PartialRequests(cluster.api(), seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
       run.inject(Fault.KILL_CONTROLLER);
       run.injectEach(BRIEF_FAULTS);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
+      partial.finish();
     }
   }
 }

@@ -16,6 +16,7 @@ import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.Fault;
 import org.tallyring.systemtests.chaos.GeneratedTraffic;
 import org.tallyring.systemtests.chaos.MixedTraffic;
+import org.tallyring.systemtests.chaos.PartialRequests;
 import org.tallyring.systemtests.chaos.ReplayedTraffic;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.SmallDisk;
@@ -64,6 +65,7 @@ final class LongChaos {
     try (ProcessCluster cluster = ProcessCluster.startWithEnsemble(processes, directories);
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load = Workload.on(cluster, NAMESPACE, journal, traffic(seed), seed, rate);
+        PartialRequests partial = new PartialRequests(cluster.api(), seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
       run.quietPeriod(quietPeriod);
       long end = System.nanoTime() + duration.toNanos();
@@ -75,6 +77,7 @@ final class LongChaos {
         load.start();
       }
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
+      partial.finish();
     } finally {
       disks.forEach(SmallDisk::close);
     }

@@ -100,6 +100,7 @@ class AllOperationsModelTest {
             this::write,
             this::write,
             this::write,
+            this::writeWithAge,
             this::passTime,
             this::passTime,
             this::importFile,
@@ -176,6 +177,27 @@ class AllOperationsModelTest {
         hits.add(draw(pick(METRICS), "", maxAge));
       }
       send(hits, null, false, hit -> model.add(hit, now, HORIZON));
+    }
+
+    /** Sends hits without event times, in batches that have waited at the producer. */
+    private void writeWithAge() {
+      int age = (int) random.nextLong(2 * DAY);
+      Hit drawn = draw(pick(METRICS), "", 1);
+      Hit hit = new Hit(drawn.metric, drawn.key, now - age, drawn.delta, drawn.country, "");
+      AcceptedBatch timed =
+          Batches.batch()
+              .acceptedAt(now)
+              .row(hit.metric, hit.key, "u" + hit.delta, hit.delta, hit.timeMillis)
+              .labels("country", hit.country)
+              .accepted();
+      AcceptedBatch untimed =
+          Batches.changed(timed, message -> message.clearBaseTimeMillis().clearTimeOffsetsMillis());
+      model.add(hit, now, HORIZON);
+      record(
+          cluster.rangeOf(hit.key),
+          untimed.toBuilder().setAgeMillis(age).build(),
+          List.of(),
+          Set.of());
     }
 
     /** Imports a new file, or one that was counted, in which case every row is a duplicate. */
