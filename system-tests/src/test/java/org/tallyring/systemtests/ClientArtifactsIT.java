@@ -72,10 +72,12 @@ final class ClientArtifactsIT {
             where, Path.of(System.getProperty("tally.maven.repository")), VERSION);
     repository.install("tallyring-parent", root.resolve("pom.xml"));
     repository.install("tallyring-bom", root.resolve("integrations/bom/pom.xml"));
-    for (String module : List.of("proto", "topology", "client")) {
+    for (String module : List.of("proto", "proto/topology", "client")) {
       Path directory = root.resolve(module);
       repository.install(
-          "tallyring-" + module, directory.resolve("pom.xml"), directory.resolve("target"));
+          "tallyring-" + directory.getFileName(),
+          directory.resolve("pom.xml"),
+          directory.resolve("target"));
     }
     Path shaded = root.resolve("integrations/client-shaded/target");
     repository.install(

@@ -1,11 +1,15 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,14 +30,23 @@ final class StaleZooKeeperIT {
   void shardsAndBookiesStopAndTheNewestCopyHasEveryIncrement() throws IOException {
     try (ProcessCluster cluster = ProcessCluster.startOfRanges(processes, 4)) {
       String zooKeeper = cluster.zookeepers().get(0);
-      Path data = processes.directory().resolve("data-of-roles").resolve(zooKeeper);
+      Path roles = processes.directory().resolve("data-of-roles");
+      Path data = roles.resolve(zooKeeper);
       Path older = data.resolveSibling("older");
       Path newest = data.resolveSibling("newest");
       copy(data, older);
+      List<Long> copied = generations(roles);
       run(cluster, "namespace", "create", "shop");
       run(cluster, "record", "lamp", "--namespace", "shop", "--delta", "42");
       // Adds a ledger, which need not be on every bookie.
       run(cluster, "snapshot", "create", "monday", "--namespace", "shop");
+      // A bookie notices an old copy only once it has raised its generation, which it does
+      // periodically.
+      await("every bookie to raise its generation")
+          .atMost(TIMEOUT)
+          .until(
+              () -> generations(roles),
+              now -> IntStream.range(0, now.size()).allMatch(i -> now.get(i) > copied.get(i)));
 
       cluster.stop(zooKeeper);
       Files.move(data, newest);
@@ -60,6 +73,16 @@ final class StaleZooKeeperIT {
           .isEqualTo("lamp\t42\n");
       assertThat(run(cluster, "verify")).contains(" 0 mismatches");
     }
+  }
+
+  private static List<Long> generations(Path roles) throws IOException {
+    List<Long> generations = new ArrayList<>();
+    for (int i = 1; i <= ProcessCluster.BOOKIES; i++) {
+      Path file = roles.resolve("bookie-" + i).resolve("metadata-generation");
+      String text = Files.exists(file) ? Files.readString(file).strip() : "";
+      generations.add(text.isEmpty() ? 0 : Long.parseLong(text));
+    }
+    return generations;
   }
 
   private static void assertStops(ProcessCluster cluster, String name, String message) {

@@ -105,9 +105,21 @@ final class VerifyIT {
   }
 
   private static List<String> top(Standalone cluster, String namespace) {
-    return cluster
-        .tally()
-        .run("top", "--namespace", namespace, "--window", "all", "-k", "1000", "--output", "tsv")
-        .lines();
+    cluster.api().awaitFreshRankings(namespace, "clicks");
+    Tally.Outcome top =
+        cluster
+            .tally()
+            .run(
+                "top",
+                "--namespace",
+                namespace,
+                "--window",
+                "all",
+                "-k",
+                "1000",
+                "--output",
+                "tsv");
+    assertThat(top.exitCode()).as(top.stderr()).isZero();
+    return top.lines();
   }
 }

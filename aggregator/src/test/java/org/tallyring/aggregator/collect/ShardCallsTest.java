@@ -3,6 +3,7 @@ package org.tallyring.aggregator.collect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -96,7 +97,10 @@ final class ShardCallsTest {
         ShardCalls calls = new ShardCalls(cluster);
         RecordRequest click =
             RecordRequest.newBuilder()
-                .addIncrements(Increment.newBuilder().setMetric("clicks"))
+                .addIncrements(
+                    Increment.newBuilder()
+                        .setMetric("clicks")
+                        .setKey(ByteString.copyFromUtf8("lamp")))
                 .build();
 
         // With round-robin, two of these calls would start at the stopped shard.

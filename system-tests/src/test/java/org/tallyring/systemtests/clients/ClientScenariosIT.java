@@ -170,9 +170,9 @@ final class ClientScenariosIT {
     running.forEach(service -> service.record("await", "down", 100));
 
     // These start during the outage, and fill their buffers.
-    List<Service> late = start("late", new Settings(120_000, 50, 30_000, true));
-    late.forEach(service -> service.record("try", "tried", 100));
-    late.forEach(service -> service.record("record", "full", 10));
+    List<Service> late = start("late", new Settings(120_000, 500, 30_000, true));
+    late.forEach(service -> service.record("try", "tried", 1_000));
+    late.forEach(service -> service.record("record", "overflowing", 10));
     late.forEach(Service::ping);
     Instant recorded = Instant.now();
 
@@ -199,11 +199,14 @@ final class ClientScenariosIT {
     for (Service service : late) {
       service.flush();
       service.exit();
-      assertThat(service.outcomes().values()).hasSize(60).containsOnly("dropped", "failed");
+      // The Java client bounds its buffer in bytes, so it holds only about 500.
+      Map<String, String> outcomes = service.outcomes();
+      assertThat(outcomes.values()).hasSizeBetween(400, 600).containsOnly("dropped", "failed");
+      assertThat(outcomes.values()).filteredOn("failed"::equals).hasSize(10);
       service.assertCountsMatchOutcomes(cluster.api());
       assertThat(eventTimes(service.namespace))
           .as("%s recorded before %s", service.library, recorded)
-          .hasSize(50)
+          .hasSize(1_010 - outcomes.size())
           .allMatch(time -> time.isBefore(restarting.plusSeconds(2)));
     }
     for (Service service : impatient) {
@@ -272,10 +275,13 @@ final class ClientScenariosIT {
   void aRateLimitDelaysIncrementsWithoutLosingThem() {
     createNamespaces("limited", NamespaceLimits.newBuilder().setMaxRate(200).build());
     List<Service> services = start("limited", Settings.PATIENT);
-    for (String burst : List.of("first", "second")) {
-      services.forEach(service -> service.record("record", burst, 400));
-      services.forEach(Service::flush);
+    // One large batch may overdraw the limit, and then only the next one is rejected.
+    for (Service service : services) {
+      service.record("record", "first", 800);
+      service.flush();
+      service.record("record", "second", 50);
     }
+    services.forEach(Service::flush);
 
     String metrics = String.join("\n", Scrape.of(cluster.address()).samples());
     for (Service service : services) {

@@ -36,7 +36,8 @@ final class DocsTest {
   private static final Pattern CLASS =
       Pattern.compile("`((?:[a-z-]+/)*)([A-Z][a-z0-9]+[A-Z]\\w*)(?:\\.([a-z]\\w*))?`");
 
-  private static final Set<String> JDK_CLASSES = Set.of("HashMap");
+  private static final Set<String> EXTERNAL_CLASSES =
+      Set.of("HashMap", "AbortSignal", "BigInt", "TallyringError");
 
   /** A page of the manual, in the sources or where the Debian package installs it. */
   private static final Pattern PAGE_PATH =
@@ -157,7 +158,7 @@ final class DocsTest {
     pages.forEach(
         (page, text) -> {
           for (MatchResult name : matches(CLASS, text)) {
-            if (!JDK_CLASSES.contains(name.group(2)) && !exists(name)) {
+            if (!EXTERNAL_CLASSES.contains(name.group(2)) && !exists(name)) {
               unknown.add(page + ": " + name.group());
             }
           }

@@ -17,7 +17,7 @@ final class RestPageIT {
   @Test
   void everyBlockPrintsTheDocumentedOutput() throws IOException {
     Scenes scenes = Scenes.of("reference/rest.md");
-    assertThat(scenes.size()).isEqualTo(4);
+    assertThat(scenes.size()).isEqualTo(5);
     try (Standalone cluster = Standalone.start(processes)) {
       scenes.run(processes, Map.of("TALLYRING", "http://" + cluster.address()));
     }
