@@ -63,13 +63,13 @@
     <jackson.version>2.20.1</jackson.version>
 
     <!-- Engines and libraries -->
-    <!-- Not 4.18.0: reads can block each other there until a bookie answers none. -->
+    <!-- Not 4.18.0, in which reads can deadlock a bookie. -->
     <bookkeeper.version>4.18.2</bookkeeper.version>
     <zookeeper.version>3.9.6</zookeeper.version>
     <curator.version>5.9.0</curator.version>
-    <!-- Reads signed tokens and the keys that they are signed with. -->
+    <!-- Parses JWTs and their signing keys. -->
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
-    <!-- Makes certificates, which the JDK cannot. -->
+    <!-- Issues certificates, which the JDK cannot. -->
     <bouncycastle.version>1.87</bouncycastle.version>
     <caffeine.version>3.3.1</caffeine.version>
     <common-protos.version>2.81.0</common-protos.version>
@@ -95,7 +95,7 @@
     <hadoop.version>3.4.1</hadoop.version>
     <hash4j.version>0.31.0</hash4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- Speaks with brokers from 2.1 on. -->
+    <!-- Supports brokers from 2.1 on. -->
     <kafka.version>4.4.0</kafka.version>
     <!-- Reads log lines by the server's own format line. -->
     <httpdlog-parser.version>5.11.0</httpdlog-parser.version>
@@ -106,12 +106,12 @@
     <metrics-core.version>4.2.30</metrics-core.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
-    <!-- The newest; it speaks with servers from 9.1 on. -->
+    <!-- Supports servers from 9.1 on. -->
     <postgresql.version>42.7.15</postgresql.version>
     <prometheus-exposition.version>1.7.0</prometheus-exposition.version>
     <!-- Held at 3.5.x: what is compiled against it runs with Spring Boot 4 as well. -->
     <spring-boot.version>3.5.16</spring-boot.version>
-    <!-- For the classes of its health, which Spring Boot 3 has under other names. -->
+    <!-- For its health classes, which have other names in Spring Boot 3. -->
     <spring-boot-health.version>4.2.0</spring-boot-health.version>
     <snappy.version>1.1.10.12</snappy.version>
     <uplot.version>1.6.30</uplot.version>
@@ -150,7 +150,7 @@
     <!-- Held at 3.6.4: newer ones need Maven 3.9. -->
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
     <jdeb.version>1.14</jdeb.version>
-    <!-- Makes images where no container engine is. -->
+    <!-- Builds images without a container engine. -->
     <jib-maven-plugin.version>3.5.2</jib-maven-plugin.version>
     <maven-assembly-plugin.version>3.8.0</maven-assembly-plugin.version>
     <maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
@@ -544,7 +544,7 @@
       </dependency>
 
       <!--
-        Aggregator. Natives out as above. Armeria packs answers by gzip only if the classes of brotli4j are there,
+        Aggregator. Natives out as above. Armeria compresses responses with gzip only if the classes of brotli4j are there,
         though not its native part; they come as a dependency of their own, without what that brings along.
       -->
       <dependency>
@@ -656,7 +656,7 @@
         <artifactId>caffeine</artifactId>
         <version>${caffeine.version}</version>
       </dependency>
-      <!-- Draws the series of a key. Its path in the jar, with the version, stands in Pages. -->
+      <!-- Draws charts. Pages has its path in the jar, which includes the version. -->
       <dependency>
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>
@@ -758,7 +758,7 @@
         <artifactId>httpdlog-parser</artifactId>
         <version>${httpdlog-parser.version}</version>
         <exclusions>
-          <!-- Places of addresses, which nobody asks for. -->
+          <!-- IP geolocation, which is not used. -->
           <exclusion>
             <groupId>com.maxmind.geoip2</groupId>
             <artifactId>geoip2</artifactId>
@@ -998,7 +998,7 @@
           <version>${maven-shade-plugin.version}</version>
         </plugin>
         <plugin>
-          <!-- For the modules that others program against, so that their editors show the comments. -->
+          <!-- For the published libraries, so that users' IDEs show the Javadoc. -->
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
           <version>${maven-source-plugin.version}</version>
@@ -1032,7 +1032,7 @@
             <compilerArgs>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <!-- Otherwise each place that joins texts is put together when it first runs: a tenth of a short run. -->
+              <!-- Otherwise each string concatenation is linked on first use, which takes 10% of a short command. -->
               <arg>-XDstringConcat=inline</arg>
               <!-- classfile: BookKeeper's class files name annotations whose jar is not published with it. -->
               <arg>-Xlint:all,-processing,-serial,-classfile</arg>

@@ -135,10 +135,10 @@
         <executions>
           <execution>
             <!--
-              The same classes beside the few libraries that a question needs. A virtual machine opens every
-              jar that it is told of, and with all of them that takes a third of the time of `tally top`.
+              The same classes, with only the libraries that a query command needs. The JVM opens every
+              jar on its class path, and all of them would take a third of the time of `tally top`.
             -->
-            <id>questions</id>
+            <id>query-jar</id>
             <goals>
               <goal>jar</goal>
             </goals>
@@ -151,7 +151,7 @@
                   <addClasspath>false</addClasspath>
                 </manifest>
                 <manifestEntries>
-                  <Class-Path>${questions.libraries}</Class-Path>
+                  <Class-Path>${query.libraries}</Class-Path>
                 </manifestEntries>
               </archive>
             </configuration>
@@ -163,7 +163,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>questions</id>
+            <id>query-jar</id>
             <phase>prepare-package</phase>
             <goals>
               <goal>build-classpath</goal>
@@ -180,7 +180,7 @@
               <prefix>.</prefix>
               <fileSeparator>/</fileSeparator>
               <pathSeparator>:</pathSeparator>
-              <outputProperty>questions.jars</outputProperty>
+              <outputProperty>query.jars</outputProperty>
             </configuration>
           </execution>
           <execution>
@@ -198,19 +198,19 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- A manifest has blanks between the jars, which the plug-in that lists them cannot write. -->
+        <!-- A manifest separates jars with spaces, which the dependency plugin cannot write. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>questions</id>
+            <id>query-jar</id>
             <phase>prepare-package</phase>
             <goals>
               <goal>regex-property</goal>
             </goals>
             <configuration>
-              <name>questions.libraries</name>
-              <value>${questions.jars}</value>
+              <name>query.libraries</name>
+              <value>${query.jars}</value>
               <regex>jar:\.</regex>
               <replacement>jar .</replacement>
             </configuration>

@@ -40,7 +40,7 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
     </dependency>
-    <!-- For TallyringMetrics alone, which only programs load that have it. -->
+    <!-- Only for TallyringMetrics, which a program without Micrometer never loads. -->
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
@@ -95,7 +95,7 @@
 
   <profiles>
     <profile>
-      <!-- Adds the jar of the reference, which takes longer to make than the client itself. -->
+      <!-- Adds the Javadoc jar, which takes longer to build than the client. -->
       <id>javadoc</id>
       <build>
         <plugins>

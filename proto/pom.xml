@@ -70,7 +70,7 @@
           <protocVersion>${protobuf.version}</protocVersion>
         </configuration>
         <executions>
-          <!-- Two executions: one that writes descriptors cannot be incremental, and all Java would be compiled anew each time. -->
+          <!-- Two executions: one that writes descriptors cannot be incremental, and every build would recompile all Java. -->
           <execution>
             <id>java</id>
             <goals>

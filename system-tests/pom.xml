@@ -16,7 +16,7 @@
   <description>Many processes and real faults, against the program as it is shipped.</description>
 
   <properties>
-    <!-- Nothing to give to others. -->
+    <!-- Not published. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
 

@@ -108,7 +108,7 @@
 
   <profiles>
     <profile>
-      <!-- Packs everything a second time, so only who asks for the package waits for it. -->
+      <!-- Compresses everything again, so it runs only in this profile. -->
       <id>debian</id>
       <build>
         <plugins>

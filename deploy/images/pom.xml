@@ -16,12 +16,12 @@
   <description>The container image, and tests of the compose file and the Helm chart.</description>
 
   <properties>
-    <!-- Nothing to give to others as a jar. -->
+    <!-- No jar is published. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
 
     <!--
-      What the image rests on. Tests need no more than what is added to it, and no network: they take none. The profile
+      The base image. Tests use none, because they check only the added layers and have no network. The profile
       "images" has the one for users.
     -->
     <image.base>scratch</image.base>
@@ -97,7 +97,7 @@
 
   <build>
     <resources>
-      <!-- Takes nothing, and makes the folder of classes, without which Jib makes no image. -->
+      <!-- Copies nothing, but creates the classes directory, which Jib requires. -->
       <resource>
         <directory>src/image</directory>
         <excludes>
@@ -128,7 +128,7 @@
           </to>
           <extraDirectories>
             <paths>
-              <!-- First what seldom changes, so that a new version brings a small layer. -->
+              <!-- Files that rarely change come first, so that a new version adds a small layer. -->
               <path>
                 <from>${image.archive}</from>
                 <into>${image.program}</into>
@@ -150,7 +150,7 @@
                 <file>${image.program}/bin/tally</file>
                 <mode>755</mode>
               </permission>
-              <!-- A new volume gets the mode of the folder that it is mounted on, and the user may be any. -->
+              <!-- A new volume inherits the mode of its mount point, and the container may run as any user. -->
               <permission>
                 <file>/var/lib/tallyring</file>
                 <mode>777</mode>
@@ -172,10 +172,10 @@
             <environment>
               <TALLY_CONTAINER>true</TALLY_CONTAINER>
               <HOME>/var/lib/tallyring</HOME>
-              <!-- That of the base image, and tally before it for who looks inside. -->
+              <!-- The base image's PATH, after the directory of tally, for interactive shells. -->
               <PATH>${image.program}/bin:/opt/java/openjdk/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin</PATH>
             </environment>
-            <!-- By their defaults: aggregator, shard, ZooKeeper and its two for the others, bookie, metrics. -->
+            <!-- The default ports: aggregator, shard, ZooKeeper's client, quorum and election ports, bookie, metrics. -->
             <ports>
               <port>7070</port>
               <port>7071</port>
@@ -234,7 +234,7 @@
 
   <profiles>
     <profile>
-      <!-- The image for users. What it rests on comes over the network, so only who asks for it waits for it. -->
+      <!-- The image for users. It downloads its base image, so it runs only in this profile. -->
       <id>images</id>
       <properties>
         <!-- The newest update of Java 17 when it was chosen. The digest, so that it stays the same to the last byte. -->

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  The versions of what others depend on, for an import in their dependencyManagement. Without the parent, whose
+  The versions of the published libraries, for import into a user's dependencyManagement. Without the parent, whose
   own dependencyManagement would come along and decide about Netty, Guava and a hundred others in their projects.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"

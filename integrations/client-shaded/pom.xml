@@ -24,7 +24,7 @@
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-client</artifactId>
     </dependency>
-    <!-- Not in the jar: the program chooses where its log goes. -->
+    <!-- Not in the jar: the application chooses the logging backend. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
@@ -54,7 +54,7 @@
               <artifactSet>
                 <excludes>
                   <exclude>org.slf4j:*</exclude>
-                  <!-- Only annotations, which nobody looks for at run time. -->
+                  <!-- Only annotations, which are not read at run time. -->
                   <exclude>com.google.android:annotations</exclude>
                   <exclude>com.google.code.findbugs:*</exclude>
                   <exclude>com.google.errorprone:*</exclude>
@@ -71,12 +71,12 @@
                     <exclude>META-INF/maven/**</exclude>
                     <exclude>META-INF/versions/**</exclude>
                     <exclude>**/module-info.class</exclude>
-                    <!-- They speak of the names before. -->
+                    <!-- They refer to the package names before relocation. -->
                     <exclude>META-INF/native-image/**</exclude>
                     <exclude>META-INF/*.versions.properties</exclude>
                     <exclude>META-INF/proguard/**</exclude>
                     <exclude>META-INF/services/reactor.*</exclude>
-                    <!-- 15 MB for encryption, which the client does not use. -->
+                    <!-- 15 MB of native TLS libraries, which the client does not use. -->
                     <exclude>META-INF/native/*tcnative*</exclude>
                     <!-- Sources of generated classes, and comments for the servers' documentation. -->
                     <exclude>**/*.proto</exclude>

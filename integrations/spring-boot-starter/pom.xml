@@ -18,7 +18,7 @@
   <dependencies>
     <!--
       The shaded one: an application of Spring Boot has dozens of libraries, and one of them has brought another Guava or
-      Protobuf before anybody thinks of it. Its classes have the same names as those of the plain one, so an application that
+      Protobuf. Its classes have the same names as those of the plain one, so an application that
       wants the plain one excludes this and adds that.
     -->
     <dependency>
@@ -30,7 +30,7 @@
       <artifactId>spring-boot-autoconfigure</artifactId>
     </dependency>
 
-    <!-- What an application may have or not: meters, and the health of Spring Boot 3 and of Spring Boot 4. -->
+    <!-- Optional: Micrometer, and the health APIs of Spring Boot 3 and 4. -->
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
@@ -46,7 +46,7 @@
       <artifactId>spring-boot-health</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- Both healths are annotated with it, and the compiler warns of each annotation that it does not know. -->
+    <!-- Both health APIs use its annotations, and the compiler warns about unknown ones. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
@@ -81,7 +81,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <annotationProcessorPaths combine.children="append">
-            <!-- Writes what editors show of the properties. -->
+            <!-- Generates the property metadata for IDEs. -->
             <path>
               <groupId>org.springframework.boot</groupId>
               <artifactId>spring-boot-configuration-processor</artifactId>

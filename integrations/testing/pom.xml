@@ -25,7 +25,7 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
     </dependency>
-    <!-- Provided, so that no user has it on the class path: it lies in the jar, with all that it needs. -->
+    <!-- Provided, to keep it off the user's class path: the jar embeds it with its dependencies. -->
     <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-standalone</artifactId>
@@ -52,7 +52,7 @@
           <groupId>org.xerial.snappy</groupId>
           <artifactId>*</artifactId>
         </exclusion>
-        <!-- And has no certificates. -->
+        <!-- It uses no TLS. -->
         <exclusion>
           <groupId>org.bouncycastle</groupId>
           <artifactId>*</artifactId>

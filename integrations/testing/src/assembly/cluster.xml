@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- One jar: a class that is looked for in a hundred of them costs more than to load it. -->
+<!-- One jar, because searching a hundred jars for a class takes longer than loading it. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0"
           xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
           xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 http://maven.apache.org/xsd/assembly-2.2.0.xsd">
@@ -30,7 +30,7 @@
   <dependencySets>
     <dependencySet>
       <outputDirectory>/</outputDirectory>
-      <!-- The widest: with what is provided, and what that needs. -->
+      <!-- The only scope that includes provided dependencies and theirs. -->
       <scope>test</scope>
       <useProjectArtifact>false</useProjectArtifact>
       <unpack>true</unpack>
@@ -42,12 +42,12 @@
           <exclude>META-INF/maven/**</exclude>
           <exclude>META-INF/versions/**</exclude>
           <exclude>module-info.class</exclude>
-          <!-- For encryption, in all systems' forms. -->
+          <!-- Native TLS libraries for all platforms. -->
           <exclude>META-INF/native/*tcnative*</exclude>
         </excludes>
       </unpackOptions>
       <excludes>
-        <!-- Of the tests. -->
+        <!-- Test dependencies. -->
         <exclude>org.junit.*</exclude>
         <exclude>org.opentest4j</exclude>
         <exclude>org.apiguardian</exclude>

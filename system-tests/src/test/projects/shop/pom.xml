@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A project of somebody else: it knows Tallyring by its coordinates only. ClientArtifactsIT copies it to another place and builds it there. -->
+<!-- A user's project, which knows only Tallyring's Maven coordinates. ClientArtifactsIT builds a copy outside the checkout. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">

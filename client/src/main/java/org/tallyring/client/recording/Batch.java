@@ -48,9 +48,7 @@ final class Batch {
   /** Whether an attempt with the current sequence number ended without a definite response. */
   boolean inDoubt;
 
-  /**
-   * Whether its callers were told that it is in doubt. Its sequence number must still be settled.
-   */
+  /** Whether it was reported as in doubt. Its sequence number must still be settled. */
   boolean timedOut;
 
   Batch(

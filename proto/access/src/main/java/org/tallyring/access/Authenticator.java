@@ -105,13 +105,13 @@ public final class Authenticator {
       try {
         check.run();
       } catch (RuntimeException e) {
-        // An exception would end the periodic loadCallers, and with it all revocation.
+        // An exception would end the periodic reload, and with it all revocation.
         log.warn("Cannot check the authorization of an open stream", e);
       }
     }
   }
 
-  /** Runs a check after each loadCallers, until the returned task is run. */
+  /** Runs a check after each reload, until the returned task is run. */
   Runnable afterEachReload(Runnable check) {
     streamChecks.add(check);
     return () -> streamChecks.remove(check);
@@ -140,7 +140,7 @@ public final class Authenticator {
     }
   }
 
-  /** Returns a counter that increases whenever a loadCallers changes the callers. */
+  /** Returns a counter that increases whenever a reload changes the callers. */
   long changes() {
     return changes;
   }

@@ -50,7 +50,7 @@ final class RpcPermissionsTest {
 
   private static final List<String> UNKNOWN = List.of("nobody", "stranger", "past");
 
-  /** Who gets through. Nobody else does, and who shows nothing known is told that. */
+  /** The callers that each RPC admits. Others are denied, and unknown ones are unauthenticated. */
   private static final String PERMITTED =
       """
       AdminService/AddLabel: admin:shop admin:* peer

@@ -7,29 +7,29 @@ import org.apache.bookkeeper.proto.BookieClient;
 import org.jspecify.annotations.Nullable;
 
 /**
- * BookKeeper's client with another way to the bookies than its own. It is in this package because
- * BookKeeper lets nobody else choose the way.
+ * A BookKeeper client with a replaceable transport to the bookies. It is in BookKeeper's package
+ * because the method that it overrides is package-private.
  */
 public final class ReroutedBookKeeper extends BookKeeper {
 
   /** Null while the constructor of the superclass runs. */
-  private final @Nullable BookieClient way;
+  private final @Nullable BookieClient transport;
 
   /**
    * Connects to the metadata as {@link BookKeeper#BookKeeper(ClientConfiguration)} does.
    *
-   * @param reroute gets BookKeeper's own way, which is closed with this client, and returns what to
-   *     use in its place
+   * @param reroute maps BookKeeper's transport, which is closed with this client, to its
+   *     replacement
    */
   public ReroutedBookKeeper(ClientConfiguration configuration, UnaryOperator<BookieClient> reroute)
       throws IOException, InterruptedException, BKException {
     super(configuration);
-    way = reroute.apply(super.getBookieClient());
+    transport = reroute.apply(super.getBookieClient());
   }
 
   @Override
   BookieClient getBookieClient() {
-    BookieClient chosen = way;
+    BookieClient chosen = transport;
     return chosen == null ? super.getBookieClient() : chosen;
   }
 }

@@ -9,7 +9,7 @@ import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.history.StorageFormat;
 
-/** A batch on its way through the checks, and then in flight. */
+/** A batch that is being checked, or is admitted and in flight. */
 final class Candidate {
 
   private final Submission submission;
