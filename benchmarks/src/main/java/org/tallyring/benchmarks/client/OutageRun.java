@@ -29,6 +29,7 @@ public final class OutageRun implements Callable<Integer> {
 
   private static final String METRIC = "clicks";
   private static final int WARM_UP_CALLS = 200_000;
+  private static final int WARM_UP_BURST = 5_000;
   private static final long TARGET_P99_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final double NANOS_PER_MILLI = 1e6;
 
@@ -62,6 +63,10 @@ public final class OutageRun implements Callable<Integer> {
       connected = connect(address);
       for (int i = 0; i < WARM_UP_CALLS; i++) {
         connected.record(METRIC, ZipfKeys.key(i));
+        // The client does not block, so the warm-up must not fill its buffer.
+        if (i % WARM_UP_BURST == 0) {
+          connected.flush();
+        }
       }
       connected.flush();
     }
