@@ -3,14 +3,19 @@ package org.tallyring.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -95,22 +100,35 @@ final class ArchiveIT {
     assertThat(bash.stdout()).isEqualTo("shards shard-server\n");
   }
 
-  /** The recorder makes the JVM read each archived class from its jar again. */
+  /**
+   * The recorder makes the JVM read each archived class from its jar again, which fails for some
+   * classes of multi-release jars. Only those are archived here, because the full list takes 45 s
+   * of CPU time.
+   */
   @Test
   void aServerWithAClassDataArchiveSurvivesJavaFlightRecorder() throws IOException {
+    Path program = processes.directory().resolve("program");
+    Set<String> versioned = versionedClasses(program.resolve("lib"));
+    List<String> archived =
+        classNames(program.resolve("classes.list")).filter(versioned::contains).toList();
+    assertThat(archived).isNotEmpty();
+    Files.write(processes.directory().resolve("versioned.list"), archived);
     int recordedPort = Ports.base(0, 1, 2, 3, 20);
     TallyProcess recorded =
         script(
             """
-            export XDG_CACHE_HOME=$PWD/cache
+            mkdir copy
+            cp -R program/bin program/lib program/tally.jar copy
+            chmod -R u+w copy
+            cp versioned.list copy/classes.list
             # At the lowest priority, the dump would wait for all other tests.
             mkdir shims
             echo 'shift 2; exec "$@"' >shims/nice
             chmod +x shims/nice
-            PATH=$PWD/shims:$PATH ./linked standalone --only-create-the-archive
-            until find . -name 'tally-*.jsa' | grep -q .; do sleep 0.1; done
+            PATH=$PWD/shims:$PATH copy/bin/tally standalone --only-create-the-archive
+            until compgen -G 'copy/tally-*.jsa'; do sleep 0.1; done
             export TALLY_JAVA_OPTS='-Xmx400m -XX:TieredStopAtLevel=1 -XX:StartFlightRecording'
-            exec ./linked standalone --port "$PORT" --data recorded
+            exec copy/bin/tally standalone --port "$PORT" --data recorded
             """,
             Map.of("PORT", Integer.toString(recordedPort)));
     recorded.awaitOutput("tallyring is ready", TIMEOUT);
@@ -127,21 +145,38 @@ final class ArchiveIT {
     assertThat(tally.run("top").exitCode()).isZero();
     assertThat(cluster.terminate()).isZero();
 
-    List<String> loaded =
-        Files.readAllLines(processes.directory().resolve("loaded")).stream()
-            .filter(line -> !line.startsWith("@") && !line.startsWith("#"))
-            .map(line -> line.split(" ")[0])
-            .distinct()
-            .sorted()
-            .toList();
+    List<String> loaded = classNames(processes.directory().resolve("loaded")).sorted().toList();
     Set<String> listed =
-        Files.readAllLines(processes.directory().resolve("program/classes.list")).stream()
-            .map(line -> line.split(" ")[0])
+        classNames(processes.directory().resolve("program/classes.list"))
             .collect(Collectors.toSet());
     List<String> missing = loaded.stream().filter(name -> !listed.contains(name)).toList();
 
     assertThat(missing)
         .as("classes that ClassListRun does not load")
         .hasSizeLessThan(loaded.size() / 10);
+  }
+
+  private static Stream<String> classNames(Path classList) throws IOException {
+    return Files.readAllLines(classList).stream()
+        .filter(line -> !line.startsWith("@") && !line.startsWith("#"))
+        .map(line -> line.split(" ", 2)[0])
+        .distinct();
+  }
+
+  /** The classes that the jars of a directory have under {@code META-INF/versions}. */
+  private static Set<String> versionedClasses(Path directory) throws IOException {
+    Pattern versioned = Pattern.compile("META-INF/versions/\\d+/(.*)\\.class");
+    Set<String> names = new HashSet<>();
+    try (DirectoryStream<Path> jars = Files.newDirectoryStream(directory, "*.jar")) {
+      for (Path jar : jars) {
+        try (ZipFile zip = new ZipFile(jar.toFile())) {
+          zip.stream()
+              .map(entry -> versioned.matcher(entry.getName()))
+              .filter(Matcher::matches)
+              .forEach(entry -> names.add(entry.group(1)));
+        }
+      }
+    }
+    return names;
   }
 }
