@@ -54,8 +54,7 @@ public final class ShardsCommand implements Callable<Integer> {
       if (topology.getOutOfTouch()) {
         console.note(
             "this list may be stale: the responding shard is disconnected from"
-                + " ZooKeeper. If all shards are, no range moves, increments are accepted"
-                + " and reads are rejected");
+                + " ZooKeeper. If all shards are, no range can move");
       }
     }
     return ExitCode.DONE;

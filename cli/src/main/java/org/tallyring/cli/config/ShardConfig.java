@@ -20,6 +20,7 @@ import org.tallyring.topology.range.RangeTable;
  * @param ranges the number of ranges; used only by the shard that creates the cluster, and fixed
  *     from then on
  * @param sessionTimeout the ZooKeeper session timeout
+ * @param failureTimeout how long a shard may not respond before its peers suspect it
  * @param journalRollBytes the size above which a journal segment is closed
  * @param journalSnapshotBytes the amount of journal that triggers a snapshot
  * @param journalRetention the minimum time to retain journal entries that snapshots cover
@@ -45,6 +46,7 @@ public record ShardConfig(
     int ranges,
     List<HostPort> zookeeper,
     Duration sessionTimeout,
+    Duration failureTimeout,
     long journalRollBytes,
     long journalSnapshotBytes,
     Duration journalRetention,
@@ -77,6 +79,9 @@ public record ShardConfig(
       Setting.addresses("zookeeper.connect", "127.0.0.1:7090");
   private static final Setting<Duration> SESSION_TIMEOUT =
       Setting.duration("zookeeper.session-timeout", Duration.ofSeconds(6), Duration.ofSeconds(1));
+
+  private static final Setting<Duration> FAILURE_TIMEOUT =
+      Setting.duration("shard.failure-timeout", Duration.ofMillis(600), Duration.ofMillis(100));
 
   /** Far too small for production, but lets short tests roll segments and take snapshots. */
   private static final long MIN_JOURNAL_BYTES = 16 << 10;
@@ -115,6 +120,7 @@ public record ShardConfig(
               PORT,
               WEIGHT,
               ZONE,
+              FAILURE_TIMEOUT,
               CLUSTER_NAME,
               RANGES,
               ZOOKEEPER,
@@ -157,6 +163,7 @@ public record ShardConfig(
         settings.get(RANGES),
         settings.get(ZOOKEEPER),
         settings.get(SESSION_TIMEOUT),
+        settings.get(FAILURE_TIMEOUT),
         settings.get(ROLL_BYTES),
         settings.get(SNAPSHOT_BYTES),
         settings.get(RETENTION),

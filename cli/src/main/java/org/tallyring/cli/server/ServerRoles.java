@@ -297,6 +297,7 @@ public final class ServerRoles implements Roles {
                   config.expectedMembers(),
                   config.rejoinGrace(),
                   config.movesAtOnce(),
+                  config.failureTimeout(),
                   security,
                   config.limits()),
               coordination,

@@ -248,6 +248,7 @@ public final class StandaloneCluster implements AutoCloseable {
         settings.shards(),
         REJOIN_GRACE,
         ControllerSettings.DEFAULT_MOVES_AT_ONCE,
+        /* failureTimeout= */ Duration.ZERO,
         settings.security(),
         ServerLimits.DEFAULT);
   }

@@ -57,7 +57,7 @@ import org.tallyring.topology.planning.RangeLoads;
  * during the grace period nothing is planned while a current owner is missing or, in a new cluster,
  * while fewer shards than expected are live. The period restarts after a lost session, because the
  * same outage may have disconnected other shards. Outside it, a missing shard is evicted
- * immediately and in one pass: its session timeout was its grace period.
+ * immediately and in one pass: its failure timeout was its grace period.
  */
 public final class Controller implements Rebalancer, AutoCloseable {
 
@@ -170,9 +170,16 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private boolean canPlan() {
     return !closed
         && !busy
-        && leading
+        && leads()
         && coordination.sessionState() == SessionState.CONNECTED
         && !mustWait(planningInput());
+  }
+
+  /** A suspected leader keeps its place in the election, so the next candidate stands in for it. */
+  private boolean leads() {
+    ClusterView view = coordination.watch().view();
+    boolean anySuspected = view.members().size() < view.registered().size();
+    return anySuspected ? view.controller().equals(shardId) : leading;
   }
 
   private synchronized void round() {

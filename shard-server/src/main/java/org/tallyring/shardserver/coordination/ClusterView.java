@@ -1,9 +1,11 @@
 package org.tallyring.shardserver.coordination;
 
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
@@ -18,11 +20,14 @@ import org.tallyring.shardserver.history.StorageFormat;
  * based on it is validated by a compare-and-set.
  *
  * @param config the settings fixed at cluster creation
- * @param members the live shards by id
- * @param controller the id of the elected controller; empty if there is none
+ * @param members the live shards by id: registered, and not suspected
+ * @param controller the id of the first candidate for controller that is not suspected; empty if
+ *     there is none
  * @param assignment the newest assignment
  * @param ranges the record of each range, by id; the default instance if it never had an owner
  * @param namespaces the definitions by name
+ * @param registered the shards that have a session, including those that count as failed: see
+ *     {@link Suspicions}
  */
 public record ClusterView(
     ClusterConfig config,
@@ -30,11 +35,47 @@ public record ClusterView(
     String controller,
     Versioned<AssignmentTarget> assignment,
     List<RangeRecord> ranges,
-    SortedMap<String, NamespaceDefinition> namespaces) {
+    SortedMap<String, NamespaceDefinition> namespaces,
+    SortedMap<String, Member> registered) {
+
+  /**
+   * Builds a view, and applies the shards' suspicions.
+   *
+   * @param candidates the ids of the candidates for controller, in election order
+   */
+  public static ClusterView of(
+      ClusterConfig config,
+      SortedMap<String, Member> registered,
+      List<String> candidates,
+      Versioned<AssignmentTarget> assignment,
+      List<RangeRecord> ranges,
+      SortedMap<String, NamespaceDefinition> namespaces) {
+    Set<String> suspected = Suspicions.confirmed(registered);
+    SortedMap<String, Member> members = new TreeMap<>(registered);
+    members.keySet().removeAll(suspected);
+    return new ClusterView(
+        config,
+        Collections.unmodifiableSortedMap(members),
+        candidates.stream().filter(id -> !suspected.contains(id)).findFirst().orElse(""),
+        assignment,
+        ranges,
+        Collections.unmodifiableSortedMap(namespaces),
+        Collections.unmodifiableSortedMap(registered));
+  }
+
+  /** Whether a shard has a session, but counts as failed. */
+  public boolean isSuspected(String shardId) {
+    return registered.containsKey(shardId) && !members.containsKey(shardId);
+  }
+
+  /** Whether every shard that could take over a range waits for its read lease. */
+  public boolean allUseReadLeases() {
+    return Suspicions.allUseReadLeases(registered.values());
+  }
 
   /** Returns a copy with a separately read assignment. */
   public ClusterView withAssignment(Versioned<AssignmentTarget> read) {
-    return new ClusterView(config, members, controller, read, ranges, namespaces);
+    return new ClusterView(config, members, controller, read, ranges, namespaces, registered);
   }
 
   /** The shard that should own a range; empty for none. */
@@ -94,7 +135,7 @@ public record ClusterView(
   /** The newest storage format that every live shard reads, and this release too. */
   public int readableFormat() {
     // An empty view says nothing about members that are about to register again.
-    int announced = members.values().stream().mapToInt(Member::getStorageFormat).min().orElse(0);
+    int announced = registered.values().stream().mapToInt(Member::getStorageFormat).min().orElse(0);
     return Math.min(Math.max(announced, StorageFormat.OLDEST_WRITTEN), StorageFormat.LATEST);
   }
 

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -36,6 +37,12 @@ public interface Coordination extends AutoCloseable {
    * session is provably alive, even if this process was paused and has missed notifications.
    */
   SessionState provenState();
+
+  /**
+   * Reads a range's epoch linearizably: the result reflects every claim that completed before this
+   * call, even if this process is connected to a partitioned server.
+   */
+  CompletableFuture<Long> currentEpoch(int rangeId);
 
   /** Calls the listener on the coordination thread at each later change of the session state. */
   void listenToSession(Consumer<SessionState> listener);

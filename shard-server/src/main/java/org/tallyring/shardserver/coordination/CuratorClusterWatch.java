@@ -1,12 +1,10 @@
 package org.tallyring.shardserver.coordination;
 
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
@@ -70,7 +68,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
     this.executor = executor;
     this.guard = guard;
     decoder = new ViewDecoder(paths, config);
-    view = decoder.decode(List.of());
+    view = decoder.decode(List.of(), members -> {});
     cache =
         CuratorCache.builder(client, paths.root())
             .withStorage(
@@ -150,32 +148,22 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
 
   private void publish(List<ChildData> nodes) {
     nodes.forEach(guard::observe);
-    ClusterView next = keepUnconfirmed(decoder.decode(nodes));
+    ClusterView next = decoder.decode(nodes, this::addUnconfirmed);
     if (!next.equals(view)) {
       view = next;
       Listeners.call(listeners, next);
     }
   }
 
-  private ClusterView keepUnconfirmed(ClusterView next) {
-    confirmedGone.removeAll(next.members().keySet());
-    SortedMap<String, Member> members = new TreeMap<>(next.members());
-    for (Map.Entry<String, Member> former : view.members().entrySet()) {
+  private void addUnconfirmed(SortedMap<String, Member> members) {
+    confirmedGone.removeAll(members.keySet());
+    for (Map.Entry<String, Member> former : view.registered().entrySet()) {
       String id = former.getKey();
       if (!members.containsKey(id) && !confirmedGone.contains(id)) {
         members.put(id, former.getValue());
         lookUp(id);
       }
     }
-    return members.size() == next.members().size()
-        ? next
-        : new ClusterView(
-            next.config(),
-            Collections.unmodifiableSortedMap(members),
-            next.controller(),
-            next.assignment(),
-            next.ranges(),
-            next.namespaces());
   }
 
   private void lookUp(String id) {

@@ -37,6 +37,7 @@ public final class CuratorCoordination implements Coordination {
   private final ProtoNodes nodes;
   private final Paths paths;
   private final CuratorClusterWatch watch;
+  private final CuratorEpochs epochs;
 
   private CuratorCoordination(CoordinationSettings settings) throws Exception {
     paths = new Paths(settings.clusterName());
@@ -86,7 +87,10 @@ public final class CuratorCoordination implements Coordination {
       watch.listen(membership::onView);
       watch.listen(view -> access.follow(view, client, paths.root()));
       session.listen(membership::onSession);
-      new CuratorSessionProofs(client, lease, executor, paths.config()).start();
+      CuratorSessionProofs proofs =
+          new CuratorSessionProofs(client, lease, executor, paths.config());
+      epochs = new CuratorEpochs(client, paths, proofs, executor);
+      proofs.start();
     } catch (Exception e) {
       guard.close();
       session.close();
@@ -168,6 +172,11 @@ public final class CuratorCoordination implements Coordination {
   @Override
   public SessionState provenState() {
     return session.provenState();
+  }
+
+  @Override
+  public CompletableFuture<Long> currentEpoch(int rangeId) {
+    return epochs.current(rangeId);
   }
 
   @Override

@@ -136,7 +136,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
   void onView(ClusterView view) {
     // No lock: it is held during blocking calls, and this thread delivers views to all listeners.
     Member member = self;
-    if (member != null && !member.equals(view.members().get(member.getId()))) {
+    if (member != null && !member.equals(view.registered().get(member.getId()))) {
       restoreSoon(0);
     }
   }

@@ -1,10 +1,12 @@
 package org.tallyring.shardserver.coordination;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooKeeper;
@@ -56,7 +58,7 @@ final class CuratorSessionProofs {
 
   /** Probes now, then periodically until the executor shuts down. Call when connected. */
   void start() {
-    probe();
+    var unused = probe();
     // Read each time: another server may negotiate a different timeout.
     int timeoutMillis = client.getZookeeperClient().getLastNegotiatedSessionTimeoutMs();
     try {
@@ -66,7 +68,12 @@ final class CuratorSessionProofs {
     }
   }
 
-  private void probe() {
+  /**
+   * Probes once. Completes on ZooKeeper's event thread, after the watch notifications of all writes
+   * that were committed before this call.
+   */
+  CompletableFuture<Void> probe() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
     long sentAt = System.nanoTime();
     try {
       ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
@@ -75,23 +82,29 @@ final class CuratorSessionProofs {
           (code, path, context, members, stat) -> {
             if (Code.get(code) == Code.OK && members != null && members.length == 0) {
               lease.proven(sentAt);
+              done.complete(null);
             } else {
-              write(zooKeeper);
+              write(zooKeeper, done);
             }
           },
           null);
     } catch (Exception e) {
       log.debug("The ZooKeeper session check failed", e);
+      done.completeExceptionally(e);
     }
+    return done;
   }
 
-  private void write(ZooKeeper zooKeeper) {
+  private void write(ZooKeeper zooKeeper, CompletableFuture<Void> done) {
     long sentAt = System.nanoTime();
     zooKeeper.multi(
         List.of(Op.check(permanentPath, ANY_VERSION)),
         (code, path, context, results) -> {
           if (Code.get(code) == Code.OK) {
             lease.provenThroughFollower(sentAt);
+            done.complete(null);
+          } else {
+            done.completeExceptionally(KeeperException.create(Code.get(code)));
           }
         },
         null);

@@ -95,11 +95,11 @@ final class TreeAccess implements ACLProvider {
    * @param root the root of the tree
    */
   void follow(ClusterView view, CuratorFramework client, String root) {
-    if (login == null || !mayHaveOpenNodes || view.members().isEmpty()) {
+    if (login == null || !mayHaveOpenNodes || view.registered().isEmpty()) {
       return;
     }
     if (!restricted
-        && !view.members().values().stream()
+        && !view.registered().values().stream()
             .allMatch(member -> member.getCoordinationLogin() == loginFingerprint)) {
       return;
     }

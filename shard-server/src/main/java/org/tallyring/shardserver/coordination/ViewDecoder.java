@@ -5,12 +5,12 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.apache.curator.framework.recipes.cache.ChildData;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,8 +44,12 @@ final class ViewDecoder {
     this.config = config;
   }
 
-  /** Builds a view from the complete set of nodes. */
-  ClusterView decode(Iterable<ChildData> nodes) {
+  /**
+   * Builds a view from the complete set of nodes.
+   *
+   * @param addMembers may add registrations that the nodes lack
+   */
+  ClusterView decode(Iterable<ChildData> nodes, Consumer<SortedMap<String, Member>> addMembers) {
     Map<String, Decoded> nextDecoded = new HashMap<>();
     RangeRecord[] ranges = new RangeRecord[config.getRangeCount()];
     Arrays.fill(ranges, RangeRecord.getDefaultInstance());
@@ -53,8 +57,7 @@ final class ViewDecoder {
     SortedMap<String, NamespaceDefinition> namespaces = new TreeMap<>();
     Versioned<AssignmentTarget> assignment =
         new Versioned<>(Versioned.ABSENT, AssignmentTarget.getDefaultInstance());
-    String controller = "";
-    String lowestSequence = "";
+    SortedMap<String, String> candidates = new TreeMap<>();
     for (ChildData node : nodes) {
       String parent = Paths.parent(node.getPath());
       String name = Paths.name(node.getPath());
@@ -77,10 +80,7 @@ final class ViewDecoder {
       } else if (parent.equals(paths.controller())) {
         // The candidate with the lowest sequence leads; its node holds its id.
         String sequence = name.substring(name.lastIndexOf(CANDIDATE) + CANDIDATE.length());
-        if (lowestSequence.isEmpty() || sequence.compareTo(lowestSequence) < 0) {
-          lowestSequence = sequence;
-          controller = new String(node.getData(), StandardCharsets.UTF_8);
-        }
+        candidates.put(sequence, new String(node.getData(), StandardCharsets.UTF_8));
       } else if (node.getPath().equals(paths.assignment())) {
         AssignmentTarget target = decode(node, AssignmentTarget.parser(), nextDecoded);
         if (target != null) {
@@ -89,13 +89,9 @@ final class ViewDecoder {
       }
     }
     decoded = nextDecoded;
-    return new ClusterView(
-        config,
-        Collections.unmodifiableSortedMap(members),
-        controller,
-        assignment,
-        List.of(ranges),
-        Collections.unmodifiableSortedMap(namespaces));
+    addMembers.accept(members);
+    return ClusterView.of(
+        config, members, List.copyOf(candidates.values()), assignment, List.of(ranges), namespaces);
   }
 
   /** A node's value or, if it cannot be decoded, its last valid value; null if there is neither. */

@@ -13,8 +13,8 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 /**
  * Selects the executor for each call. {@code Record}, producer streams and forwarded batches stay
  * on the transport's event loops: they only pass batches to the ranges' loops and never block, and
- * for a small batch a thread switch costs more than the work. All other calls may sort, copy or
- * serialize a lot, and run on a separate pool.
+ * for a small batch a thread switch costs more than the work. So do heartbeats. All other calls may
+ * sort, copy or serialize a lot, and run on a separate pool.
  */
 final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
 
@@ -23,7 +23,8 @@ final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
       Set.of(
           CounterServiceGrpc.getRecordMethod().getFullMethodName(),
           CounterServiceGrpc.getRecordStreamMethod().getFullMethodName(),
-          RangeServiceGrpc.getRecordForwardedMethod().getFullMethodName());
+          RangeServiceGrpc.getRecordForwardedMethod().getFullMethodName(),
+          RangeServiceGrpc.getTellTimeMethod().getFullMethodName());
 
   private final ExecutorService others;
 

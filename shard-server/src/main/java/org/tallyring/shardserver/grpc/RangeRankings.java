@@ -5,7 +5,9 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
@@ -76,11 +78,35 @@ final class RangeRankings {
                         return collectNow(request);
                       }
                       idleResponse = new IdleResponse(latest, request, response);
-                      return CompletableFuture.completedFuture(asOf(now, response));
+                      return ifStillReadable(asOf(now, response), request);
                     });
               }
               notified.complete(false);
               return CompletableFuture.completedFuture(response);
+            });
+  }
+
+  /** A range sees no change when another shard takes it, so its read lease must be checked. */
+  private CompletableFuture<CollectTopKResponse> ifStillReadable(
+      CollectTopKResponse response, CollectTopKRequest request) {
+    if (!ranges.usesReadLeases()) {
+      return CompletableFuture.completedFuture(response);
+    }
+    Set<Integer> readable = new HashSet<>();
+    return RangeFanOut.fromEach(
+            ranges.all(),
+            range -> range.read(engine -> true),
+            (range, read) -> readable.add(range.rangeId()),
+            () ->
+                response.getRangesList().stream()
+                    .allMatch(range -> readable.contains(range.getVersion().getRangeId())))
+        .thenCompose(
+            current -> {
+              if (current) {
+                return CompletableFuture.completedFuture(response);
+              }
+              idleResponse = null;
+              return collectNow(request);
             });
   }
 

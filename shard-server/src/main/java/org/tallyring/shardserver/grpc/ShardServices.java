@@ -26,6 +26,7 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.correction.Corrections;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
@@ -106,7 +107,13 @@ final class ShardServices implements AutoCloseable {
     NamespaceDirectory namespaces =
         new NamespaceDirectory(coordination.watch(), coordination.namespaces());
     RangeOwners owners = new RangeOwners(shardId, coordination.watch());
-    ReadGuard guard = new ReadGuard(coordination::provenState);
+    // A shard without read leases takes over a range as soon as its owner's session has expired.
+    ReadGuard guard =
+        new ReadGuard(
+            () ->
+                ranges.usesReadLeases() && coordination.watch().view().allUseReadLeases()
+                    ? SessionState.CONNECTED
+                    : coordination.provenState());
 
     MovingRangeRetries movingRangeRetries =
         new MovingRangeRetries(
@@ -190,7 +197,7 @@ final class ShardServices implements AutoCloseable {
                         table, snapshots, coordination.namespaces(), ownerCalls, clock),
                     snapshotCalls),
                 bookies,
-                guard,
+                new ReadGuard(coordination::provenState),
                 fanOut),
             topology);
     new QuotaPoller(shardId, coordination.watch(), ranges.quotas(), peers).start(scheduler);

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.journal;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Rebuilds a range's state when its journal is opened: restores a snapshot, if any, then applies
@@ -18,4 +19,17 @@ public interface JournalReplay {
 
   /** Applies one entry. Never receives a segment header or an entry that the snapshot covers. */
   void replay(Position position, byte[] entry);
+
+  /** Reports that this shard has raised the range's epoch. Called on any thread. */
+  default void claimed(long epoch) {}
+
+  /**
+   * Reports that no earlier owner can append any more, possibly before the replay ends. Called on
+   * any thread.
+   *
+   * @return the takeover completes only after this does
+   */
+  default CompletableFuture<Void> fenced(long epoch) {
+    return CompletableFuture.completedFuture(null);
+  }
 }

@@ -51,6 +51,7 @@ final class GroupAppend {
   private final RangeJournal journal;
   private final Executor loop;
   private final ShardMeters meters;
+  private final @Nullable ReadLease lease;
   private final BiConsumer<Position, JournalEntry> onApplied;
   private final Consumer<List<PendingWrite>> acknowledge;
   private final Runnable onIdle;
@@ -63,6 +64,7 @@ final class GroupAppend {
   /**
    * Creates an idle pipeline.
    *
+   * @param lease renewed by each acknowledged append
    * @param onApplied called after the engine has applied an entry
    * @param acknowledge acknowledges a fully applied group; its batches, if any, are those that the
    *     engine applied last
@@ -74,6 +76,7 @@ final class GroupAppend {
       RangeJournal journal,
       Executor loop,
       ShardMeters meters,
+      @Nullable ReadLease lease,
       BiConsumer<Position, JournalEntry> onApplied,
       Consumer<List<PendingWrite>> acknowledge,
       Runnable onIdle,
@@ -82,6 +85,7 @@ final class GroupAppend {
     this.journal = journal;
     this.loop = loop;
     this.meters = meters;
+    this.lease = lease;
     this.onApplied = onApplied;
     this.acknowledge = acknowledge;
     this.onIdle = onIdle;
@@ -135,12 +139,14 @@ final class GroupAppend {
   private void append(Appended appended) {
     inFlight.add(appended);
     Timer.Sample started = meters.begin();
+    Runnable renewLease = lease == null ? () -> {} : lease.beginProof();
     journal
         .append(EntryBytes.of(appended.entry))
         .whenComplete(
             (position, failure) -> {
               if (failure == null) {
                 meters.appended(started);
+                renewLease.run();
               }
               loop.execute(() -> completed(appended, position, failure));
             });

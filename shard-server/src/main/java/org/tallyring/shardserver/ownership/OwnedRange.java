@@ -66,6 +66,7 @@ public final class OwnedRange implements EventSource {
       Quotas quotas,
       ShardMeters meters,
       ChangeNotifier notifier,
+      @Nullable ReadLeases leases,
       Consumer<OwnedRange> onLost) {
     this.rangeId = rangeId;
     this.shardId = shardId;
@@ -88,6 +89,7 @@ public final class OwnedRange implements EventSource {
             quotas,
             meters,
             notifier,
+            leases,
             () -> onLost.accept(this));
     this.dispatcher = term.dispatcher();
     this.eventListeners = term.eventListeners();
@@ -269,7 +271,9 @@ public final class OwnedRange implements EventSource {
                                 NamespaceDefined.newBuilder().setDefinition(namespace))
                             .build(),
                         engine -> engine.reads().definitionRevision(uid)))
-        .thenCompose(revision -> queryServed(open -> open.capture(uid, maxChunkBytes)));
+        .thenCompose(revision -> queryServed(open -> open.capture(uid, maxChunkBytes)))
+        .thenCompose(
+            captured -> dispatcher.dispatch(open -> CompletableFuture.completedFuture(captured)));
   }
 
   /**

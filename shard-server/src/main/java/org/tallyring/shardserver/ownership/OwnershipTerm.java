@@ -46,6 +46,7 @@ final class OwnershipTerm {
   private final Quotas quotas;
   private final ShardMeters meters;
   private final ChangeNotifier notifier;
+  private final @Nullable ReadLeases leases;
   private final Runnable onLost;
   private final StateReservation reservation;
   private final SnapshotSchedule snapshots;
@@ -77,6 +78,7 @@ final class OwnershipTerm {
       Quotas quotas,
       ShardMeters meters,
       ChangeNotifier notifier,
+      @Nullable ReadLeases leases,
       Runnable onLost) {
     this.rangeId = rangeId;
     this.table = table;
@@ -86,6 +88,7 @@ final class OwnershipTerm {
     this.quotas = quotas;
     this.meters = meters;
     this.notifier = notifier;
+    this.leases = leases;
     this.onLost = onLost;
     this.reservation = new StateReservation(memory, shardId, rangeId);
     this.snapshots =
@@ -98,7 +101,8 @@ final class OwnershipTerm {
             memory,
             meters,
             () -> state == RangeState.SERVING);
-    this.opening = new RangeOpening(rangeId, shardId, clock, replayer, reservation, snapshots);
+    this.opening =
+        new RangeOpening(rangeId, shardId, clock, replayer, reservation, snapshots, leases);
     this.dispatcher = new QueryDispatcher(loop);
   }
 
@@ -211,7 +215,7 @@ final class OwnershipTerm {
                     "range " + rangeId + ": cannot prepare the takeover", failure);
               }
               state = state.to(RangeState.RECOVERING);
-              whenOpen = serveWhenOpen(opening.takeHandedOff(), Optional.empty());
+              whenOpen = serveWhenOpen(opening.retake(before.lease()), Optional.empty());
               return whenOpen;
             },
             loop)
@@ -237,7 +241,9 @@ final class OwnershipTerm {
   CompletableFuture<Void> take(Optional<HandOffResult> handedOff) {
     state = state.to(RangeState.RECOVERING);
     whenOpen =
-        serveWhenOpen(handedOff.isPresent() ? opening.takeHandedOff() : opening.take(), handedOff);
+        serveWhenOpen(
+            handedOff.isPresent() ? opening.takeHandedOff(handedOff.get().epoch()) : opening.take(),
+            handedOff);
     return whenOpen;
   }
 
@@ -288,6 +294,8 @@ final class OwnershipTerm {
   private void serve(RangeOpening.Opened opened) {
     RangeEngine engine = opened.engine();
     RangeJournal journal = opened.journal();
+    ReadLease lease =
+        leases == null ? null : new ReadLease(leases, rangeId, journal.epoch(), this::appendEmpty);
     RangeIntake intake =
         new RangeIntake(
             rangeId,
@@ -299,6 +307,7 @@ final class OwnershipTerm {
             memory,
             quotas,
             meters,
+            lease,
             this::applied,
             this::lost);
     served = new ServedRange(opened, intake, clock, meters);
@@ -310,13 +319,25 @@ final class OwnershipTerm {
             clock,
             loop,
             journal.history().queries(),
-            memory.publishedBytes() / Math.max(1, table.rangeCount())));
+            memory.publishedBytes() / Math.max(1, table.rangeCount()),
+            lease));
     reservation.measure(engine, clock.millis());
     state = state.to(RangeState.SERVING);
     notifier.signal();
     eventListeners.attend(engine);
     log.debug(
         "range {}: serving at epoch {}, {} keys", rangeId, journal.epoch(), engine.stats().keys());
+  }
+
+  private CompletableFuture<Void> appendEmpty() {
+    return dispatcher.onLoop(
+        () -> {
+          ServedRange open = serving();
+          return open == null
+              ? CompletableFuture.failedFuture(
+                  new JournalLostException("range " + rangeId + " is not serving"))
+              : open.intake().appendEmpty();
+        });
   }
 
   private void applied(Position position, JournalEntry entry) {

@@ -46,7 +46,7 @@ final class QueryDispatcher {
     return open;
   }
 
-  /** Runs a query; null if the range is not readable. */
+  /** Runs a query; null if the range is not readable, or the result may be stale. */
   <T> CompletableFuture<@Nullable T> dispatch(
       Function<RangeQueries, CompletableFuture<@Nullable T>> query) {
     return onLoop(
@@ -55,7 +55,7 @@ final class QueryDispatcher {
           // The next term ends a borrowed target, whose counts are stale from then on.
           return target == null || target.isEnded()
               ? CompletableFuture.completedFuture(null)
-              : query.apply(target);
+              : query.apply(target).thenCompose(target::unlessStale);
         });
   }
 

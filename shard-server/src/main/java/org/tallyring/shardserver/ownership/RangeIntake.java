@@ -11,6 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -69,6 +70,7 @@ final class RangeIntake implements WritePipeline {
       StateMemory memory,
       Quotas quotas,
       ShardMeters meters,
+      @Nullable ReadLease lease,
       BiConsumer<Position, JournalEntry> onApplied,
       Consumer<Throwable> onLost) {
     this.rangeId = rangeId;
@@ -79,7 +81,15 @@ final class RangeIntake implements WritePipeline {
     this.onLost = onLost;
     this.groupAppend =
         new GroupAppend(
-            engine, journal, loop, meters, onApplied, this::acknowledge, this::onIdle, this::lose);
+            engine,
+            journal,
+            loop,
+            meters,
+            lease,
+            onApplied,
+            this::acknowledge,
+            this::onIdle,
+            this::lose);
     this.admission = new Admission(engine, this, validator, clock, memory, quotas);
   }
 
@@ -101,6 +111,17 @@ final class RangeIntake implements WritePipeline {
    */
   CompletableFuture<Void> append(JournalEntry control) {
     CompletableFuture<Void> applied = enqueue(control);
+    flush();
+    return applied;
+  }
+
+  /**
+   * Journals an entry that changes nothing, not even journal time. Completes as {@link #append}.
+   */
+  CompletableFuture<Void> appendEmpty() {
+    CompletableFuture<Void> applied =
+        enqueueUnstamped(
+            JournalEntry.newBuilder().setBatches(AcceptedBatches.getDefaultInstance()).build());
     flush();
     return applied;
   }

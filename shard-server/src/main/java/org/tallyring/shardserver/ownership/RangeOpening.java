@@ -36,6 +36,14 @@ final class RangeOpening {
   private final Executor replayer;
   private final StateReservation reservation;
   private final SnapshotSchedule snapshots;
+  private final @Nullable ReadLeases leases;
+
+  /** The epoch whose lease no other shard can hold. No shard has owned a range at epoch 0. */
+  private volatile long surrenderedEpoch;
+
+  /** The lease under which this shard serves the previous term's state meanwhile. */
+  private volatile @Nullable ReadLease ownLease;
+
   private @Nullable JournalFollower follower;
   private RangeEngine engine;
   private Position applied = Position.START;
@@ -53,13 +61,15 @@ final class RangeOpening {
       InstantSource clock,
       Executor replayer,
       StateReservation reservation,
-      SnapshotSchedule snapshots) {
+      SnapshotSchedule snapshots,
+      @Nullable ReadLeases leases) {
     this.rangeId = rangeId;
     this.shardId = shardId;
     this.clock = clock;
     this.replayer = replayer;
     this.reservation = reservation;
     this.snapshots = snapshots;
+    this.leases = leases;
     this.engine = new RangeEngine(rangeId);
   }
 
@@ -91,8 +101,15 @@ final class RangeOpening {
     return opened(followed().take());
   }
 
-  /** Takes over the followed journal after its owner has closed it. */
-  CompletableFuture<Opened> takeHandedOff() {
+  /** Takes the followed journal again, while this shard serves reads under the given lease. */
+  CompletableFuture<Opened> retake(@Nullable ReadLease lease) {
+    ownLease = lease;
+    return takeHandedOff(lease == null ? 0 : lease.epoch());
+  }
+
+  /** Takes over the followed journal after the owner of an epoch has stopped serving it. */
+  CompletableFuture<Opened> takeHandedOff(long epoch) {
+    surrenderedEpoch = epoch;
     return opened(followed().takeHandedOff());
   }
 
@@ -128,6 +145,21 @@ final class RangeOpening {
       this.files = files;
       this.discards = discards;
       engine = new RangeEngine(rangeId, files);
+    }
+
+    @Override
+    public void claimed(long epoch) {
+      ReadLease lease = ownLease;
+      if (lease != null) {
+        lease.claimed(epoch);
+      }
+    }
+
+    @Override
+    public CompletableFuture<Void> fenced(long epoch) {
+      return leases == null || epoch == surrenderedEpoch + 1
+          ? CompletableFuture.completedFuture(null)
+          : leases.awaitExpiry();
     }
 
     @Override

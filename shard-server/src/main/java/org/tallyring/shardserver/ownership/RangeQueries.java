@@ -32,6 +32,7 @@ final class RangeQueries {
 
   private final HistoryQueries queries;
   private final long publishedBytes;
+  private final @Nullable ReadLease lease;
 
   private @Nullable PublishedRankings latest;
   private RankingFloors latestFloors = RankingFloors.NO_FLOORS;
@@ -41,6 +42,7 @@ final class RangeQueries {
    * Creates the queries of a term that starts serving.
    *
    * @param publishedBytes the memory limit for published rankings
+   * @param lease null if the ZooKeeper session alone guards reads
    */
   RangeQueries(
       RangeEngine engine,
@@ -48,9 +50,11 @@ final class RangeQueries {
       InstantSource clock,
       Executor loop,
       Executor historyReader,
-      long publishedBytes) {
+      long publishedBytes,
+      @Nullable ReadLease lease) {
     this.engine = engine;
     this.epoch = epoch;
+    this.lease = lease;
     this.clock = clock;
     this.publishedBytes = publishedBytes;
     this.queries = new HistoryQueries(engine, loop, historyReader, () -> !ended);
@@ -67,6 +71,19 @@ final class RangeQueries {
   /** The epoch of the term that built this state. */
   long epoch() {
     return epoch;
+  }
+
+  @Nullable ReadLease lease() {
+    return lease;
+  }
+
+  /**
+   * Withholds a result, as null, if another shard may have served the range before now. Any thread.
+   */
+  <T> CompletableFuture<@Nullable T> unlessStale(@Nullable T result) {
+    return lease == null || result == null
+        ? CompletableFuture.completedFuture(result)
+        : lease.confirm().thenApply(current -> current ? result : null);
   }
 
   /** Runs a query, which may be retried; null if this ends first. */

@@ -60,6 +60,7 @@ public final class ShardRanges {
   private final InstantSource clock;
   private final ScheduledExecutorService scheduler;
   private final ShardMeters meters;
+  private final @Nullable ReadLeases leases;
   private final InFlightBudget budget;
   private final StateMemory memory;
   private final Quotas quotas = new Quotas(System::nanoTime);
@@ -90,6 +91,7 @@ public final class ShardRanges {
    * Starts without ranges; {@link #reconcile} opens them.
    *
    * @param scheduler runs retries
+   * @param leases null if the ZooKeeper session alone guards reads
    */
   public ShardRanges(
       String shardId,
@@ -101,7 +103,8 @@ public final class ShardRanges {
       RangeSettings settings,
       InstantSource clock,
       ScheduledExecutorService scheduler,
-      ShardMeters meters) {
+      ShardMeters meters,
+      @Nullable ReadLeases leases) {
     this(
         shardId,
         table,
@@ -113,6 +116,7 @@ public final class ShardRanges {
         clock,
         scheduler,
         meters,
+        leases,
         StateMemory.ofProcess());
   }
 
@@ -128,6 +132,7 @@ public final class ShardRanges {
       InstantSource clock,
       ScheduledExecutorService scheduler,
       ShardMeters meters,
+      @Nullable ReadLeases leases,
       StateMemory memory) {
     this.shardId = shardId;
     this.table = table;
@@ -138,6 +143,7 @@ public final class ShardRanges {
     this.clock = clock;
     this.scheduler = scheduler;
     this.meters = meters;
+    this.leases = leases;
     this.memory = memory;
     this.budget = new InFlightBudget(settings.inFlightBytes(), memory);
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
@@ -298,6 +304,7 @@ public final class ShardRanges {
         quotas,
         meters,
         notifier,
+        leases,
         this::afterLoss);
   }
 
@@ -428,6 +435,10 @@ public final class ShardRanges {
   /** Signals changes in this shard's ranges. */
   public ChangeNotifier notifier() {
     return notifier;
+  }
+
+  public boolean usesReadLeases() {
+    return leases != null;
   }
 
   /** The number of ranges in the cluster. */

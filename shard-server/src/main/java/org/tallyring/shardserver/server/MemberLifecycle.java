@@ -58,7 +58,7 @@ final class MemberLifecycle {
 
   /** Updates the state from a view. */
   synchronized void follow(ClusterView view) {
-    Member seen = view.members().get(member.getId());
+    Member seen = view.registered().get(member.getId());
     boolean isSeen = seen != null && seen.getIncarnation() == member.getIncarnation();
     if (isSeen
         && view.draining().contains(member.getId())

@@ -6,15 +6,17 @@ public enum ShardHealth implements Health {
   SERVING("serving"),
   /** Serves every range, but new entries are under-replicated. */
   UNDER_REPLICATED("degraded: new entries are under-replicated, because bookies are missing"),
-  /** Disconnected from ZooKeeper: accepts increments but rejects reads, and ranges cannot move. */
-  DISCONNECTED(
-      "degraded: no ZooKeeper session; increments are"
-          + " accepted, reads are rejected, ranges cannot move"),
+  /** Disconnected from ZooKeeper, so ranges cannot move. */
+  DISCONNECTED("degraded: no ZooKeeper session; increments are accepted, ranges cannot move"),
   /** Serves reads, but has been rejecting writes for several seconds. */
   REJECTS_WRITES(
       "degraded: writes are rejected, because the heap is full or a flush to the bookies is stuck"),
   /** Serves every range, but its clock is skewed. */
   CLOCK_SKEW("degraded: the clock differs from the other shards by more than 1 s"),
+  /** Has a session, but counts as failed because it does not respond to its peers. */
+  UNREACHABLE(
+      "not serving: the other shards cannot reach this shard; check shard.host and the network"),
+
   /** Some assigned range is not served, or no range is assigned. */
   NOT_SERVING("not serving");
 
@@ -35,6 +37,6 @@ public enum ShardHealth implements Health {
    */
   @Override
   public boolean isServing() {
-    return this != NOT_SERVING;
+    return this != NOT_SERVING && this != UNREACHABLE;
   }
 }

@@ -40,6 +40,7 @@ import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeLoops;
 import org.tallyring.shardserver.ownership.RangeState;
+import org.tallyring.shardserver.ownership.ReadLeases;
 import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.UsageSampler;
@@ -76,6 +77,7 @@ public final class ShardServer implements AutoCloseable {
   private final UsageSampler usageSampler;
   private final Alerts alerts;
   private final ClockSkewMonitor clocks;
+  private final PeerMonitor monitor;
   private final WriteOutages outages;
   private final ShardDrain drain;
 
@@ -113,7 +115,14 @@ public final class ShardServer implements AutoCloseable {
             settings.ranges(),
             clock,
             scheduler,
-            meters);
+            meters,
+            settings.failureTimeout().isZero() ? null : ReadLeases.of(coordination, scheduler));
+    this.monitor =
+        new PeerMonitor(
+            settings.shardId(),
+            coordination.watch(),
+            PeerChannels.overNetwork(settings.security().peers()),
+            settings.failureTimeout());
     this.outages =
         new WriteOutages(
             settings.shardId(),
@@ -215,7 +224,7 @@ public final class ShardServer implements AutoCloseable {
    * member with this id is usually just a stale registration.
    */
   private void requireUniqueId(String address) {
-    Member sameId = coordination.watch().view().members().get(settings.shardId());
+    Member sameId = coordination.watch().view().registered().get(settings.shardId());
     // No other live process can have this shard's address.
     if (sameId != null
         && !sameId.getAddress().equals(address)
@@ -247,6 +256,7 @@ public final class ShardServer implements AutoCloseable {
                         .setIncarnation(new SecureRandom().nextLong())
                         .setVersion(VERSION)
                         .setStorageFormat(StorageFormat.LATEST)
+                        .setUsesReadLeases(ranges.usesReadLeases())
                         // Shards of the previous release read these flags.
                         .setReadsSharedLedgers(true)
                         .setReadsHistoryFiles(true)
@@ -256,12 +266,16 @@ public final class ShardServer implements AutoCloseable {
             member ->
                 withCertificate(member).toBuilder()
                     .addAllUnwritableRanges(outages.unwritable())
+                    .addAllSuspectedIncarnations(monitor.suspected())
                     .build());
     lifecycle = starting;
     coordination.watch().listen(this::changed);
     coordination.listenToSession(starting::onSession);
     starting.join();
     controller.start();
+    if (ranges.usesReadLeases()) {
+      monitor.start(() -> starting.follow(coordination.watch().view()));
+    }
     usageSampler.start();
     clocks.start(scheduler);
     var unused =
@@ -352,6 +366,9 @@ public final class ShardServer implements AutoCloseable {
 
   /** Whether the shard serves its assigned ranges and can reach its dependencies. */
   public ShardHealth health() {
+    if (coordination.watch().view().isSuspected(settings.shardId())) {
+      return ShardHealth.UNREACHABLE;
+    }
     if (!servesItsShare(coordination.watch().view())) {
       return ShardHealth.NOT_SERVING;
     }
@@ -437,6 +454,7 @@ public final class ShardServer implements AutoCloseable {
     if (started != null) {
       started.leave();
     }
+    monitor.close();
     endpoint.close();
     peers.close();
     handOffs.close();

@@ -20,6 +20,8 @@ import org.tallyring.shardserver.ownership.RangeSettings;
  *     it assigns ranges
  * @param rejoinGrace how long after startup the controller waits for missing shards
  * @param movesAtOnce the maximum number of concurrent range moves between live shards
+ * @param failureTimeout how long a shard may not respond before its peers suspect it; zero for
+ *     shards that share a process, which use neither heartbeats nor read leases
  * @param security TLS and authentication
  * @param limits limits on concurrent work
  */
@@ -35,10 +37,11 @@ public record ShardServerSettings(
     int expectedMembers,
     Duration rejoinGrace,
     int movesAtOnce,
+    Duration failureTimeout,
     ServerSecurity security,
     ServerLimits limits) {
 
-  /** Settings without TLS or authentication, and with the default limits. */
+  /** Settings without failure detection, TLS or authentication, and with the default limits. */
   public ShardServerSettings(
       String cluster,
       String shardId,
@@ -63,6 +66,7 @@ public record ShardServerSettings(
         expectedMembers,
         rejoinGrace,
         movesAtOnce,
+        Duration.ZERO,
         ServerSecurity.NONE,
         ServerLimits.DEFAULT);
   }

@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
@@ -50,6 +51,7 @@ final class ControllerTest {
     final String id;
     final InMemoryCoordination coordination = cluster.connect(RANGES, time);
     final int weight;
+    long incarnation;
 
     Process(String id, int weight) {
       this.id = id;
@@ -57,6 +59,11 @@ final class ControllerTest {
     }
 
     Process join() {
+      incarnation = ++incarnations;
+      return suspect();
+    }
+
+    Process suspect(Process... silent) {
       coordination
           .membership()
           .join(
@@ -64,7 +71,10 @@ final class ControllerTest {
                   .setReadsHistoryFiles(true)
                   .setId(id)
                   .setWeight(weight)
-                  .setIncarnation(++incarnations)
+                  .setIncarnation(incarnation)
+                  .setUsesReadLeases(true)
+                  .addAllSuspectedIncarnations(
+                      Stream.of(silent).map(peer -> peer.incarnation).toList())
                   .build());
       return this;
     }
@@ -144,6 +154,23 @@ final class ControllerTest {
     assertThat(load()).hasSize(3).allSatisfy((shard, ranges) -> assertThat(ranges).isIn(21, 22));
     time.advance(GRACE.multipliedBy(2));
     assertThat(version()).isZero();
+  }
+
+  @Test
+  void replacesASuspectedControllerAndReturnsItsShareWhenItResponds() {
+    List<Process> shards = threeStableShards();
+    shards.get(0).coordination.holdViews();
+
+    shards.get(1).suspect(shards.get(0));
+    shards.get(2).suspect(shards.get(0));
+    time.settle();
+    assertThat(load()).containsOnlyKeys("shard-2", "shard-3");
+    assertThat(cluster.assignment().value().getDecidedBy()).isEqualTo("shard-2");
+
+    shards.get(0).coordination.releaseViews();
+    shards.get(1).suspect();
+    time.settle();
+    assertThat(load()).containsOnlyKeys("shard-1", "shard-2", "shard-3");
   }
 
   @Test

@@ -44,6 +44,39 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
+  void aSuspectedMemberIsNeitherLiveNorTheControllerUntilTheSuspicionEnds() {
+    Coordination first = connect();
+    Coordination second = connect();
+    Member monitor = member("shard-2", 2).toBuilder().setUsesReadLeases(true).build();
+    first.membership().join(member("shard-1", 1).toBuilder().setUsesReadLeases(true).build());
+    first.election().campaign("shard-1", elected -> {});
+    until(() -> second.watch().view().controller().equals("shard-1"));
+    second.election().campaign("shard-2", elected -> {});
+
+    second.membership().join(monitor.toBuilder().addSuspectedIncarnations(1).build());
+    until(() -> first.watch().view().controller().equals("shard-2"));
+    assertThat(members(first)).containsExactly("shard-2");
+    assertThat(first.watch().view().registered()).containsOnlyKeys("shard-1", "shard-2");
+
+    second.membership().update(monitor);
+    until(() -> members(first).equals(Set.of("shard-1", "shard-2")));
+    assertThat(first.watch().view().controller()).isEqualTo("shard-1");
+  }
+
+  @Test
+  void theCurrentEpochReflectsEveryEarlierClaim() {
+    Coordination reader = connect();
+    RangeStore claims = connect().ranges();
+    int version = Versioned.ABSENT;
+    for (long epoch = 1; epoch <= 30; epoch++) {
+      RangeRecord claimed = RangeRecord.newBuilder().setEpoch(epoch).build();
+      version = get(claims.compareAndSet(0, version, claimed)).version();
+
+      assertThat(get(reader.currentEpoch(0))).isEqualTo(epoch);
+    }
+  }
+
+  @Test
   void aMemberThatLeftIsGoneAndCanJoinAgain() {
     Coordination shard = connect();
     Coordination observer = connect();

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
@@ -53,11 +54,18 @@ final class CutOffFollowerTest {
             () ->
                 List.of(shard.provenState(), longTimeout.provenState())
                     .equals(List.of(SessionState.CONNECTED, SessionState.CONNECTED)));
+        get(
+            observer
+                .ranges()
+                .compareAndSet(0, Versioned.ABSENT, RangeRecord.newBuilder().setEpoch(1).build()));
+        until(() -> reader.currentEpoch(0).exceptionally(failure -> 0L).join() == 1);
+
         ensemble.cutOff(follower);
         NamespaceDefinition shop =
             NamespaceDefinition.newBuilder().setName("shop").setUid(7).build();
         until(() -> tryCreate(observer.namespaces(), shop));
         CompletableFuture<Versioned<NamespaceDefinition>> read = reader.namespaces().read("shop");
+        CompletableFuture<Long> epoch = reader.currentEpoch(0);
 
         until(() -> !members(observer).contains("shard-1"));
         assertThat(shard.provenState()).isNotEqualTo(SessionState.CONNECTED);
@@ -66,6 +74,7 @@ final class CutOffFollowerTest {
             .as("a session that is shorter than what was asked for")
             .isNotEqualTo(SessionState.CONNECTED);
         assertThat(read).as("the follower does not know").isNotCompleted();
+        assertThat(epoch).as("a cached epoch without a quorum").isNotCompleted();
 
         ensemble.heal(follower);
         until(() -> shard.provenState() == SessionState.CONNECTED);

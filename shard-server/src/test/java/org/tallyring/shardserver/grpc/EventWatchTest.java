@@ -73,10 +73,10 @@ final class EventWatchTest {
         }
         records.add(RangeRecord.newBuilder().setOwner(owner).setServing(!owner.isEmpty()).build());
       }
-      return new ClusterView(
+      return ClusterView.of(
           ClusterConfig.newBuilder().setRangeCount(owners.length).build(),
           members,
-          "",
+          List.of(),
           new Versioned<>(0, AssignmentTarget.getDefaultInstance()),
           records,
           new TreeMap<>(

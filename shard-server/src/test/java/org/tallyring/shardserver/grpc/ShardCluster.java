@@ -150,7 +150,8 @@ final class ShardCluster {
             settings,
             () -> Instant.ofEpochMilli(nowMillis),
             scheduler,
-            new ShardMeters(new SimpleMeterRegistry(), id));
+            new ShardMeters(new SimpleMeterRegistry(), id),
+            null);
     ranges.put(id, held);
     String address = InProcessServerBuilder.generateName();
     PeerChannels peers = new PeerChannels(grpc::channel);

@@ -104,6 +104,38 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
+  void aTakeoverReportsTheFenceAndWaitsForConsent() {
+    int range = newRange();
+    RangeJournal old = open(range);
+    appendMany(old, "entry-", 50);
+    CompletableFuture<Long> fenced = new CompletableFuture<>();
+    CompletableFuture<Void> consent = new CompletableFuture<>();
+    JournalReplay replay =
+        new JournalReplay() {
+          @Override
+          public void restore(List<byte[]> chunks) {}
+
+          @Override
+          public void replay(Position position, byte[] entry) {}
+
+          @Override
+          public CompletableFuture<Void> fenced(long epoch) {
+            fenced.complete(epoch);
+            return consent;
+          }
+        };
+
+    CompletableFuture<RangeJournal> taken = othersJournals().open(range, "shard-2", replay, loop);
+
+    assertThat(get(fenced)).isEqualTo(old.epoch() + 1);
+    assertThatThrownBy(() -> append(old, "late")).isInstanceOf(JournalLostException.class);
+    assertThat(store.record(range).getServing()).isFalse();
+    consent.complete(null);
+    get(taken);
+    assertThat(store.record(range).getServing()).isTrue();
+  }
+
+  @Test
   void aFreshRangeHasNothingToReplay() {
     assertThat(reopened(newRange())).isEmpty();
   }

@@ -71,6 +71,7 @@ class EventIdIntakeTest {
         StateMemory.ofProcess(),
         new Quotas(System::nanoTime),
         new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
+        null,
         (position, entry) -> {},
         cause -> {});
   }

@@ -80,6 +80,7 @@ final class EventsAfterFailoverTest {
             new Quotas(System::nanoTime),
             new ShardMeters(new SimpleMeterRegistry(), owner),
             new ChangeNotifier(System::nanoTime),
+            null,
             lost -> {});
     assertThat(range.term().open(journals, List.of())).succeedsWithin(LIMIT);
     return range;

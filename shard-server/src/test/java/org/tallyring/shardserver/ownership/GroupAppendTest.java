@@ -35,6 +35,7 @@ final class GroupAppendTest {
           StateMemory.ofProcess(),
           new Quotas(() -> 0),
           new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
+          null,
           (position, entry) -> happened.add("entry " + position.entry()),
           cause -> happened.add("lost"));
 

@@ -56,6 +56,7 @@ class MinimumIntakeTest {
           StateMemory.ofProcess(),
           new Quotas(System::nanoTime),
           new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
+          null,
           (position, entry) -> {},
           cause -> {});
 

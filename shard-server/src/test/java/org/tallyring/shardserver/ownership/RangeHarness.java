@@ -78,6 +78,7 @@ final class RangeHarness {
   final Quotas quotas = new Quotas(() -> nanos);
   final ChangeNotifier notifier = new ChangeNotifier(() -> nanos);
   long now = NOON;
+  @Nullable ReadLeases leases;
 
   OwnedRange newRange() {
     return new OwnedRange(
@@ -94,6 +95,7 @@ final class RangeHarness {
         quotas,
         meters,
         notifier,
+        leases,
         lost::add);
   }
 

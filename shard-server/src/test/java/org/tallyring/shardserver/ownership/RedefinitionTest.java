@@ -46,6 +46,7 @@ class RedefinitionTest {
         StateMemory.ofProcess(),
         new Quotas(System::nanoTime),
         new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
+        null,
         (position, entry) -> {},
         cause -> {});
   }

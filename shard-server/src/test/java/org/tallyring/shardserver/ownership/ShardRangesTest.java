@@ -89,7 +89,8 @@ final class ShardRangesTest {
         RangeSettings.DEFAULT,
         () -> Instant.ofEpochMilli(RangeHarness.NOON),
         scheduler.asService(),
-        meters);
+        meters,
+        null);
   }
 
   private ClusterView view(List<String> owners, NamespaceDefinition... definitions) {
@@ -112,10 +113,10 @@ final class ShardRangesTest {
     for (NamespaceDefinition definition : definitions) {
       byName.put(definition.getName(), definition);
     }
-    return new ClusterView(
+    return ClusterView.of(
         ClusterConfig.newBuilder().setRangeCount(owners.size()).build(),
         live,
-        "",
+        List.of(),
         new Versioned<>(0, AssignmentTarget.newBuilder().addAllOwners(owners).build()),
         records,
         byName);

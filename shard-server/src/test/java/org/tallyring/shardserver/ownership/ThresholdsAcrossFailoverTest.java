@@ -98,6 +98,7 @@ final class ThresholdsAcrossFailoverTest {
           new Quotas(System::nanoTime),
           new ShardMeters(new SimpleMeterRegistry(), "shard"),
           new ChangeNotifier(System::nanoTime),
+          null,
           lost -> {});
     }
 

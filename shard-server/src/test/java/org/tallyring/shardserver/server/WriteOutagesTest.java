@@ -26,10 +26,10 @@ final class WriteOutagesTest {
   }
 
   private static ClusterView view(Member other, RangeRecord first) {
-    return new ClusterView(
+    return ClusterView.of(
         ClusterConfig.getDefaultInstance(),
         new TreeMap<>(Map.of("a", Member.getDefaultInstance(), "b", other)),
-        "a",
+        List.of("a"),
         new Versioned<>(0, AssignmentTarget.getDefaultInstance()),
         List.of(first, servedBy("a"), servedBy("b")),
         new TreeMap<>());

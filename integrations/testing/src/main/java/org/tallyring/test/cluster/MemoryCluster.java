@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.AuthInterceptor;
-import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
@@ -162,9 +161,7 @@ final class MemoryCluster implements AutoCloseable {
         RangeSettings.DEFAULT,
         1,
         Duration.ZERO,
-        ControllerSettings.DEFAULT_MOVES_AT_ONCE,
-        ServerSecurity.NONE,
-        ServerLimits.DEFAULT);
+        ControllerSettings.DEFAULT_MOVES_AT_ONCE);
   }
 
   @Override

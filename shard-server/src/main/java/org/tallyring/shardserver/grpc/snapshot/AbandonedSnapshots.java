@@ -73,6 +73,8 @@ public final class AbandonedSnapshots {
   }
 
   private static Set<Long> incarnations(ClusterView view) {
-    return view.members().values().stream().map(Member::getIncarnation).collect(Collectors.toSet());
+    return view.registered().values().stream()
+        .map(Member::getIncarnation)
+        .collect(Collectors.toSet());
   }
 }

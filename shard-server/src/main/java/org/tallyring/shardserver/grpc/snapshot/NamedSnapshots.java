@@ -169,7 +169,7 @@ public final class NamedSnapshots {
           ErrorReason.ERROR_REASON_SNAPSHOT_EXISTS,
           "snapshot " + name + " already exists. Use another name");
     }
-    Member creator = watch.view().members().getOrDefault(shardId, Member.getDefaultInstance());
+    Member creator = watch.view().registered().getOrDefault(shardId, Member.getDefaultInstance());
     NamedSnapshot claimed =
         begun.toBuilder().setName(key).setCreatorIncarnation(creator.getIncarnation()).build();
     if (!write(stored, claimed)) {

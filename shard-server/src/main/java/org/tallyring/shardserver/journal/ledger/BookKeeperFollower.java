@@ -162,7 +162,7 @@ final class BookKeeperFollower implements JournalFollower {
     RangeRecord before = record.value();
     CompletableFuture<List<SharedEntry>> shared =
         sharedLedgerReader.begin(rangeId, before, executor);
-    CompletableFuture<Recovered> recovered = recovery.run(before);
+    CompletableFuture<Recovered> recovered = recovery.run(before, shared);
     return CompletableFuture.allOf(prepared, recovered, shared)
         .thenCompose(
             all -> withSharedTail(prepared.join(), before, recovered.join(), shared.join()))
@@ -255,7 +255,9 @@ final class BookKeeperFollower implements JournalFollower {
               }
               Claim claim = claim(record);
               return recovery
-                  .run(JournalLayout.withoutSegment(record.value(), ledgerId))
+                  .run(
+                      JournalLayout.withoutSegment(record.value(), ledgerId),
+                      CompletableFuture.completedFuture(null))
                   .thenApply(
                       recovered ->
                           journalFactory.begin(

@@ -125,7 +125,7 @@ final class JournalRecovery {
     RangeRecord range = followed;
     if (range != null) {
       ahead =
-          fenceAndReplay(range)
+          fenceAndReplay(range, () -> {})
               .thenApply(replayed -> Optional.of(range.getSegmentsList()))
               .exceptionallyCompose(
                   failure ->
@@ -137,18 +137,34 @@ final class JournalRecovery {
     return ahead.handle((segments, failure) -> null);
   }
 
-  /** Fences immediately, then restores and replays the remainder, subject to the limiter. */
-  CompletableFuture<Recovered> run(RangeRecord range) {
+  /**
+   * Fences immediately, then restores and replays the remainder, subject to the limiter. Reports
+   * the takeover to the {@link JournalReplay}, and waits for its consent.
+   *
+   * @param range a record that this shard has claimed
+   * @param sharedLedgerFenced completes when the record's shared ledger, if any, is fenced
+   */
+  CompletableFuture<Recovered> run(RangeRecord range, CompletableFuture<?> sharedLedgerFenced) {
+    replay.claimed(range.getEpoch());
+    CompletableFuture<Void> segmentsFenced = new CompletableFuture<>();
+    CompletableFuture<Void> consent =
+        CompletableFuture.allOf(segmentsFenced, sharedLedgerFenced)
+            .thenCompose(fenced -> replay.fenced(range.getEpoch()));
     return ahead
         .thenCompose(
             done ->
                 done.equals(Optional.of(range.getSegmentsList()))
                     ? CompletableFuture.<Void>completedFuture(null)
-                    : fenceAndReplay(range))
-        .thenApply(replayed -> new Recovered(bytes, snapshot, lost, headerOnly, lastEntries));
+                    : fenceAndReplay(range, () -> segmentsFenced.complete(null)))
+        .thenCompose(
+            replayed -> {
+              segmentsFenced.complete(null);
+              return consent;
+            })
+        .thenApply(consented -> new Recovered(bytes, snapshot, lost, headerOnly, lastEntries));
   }
 
-  private CompletableFuture<Void> fenceAndReplay(RangeRecord range) {
+  private CompletableFuture<Void> fenceAndReplay(RangeRecord range, Runnable onFenced) {
     List<CompletableFuture<Opened>> fenced = new ArrayList<>();
     for (JournalSegment segment : range.getSegmentsList()) {
       fenced.add(
@@ -161,6 +177,7 @@ final class JournalRecovery {
     // Bypass the limiter for a followed journal: little is left, and producers are waiting.
     boolean bypassLimiter = reached != null;
     return CompletableFuture.allOf(fenced.toArray(CompletableFuture[]::new))
+        .thenRun(onFenced)
         .thenCompose(all -> bypassLimiter ? rebuild.get() : limiter.run(rebuild))
         .whenComplete(
             (done, failure) ->

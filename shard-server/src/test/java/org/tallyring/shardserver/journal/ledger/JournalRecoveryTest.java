@@ -8,6 +8,7 @@ import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.CRC32C;
 import org.apache.bookkeeper.client.api.BKException.Code;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,7 +87,7 @@ final class JournalRecoveryTest {
   }
 
   private Recovered recover() {
-    return get(recovery().run(range));
+    return get(recovery().run(range, CompletableFuture.completedFuture(null)));
   }
 
   @ParameterizedTest

@@ -1,0 +1,40 @@
+package org.tallyring.shardserver.ownership;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import org.tallyring.shardserver.coordination.Coordination;
+
+/**
+ * A shard's clock, timer and source of epochs for {@link ReadLease}s. Thread-safe.
+ *
+ * @param nanos a monotonic clock that keeps running while the process is paused
+ * @param timer runs a task after a delay by that clock
+ * @param epochs see {@link Coordination#currentEpoch}
+ */
+public record ReadLeases(
+    LongSupplier nanos,
+    BiConsumer<Runnable, Duration> timer,
+    IntFunction<CompletableFuture<Long>> epochs) {
+
+  /** Leases on the system clock. */
+  public static ReadLeases of(Coordination coordination, ScheduledExecutorService scheduler) {
+    return new ReadLeases(
+        System::nanoTime,
+        (task, delay) -> {
+          var unused = scheduler.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+        },
+        coordination::currentEpoch);
+  }
+
+  /** Completes when every lease that another shard holds now has expired. */
+  CompletableFuture<Void> awaitExpiry() {
+    CompletableFuture<Void> expired = new CompletableFuture<>();
+    timer.accept(() -> expired.complete(null), ReadLease.TAKEOVER_WAIT);
+    return expired;
+  }
+}

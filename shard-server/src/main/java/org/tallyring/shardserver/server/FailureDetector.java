@@ -1,0 +1,70 @@
+package org.tallyring.shardserver.server;
+
+import java.time.Duration;
+
+/**
+ * Decides whether one peer has failed, from the times of its heartbeat responses. Pure, and not
+ * thread-safe.
+ *
+ * <p>Silence is counted in checks, not in time: after a pause of this process, the responses have
+ * arrived but are still unread. The timeout grows with recent delays, so that an overloaded machine
+ * fails over less readily than an idle one.
+ */
+final class FailureDetector {
+
+  static final int CHECKS_PER_TIMEOUT = 4;
+
+  /** A longer delay is an outage, and says nothing about the load. */
+  private static final long MAX_DELAY_NANOS = Duration.ofSeconds(3).toNanos();
+
+  /**
+   * A peer that has started or resumed is slow at first, and gets the longest timeout this long.
+   */
+  private static final long WARM_UP_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private static final double HALF_LIFE_NANOS = (double) Duration.ofSeconds(20).toNanos();
+
+  /** The timeout as a multiple of the longest recent delay. */
+  private static final int DELAY_FACTOR = 2;
+
+  private final long minTimeoutNanos;
+  private final long intervalNanos;
+
+  private long respondedAt;
+  private long warmAt;
+  private int silentChecks;
+
+  /** The longest recent delay, decayed to {@link #respondedAt}. */
+  private double delayNanos;
+
+  FailureDetector(Duration minTimeout, long now) {
+    minTimeoutNanos = minTimeout.toNanos();
+    intervalNanos = minTimeoutNanos / CHECKS_PER_TIMEOUT;
+    respondedAt = now;
+    warmAt = now + WARM_UP_NANOS;
+  }
+
+  void responded(long now) {
+    long elapsed = now - respondedAt;
+    long delay = elapsed - intervalNanos;
+    delayNanos *= Math.pow(0.5, elapsed / HALF_LIFE_NANOS);
+    if (delay > MAX_DELAY_NANOS) {
+      warmAt = now + WARM_UP_NANOS;
+    } else if (isWarm()) {
+      delayNanos = Math.max(delayNanos, (double) delay);
+    }
+    respondedAt = now;
+    silentChecks = 0;
+  }
+
+  /** Whether the peer is suspected. Call {@value #CHECKS_PER_TIMEOUT} times per minimum timeout. */
+  boolean check() {
+    double delay = isWarm() ? delayNanos : (double) MAX_DELAY_NANOS;
+    silentChecks++;
+    return silentChecks * intervalNanos > Math.max(minTimeoutNanos, (long) (DELAY_FACTOR * delay));
+  }
+
+  private boolean isWarm() {
+    return respondedAt - warmAt >= 0;
+  }
+}

@@ -1,0 +1,136 @@
+package org.tallyring.shardserver.server;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.TellTimeRequest;
+import org.tallyring.proto.internal.v1.TellTimeResponse;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.Suspicions;
+import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.grpc.peer.PeerChannels;
+
+/**
+ * Sends heartbeats to the shards that this one monitors, and reports those that do not respond. See
+ * {@link Suspicions}. It has its own thread and connections, so that other work does not delay it.
+ */
+final class PeerMonitor implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
+
+  /** Long, because a late response still ends a suspicion. */
+  private static final long HEARTBEAT_TIMEOUT_SECONDS = 5;
+
+  private static final class Peer {
+    final FailureDetector detector;
+    boolean awaited;
+
+    Peer(FailureDetector detector) {
+      this.detector = detector;
+    }
+  }
+
+  private final String shardId;
+  private final ClusterWatch watch;
+  private final PeerChannels channels;
+  private final Duration timeout;
+  private final ScheduledExecutorService thread;
+
+  /** By incarnation. Guarded by this object's lock, as are the peers. */
+  private final Map<Long, Peer> peers = new HashMap<>();
+
+  private volatile List<Long> suspected = List.of();
+
+  /** Closes the channels when it is closed. */
+  PeerMonitor(String shardId, ClusterWatch watch, PeerChannels channels, Duration timeout) {
+    this.shardId = shardId;
+    this.watch = watch;
+    this.channels = channels;
+    this.timeout = timeout;
+    this.thread =
+        Executors.newSingleThreadScheduledExecutor(
+            task -> new Thread(task, shardId + "-heartbeats"));
+  }
+
+  /** Starts monitoring, and calls the listener whenever {@link #suspected} changes. */
+  void start(Runnable listener) {
+    long interval = timeout.toNanos() / FailureDetector.CHECKS_PER_TIMEOUT;
+    Runnable check =
+        () -> {
+          try {
+            List<Long> before = suspected;
+            suspected = check();
+            if (!suspected.equals(before)) {
+              listener.run();
+            }
+          } catch (RuntimeException e) {
+            // An uncaught exception would cancel the periodic task.
+            log.warn("{}: cannot monitor the other shards", shardId, e);
+          }
+        };
+    var unused = thread.scheduleWithFixedDelay(check, interval, interval, TimeUnit.NANOSECONDS);
+  }
+
+  /** The incarnations of the monitored shards that do not respond. */
+  List<Long> suspected() {
+    return suspected;
+  }
+
+  private synchronized List<Long> check() {
+    List<Member> monitored = Suspicions.monitoredBy(shardId, watch.view().registered());
+    peers.keySet().retainAll(monitored.stream().map(Member::getIncarnation).toList());
+    List<Long> silent = new ArrayList<>();
+    for (Member member : monitored) {
+      long incarnation = member.getIncarnation();
+      Peer peer =
+          peers.computeIfAbsent(
+              incarnation, absent -> new Peer(new FailureDetector(timeout, System.nanoTime())));
+      boolean isSilent = peer.detector.check();
+      if (isSilent) {
+        silent.add(incarnation);
+      }
+      if (isSilent && !suspected.contains(incarnation)) {
+        log.warn("{}: {} at {} does not respond", shardId, member.getId(), member.getAddress());
+      } else if (!isSilent && suspected.contains(incarnation)) {
+        log.info("{}: {} responds again", shardId, member.getId());
+      }
+      if (!peer.awaited) {
+        sendHeartbeat(member, peer);
+      }
+    }
+    return List.copyOf(silent);
+  }
+
+  private void sendHeartbeat(Member member, Peer peer) {
+    CompletableFuture<TellTimeResponse> response =
+        Calls.toFuture(
+            channels
+                .ranges(member.getAddress())
+                .withDeadlineAfter(HEARTBEAT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .tellTime(TellTimeRequest.getDefaultInstance()));
+    peer.awaited = true;
+    var unused = response.whenComplete((time, failure) -> completed(peer, failure == null));
+  }
+
+  private synchronized void completed(Peer peer, boolean responded) {
+    peer.awaited = false;
+    if (responded) {
+      peer.detector.responded(System.nanoTime());
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+    channels.close();
+  }
+}

@@ -1,0 +1,123 @@
+package org.tallyring.shardserver.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class ReadLeaseTest {
+
+  private final RangeHarness harness = new RangeHarness();
+  private final ManualExecutor timers = new ManualExecutor();
+  private boolean zooKeeperResponds = true;
+  private int epochReads;
+
+  @BeforeEach
+  void useLeases() {
+    harness.leases =
+        new ReadLeases(() -> harness.nanos, (task, delay) -> timers.execute(task), this::epoch);
+  }
+
+  private CompletableFuture<Long> epoch(int rangeId) {
+    epochReads++;
+    return zooKeeperResponds
+        ? CompletableFuture.completedFuture(harness.store.record(rangeId).getEpoch())
+        : new CompletableFuture<>();
+  }
+
+  private OwnedRange rangeWithOneIncrement() {
+    OwnedRange range = harness.open();
+    harness.submit(range, 1, RangeHarness.batch(1, "desk"));
+    harness.settle();
+    return range;
+  }
+
+  private void outliveLease() {
+    harness.nanos += ReadLease.DURATION.toNanos();
+  }
+
+  @Test
+  void aWriteRenewsTheLease() {
+    OwnedRange range = rangeWithOneIncrement();
+
+    assertThat(harness.count(range, "desk")).isEqualTo(1);
+    assertThat(epochReads).isZero();
+  }
+
+  @Test
+  void queriesOfAnIdleRangeShareOneRenewalAndAppendNothing() {
+    OwnedRange range = rangeWithOneIncrement();
+    outliveLease();
+
+    assertThat(harness.count(range, "desk")).isEqualTo(1);
+    assertThat(harness.count(range, "desk")).isEqualTo(1);
+    timers.runAll();
+    harness.settle();
+
+    assertThat(epochReads).isEqualTo(1);
+    assertThat(harness.entries()).isEqualTo(1);
+  }
+
+  @Test
+  void anEmptyAppendRenewsTheLeaseWithoutZooKeeper() {
+    OwnedRange range = rangeWithOneIncrement();
+    outliveLease();
+    zooKeeperResponds = false;
+
+    var count = range.read(engine -> RangeHarness.count(engine, "desk"));
+    harness.settle();
+    assertThat(count).isNotDone();
+    timers.runOne();
+    harness.settle();
+
+    assertThat(count).isCompletedWithValue(1L);
+  }
+
+  @Test
+  void aRangeWithoutBookiesStaysReadableUntilAnotherShardClaimsIt() {
+    OwnedRange range = rangeWithOneIncrement();
+    harness.journals.failNextAppend(RangeHarness.RANGE, false);
+    harness.submit(range, 1, RangeHarness.batch(2, "desk"));
+    harness.settle();
+    outliveLease();
+    assertThat(range.state()).isEqualTo(RangeState.LOST);
+    assertThat(harness.count(range, "desk")).isEqualTo(1);
+
+    harness.open();
+    outliveLease();
+
+    assertThat(harness.count(range, "desk")).isNull();
+  }
+
+  @Test
+  void aTakeoverWaitsForTheLease() {
+    rangeWithOneIncrement();
+
+    OwnedRange next = harness.open();
+    assertThat(next.state()).isEqualTo(RangeState.RECOVERING);
+    timers.runAll();
+    harness.settle();
+
+    assertThat(next.state()).isEqualTo(RangeState.SERVING);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, SERVING", "true, RECOVERING"})
+  void aHandOffWaitsOnlyIfAnotherShardClaimedTheRange(boolean claimed, RangeState expected) {
+    var released = rangeWithOneIncrement().term().release();
+    harness.settle();
+    if (claimed) {
+      harness.open();
+    }
+
+    OwnedRange next = harness.newRange();
+    next.term().follow(harness.journals);
+    var unused = next.term().take(released.join());
+    harness.settle();
+
+    assertThat(next.state()).isEqualTo(expected);
+  }
+}

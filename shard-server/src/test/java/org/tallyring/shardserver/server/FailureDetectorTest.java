@@ -1,0 +1,68 @@
+package org.tallyring.shardserver.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+final class FailureDetectorTest {
+
+  private static final long INTERVAL_MILLIS = 150;
+
+  private final FailureDetector detector = new FailureDetector(Duration.ofMillis(600), 0);
+  private long millis;
+
+  private void respondAfter(long delayMillis) {
+    millis += delayMillis;
+    detector.responded(Duration.ofMillis(millis).toNanos());
+  }
+
+  private void respondPromptlyFor(long seconds) {
+    for (long end = millis + 1_000 * seconds; millis < end; ) {
+      assertThat(detector.check()).isFalse();
+      respondAfter(INTERVAL_MILLIS);
+    }
+  }
+
+  private long millisUntilSuspected() {
+    long silence = INTERVAL_MILLIS;
+    while (!detector.check()) {
+      silence += INTERVAL_MILLIS;
+    }
+    return silence;
+  }
+
+  @Test
+  void suspectsAfterTheTimeoutUntilThePeerResponds() {
+    respondPromptlyFor(11);
+    assertThat(millisUntilSuspected()).isEqualTo(750);
+
+    respondAfter(800);
+    assertThat(detector.check()).isFalse();
+  }
+
+  @Test
+  void aDelayExtendsTheTimeoutForAWhile() {
+    respondPromptlyFor(11);
+    respondAfter(INTERVAL_MILLIS + 1_000);
+    assertThat(millisUntilSuspected()).isEqualTo(2_100);
+
+    respondAfter(INTERVAL_MILLIS);
+    respondPromptlyFor(40);
+    assertThat(millisUntilSuspected()).isEqualTo(750);
+  }
+
+  @Test
+  void aPeerThatHasStartedOrResumedGetsTheLongestTimeout() {
+    respondPromptlyFor(9);
+    assertThat(millisUntilSuspected()).isEqualTo(6_150);
+
+    respondAfter(15_000);
+    respondPromptlyFor(9);
+    assertThat(millisUntilSuspected()).isEqualTo(6_150);
+
+    respondAfter(15_000);
+    respondPromptlyFor(11);
+    assertThat(millisUntilSuspected()).isEqualTo(750);
+  }
+}
