@@ -178,8 +178,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
   /** A suspected leader keeps its place in the election, so the next candidate stands in for it. */
   private boolean leads() {
     ClusterView view = coordination.watch().view();
-    boolean anySuspected = view.members().size() < view.registered().size();
-    return anySuspected ? view.controller().equals(shardId) : leading;
+    return view.suspected().isEmpty() ? leading : view.controller().equals(shardId);
   }
 
   private synchronized void round() {

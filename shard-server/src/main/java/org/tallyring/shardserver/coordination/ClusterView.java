@@ -63,10 +63,12 @@ public record ClusterView(
         Collections.unmodifiableSortedMap(registered));
   }
 
-  /** Whether a shard has a session, but counts as failed. */
-  public boolean isSuspected(String shardId) {
-    return registered.containsKey(shardId) && !members.containsKey(shardId);
-  }
+  /** The ids of the shards that have a session, but count as failed. */
+public Set<String> suspected() {
+Set<String> suspected = new TreeSet<>(registered.keySet());
+suspected.removeAll(members.keySet());
+return suspected;
+}
 
   /** Whether every shard that could take over a range waits for its read lease. */
   public boolean allUseReadLeases() {

@@ -366,7 +366,7 @@ public final class ShardServer implements AutoCloseable {
 
   /** Whether the shard serves its assigned ranges and can reach its dependencies. */
   public ShardHealth health() {
-    if (coordination.watch().view().isSuspected(settings.shardId())) {
+    if (coordination.watch().view().suspected().contains(settings.shardId())) {
       return ShardHealth.UNREACHABLE;
     }
     if (!servesItsShare(coordination.watch().view())) {
@@ -408,7 +408,11 @@ public final class ShardServer implements AutoCloseable {
     return outages.inCluster(coordination.watch().view());
   }
 
-  /** Serves the CollectTopK RPC directly to an aggregator in this process. */
+  long suspectedShards() {
+return coordination.watch().view().suspected().size();
+}
+
+/** Serves the CollectTopK RPC directly to an aggregator in this process. */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return endpoint.collectTopK(request);
   }

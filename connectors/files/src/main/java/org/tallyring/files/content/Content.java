@@ -29,7 +29,7 @@ public final class Content implements Closeable {
 
   private static final long POLL_MILLIS = 5;
 
-  /** The first bytes of live content, which can be more than {@link #head()} waited for. */
+  /** A copy of the first {@link #HEAD_BYTES} bytes of a live stream, for {@link #headSoFar}. */
   private final ByteArrayOutputStream received =
       new ByteArrayOutputStream() {
         @Override

@@ -30,7 +30,10 @@ final class Deduplicator {
    */
   private final boolean oneByOne;
 
-  /** Whether rows of heavy hitters are also compared with the ids under their keys' slots. */
+  /**
+   * Whether a heavy-hitter row, which has no key slot, is also checked against the event ids stored
+   * under its key's slot. Its first attempt may have counted while the metric was still exact.
+   */
   private final boolean slotlessChecksSlots;
 
   /**
@@ -122,7 +125,7 @@ final class Deduplicator {
       return false;
     }
     if (id != null && slotlessChecksSlots && rows.slots[i] == KeyTable.NO_SLOT) {
-      // The first attempt may have counted before a swap to heavy hitters.
+      
       int slot = slotOfEventIds(rows, i);
       if (slot != KeyTable.NO_SLOT && isRetry(rows, i, id, slot, payload)) {
         return false;
