@@ -5,8 +5,6 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.ReferenceCounted;
 import java.io.IOException;
 import java.util.EnumSet;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
@@ -15,15 +13,9 @@ import org.apache.bookkeeper.client.api.WriteFlag;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.BookieClient;
 import org.apache.bookkeeper.proto.BookieProtocol;
-import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.BatchedReadEntryCallback;
-import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.ForceLedgerCallback;
-import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.GetBookieInfoCallback;
-import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.ReadEntryCallback;
-import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.ReadLacCallback;
 import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.WriteCallback;
-import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.WriteLacCallback;
-import org.apache.bookkeeper.util.AvailabilityOfEntriesOfLedger;
 import org.apache.bookkeeper.util.ByteBufList;
+import org.tallyring.shardserver.journal.transport.ForwardingBookieClient;
 
 /**
  * Writes small entries directly to a bookie in this process, bypassing two connection threads and a
@@ -35,7 +27,7 @@ import org.apache.bookkeeper.util.ByteBufList;
  * so that the caller gets BookKeeper's error. An entry may reach the bookie twice, which is
  * idempotent.
  */
-final class InProcessBookieClient implements BookieClient {
+final class InProcessBookieClient extends ForwardingBookieClient {
 
   /** Room for a full tail of {@code SmallEntryWriter}. */
   private static final int MAX_DIRECT_BYTES = 80 << 10;
@@ -45,12 +37,11 @@ final class InProcessBookieClient implements BookieClient {
 
   private final BookieId id;
   private final Bookie bookie;
-  private final BookieClient delegate;
 
   InProcessBookieClient(BookieId id, Bookie bookie, BookieClient delegate) {
+    super(delegate);
     this.id = id;
     this.bookie = bookie;
-    this.delegate = delegate;
   }
 
   @Override
@@ -115,141 +106,5 @@ final class InProcessBookieClient implements BookieClient {
     } catch (IOException | BookieException | RuntimeException rejected) {
       return false;
     }
-  }
-
-  @Override
-  public List<BookieId> getFaultyBookies() {
-    return delegate.getFaultyBookies();
-  }
-
-  @Override
-  public boolean isWritable(BookieId address, long ledgerId) {
-    return delegate.isWritable(address, ledgerId);
-  }
-
-  @Override
-  public long getNumPendingRequests(BookieId address, long ledgerId) {
-    return delegate.getNumPendingRequests(address, ledgerId);
-  }
-
-  @Override
-  public void forceLedger(
-      BookieId address,
-      long ledgerId,
-      ForceLedgerCallback callback,
-      Object context,
-      Executor executor) {
-    delegate.forceLedger(address, ledgerId, callback, context, executor);
-  }
-
-  @Override
-  public void readLac(
-      BookieId address,
-      long ledgerId,
-      ReadLacCallback callback,
-      Object context,
-      Executor executor) {
-    delegate.readLac(address, ledgerId, callback, context, executor);
-  }
-
-  @Override
-  public void writeLac(
-      BookieId address,
-      long ledgerId,
-      byte[] masterKey,
-      long lastConfirmed,
-      ByteBufList toSend,
-      WriteLacCallback callback,
-      Object context,
-      Executor executor) {
-    delegate.writeLac(
-        address, ledgerId, masterKey, lastConfirmed, toSend, callback, context, executor);
-  }
-
-  @Override
-  public void readEntry(
-      BookieId address,
-      long ledgerId,
-      long entryId,
-      ReadEntryCallback callback,
-      Object context,
-      int flags,
-      byte[] masterKey,
-      boolean allowFastFail,
-      Executor executor) {
-    delegate.readEntry(
-        address, ledgerId, entryId, callback, context, flags, masterKey, allowFastFail, executor);
-  }
-
-  @Override
-  public void batchReadEntries(
-      BookieId address,
-      long ledgerId,
-      long firstEntryId,
-      int maxCount,
-      long maxSize,
-      BatchedReadEntryCallback callback,
-      Object context,
-      int flags,
-      byte[] masterKey,
-      boolean allowFastFail,
-      Executor executor) {
-    delegate.batchReadEntries(
-        address,
-        ledgerId,
-        firstEntryId,
-        maxCount,
-        maxSize,
-        callback,
-        context,
-        flags,
-        masterKey,
-        allowFastFail,
-        executor);
-  }
-
-  @Override
-  public void readEntryWaitForLACUpdate(
-      BookieId address,
-      long ledgerId,
-      long entryId,
-      long previousLastConfirmed,
-      long timeOutMillis,
-      boolean piggyBackEntry,
-      ReadEntryCallback callback,
-      Object context,
-      Executor executor) {
-    delegate.readEntryWaitForLACUpdate(
-        address,
-        ledgerId,
-        entryId,
-        previousLastConfirmed,
-        timeOutMillis,
-        piggyBackEntry,
-        callback,
-        context,
-        executor);
-  }
-
-  @Override
-  public void getBookieInfo(
-      BookieId address, long requested, GetBookieInfoCallback callback, Object context) {
-    delegate.getBookieInfo(address, requested, callback, context);
-  }
-
-  @Override
-  public CompletableFuture<AvailabilityOfEntriesOfLedger> getListOfEntriesOfLedger(
-      BookieId address, long ledgerId) {
-    return delegate.getListOfEntriesOfLedger(address, ledgerId);
-  }
-
-  @Override
-  public boolean isClosed() {
-    return delegate.isClosed();
-  }
-
-  @Override
-  public void close() {
-    delegate.close();
   }
 }

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.WriteHandle;
@@ -170,6 +171,25 @@ final class BookKeeperJournal implements RangeJournal {
     int replicas = queue.segment().quorum().replicas();
     if (bookies.quorum().filter(better -> better.replicas() > replicas).isPresent()) {
       roll();
+    }
+  }
+
+  /**
+   * Moves the journal off a failed bookie now, because ZooKeeper may be unreachable when the
+   * segment is next written. Flushing the tail changes the ensemble without delaying appends. A
+   * journal without a tail rolls.
+   */
+  void evacuate(Predicate<WriteHandle> affected) {
+    if (affected.test(queue.segment().ledger())) {
+      var unused =
+          entries
+              .join()
+              .thenRun(
+                  () -> {
+                    if (affected.test(queue.segment().ledger())) {
+                      roll();
+                    }
+                  });
     }
   }
 

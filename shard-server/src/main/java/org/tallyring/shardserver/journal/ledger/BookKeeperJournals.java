@@ -11,8 +11,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.BKException;
+import org.apache.bookkeeper.client.api.WriteHandle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.coordination.RangeStore;
@@ -27,6 +30,7 @@ import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.shardserver.journal.transport.FailFastBookieClient;
 
 /**
  * The journals of all ranges on BookKeeper.
@@ -85,9 +89,11 @@ public final class BookKeeperJournals implements RangeJournals {
     this.sharedLedgerReader = new SharedLedgerReader(ledgers, settings.replayChunkBytes());
   }
 
-  private void scheduleStallChecks() {
+  private BookKeeperJournals start() {
+    bookies.start().join();
     long interval = settings.appendTimeout().toMillis();
     watch.scheduleWithFixedDelay(this::checkForStalls, interval, interval, TimeUnit.MILLISECONDS);
+    return this;
   }
 
   private void checkForStalls() {
@@ -105,6 +111,11 @@ public final class BookKeeperJournals implements RangeJournals {
   private void bookiesChanged() {
     journals.forEach(BookKeeperJournal::bookiesChanged);
     sharedLedgers.bookiesChanged();
+  }
+
+  private void evacuate(Predicate<WriteHandle> affected) {
+    sharedLedgers.evacuate(affected);
+    journals.forEach(journal -> journal.evacuate(affected));
   }
 
   @Override
@@ -135,11 +146,8 @@ public final class BookKeeperJournals implements RangeJournals {
    */
   public static BookKeeperJournals connect(
       JournalSettings settings, RangeStore store, JournalBookie bookie) {
-    return connect(
-        settings,
-        store,
-        InstantSource.system(),
-        BookKeeperClient.connect(settings, bookie::inProcessClient));
+    BookKeeper client = BookKeeperClient.connect(settings, bookie::inProcessClient);
+    return new BookKeeperJournals(settings, store, InstantSource.system(), client).start();
   }
 
   /** As {@link #connect(JournalSettings, RangeStore)}, with the clock used for retention. */
@@ -148,12 +156,12 @@ public final class BookKeeperJournals implements RangeJournals {
     return connect(settings, store, clock, BookKeeperClient.connect(settings));
   }
 
-  private static BookKeeperJournals connect(
-      JournalSettings settings, RangeStore store, InstantSource clock, BookKeeper client) {
+  /** Takes ownership of a connected client. */
+  static BookKeeperJournals connect(
+      JournalSettings settings, RangeStore store, InstantSource clock, ReroutedBookKeeper client) {
     BookKeeperJournals journals = new BookKeeperJournals(settings, store, clock, client);
-    journals.bookies.start().join();
-    journals.scheduleStallChecks();
-    return journals;
+    FailFastBookieClient.install(client, journals.watch, journals::evacuate);
+    return journals.start();
   }
 
   @Override

@@ -70,6 +70,10 @@ final class SharedLedger {
     return ledger.getId();
   }
 
+  WriteHandle handle() {
+    return ledger;
+  }
+
   Quorum quorum() {
     return quorum;
   }

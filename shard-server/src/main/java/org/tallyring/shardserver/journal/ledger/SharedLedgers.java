@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -172,6 +173,14 @@ final class SharedLedgers implements AutoCloseable {
     if (ledger != null
         && bookies.quorum().filter(q -> q.replicas() > ledger.quorum().replicas()).isPresent()) {
       retire(ledger);
+    }
+  }
+
+  /** Moves the current ledger off a failed bookie, with an append that changes the ensemble. */
+  void evacuate(Predicate<WriteHandle> affected) {
+    SharedLedger ledger = currentLedger();
+    if (ledger != null && affected.test(ledger.handle())) {
+      var unused = ledger.confirm();
     }
   }
 

@@ -6,15 +6,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.apache.bookkeeper.client.BookiesHealthInfo;
 import org.apache.bookkeeper.client.DistributionSchedule.WriteSet;
 import org.apache.bookkeeper.net.BookieId;
 
 /**
  * Orders replicas for reading: healthy bookies first, then those that were recently slow or failed,
- * then unregistered ones. BookKeeper waits 2 s before a speculative read from the next replica, for
- * each chunk of a replay, so a hung bookie must not come first. The sort is stable, which keeps
- * reads spread out. Thread-safe.
+ * then suspect or unregistered ones. BookKeeper waits 0.5 s before a speculative read from the next
+ * replica, for each chunk of a replay, so a hung bookie must not come first. The sort is stable,
+ * which keeps reads spread out. Thread-safe.
  */
 final class ReadOrder {
 
@@ -22,11 +23,13 @@ final class ReadOrder {
   private static final long SLOW_NANOS = 60_000_000_000L;
 
   private final LongSupplier nanoTime;
+  private final Predicate<BookieId> suspect;
   private final Map<BookieId, Long> slowSince = new ConcurrentHashMap<>();
   private volatile Set<BookieId> registered = Set.of();
 
-  ReadOrder(LongSupplier nanoTime) {
+  ReadOrder(LongSupplier nanoTime, Predicate<BookieId> suspect) {
     this.nanoTime = nanoTime;
+    this.suspect = suspect;
   }
 
   /** Sets the registered bookies, including read-only ones. */
@@ -57,7 +60,7 @@ final class ReadOrder {
   }
 
   private int penalty(BookieId bookie, BookiesHealthInfo health) {
-    if (!registered.contains(bookie)) {
+    if (!registered.contains(bookie) || suspect.test(bookie)) {
       return 2;
     }
     return isSlow(bookie) || health.getBookieFailureHistory(bookie) >= 0 ? 1 : 0;

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.bookkeeper.client.BKException.BKNotEnoughBookiesException;
 import org.apache.bookkeeper.client.BookiesHealthInfo;
 import org.apache.bookkeeper.client.DefaultBookieAddressResolver;
@@ -33,10 +34,21 @@ import org.jspecify.annotations.Nullable;
 public final class ZonePlacement implements EnsemblePlacementPolicy {
 
   private final Random random = new Random();
-  private final ReadOrder reads = new ReadOrder(System::nanoTime);
+  private volatile Predicate<BookieId> suspect = bookie -> false;
+  private final ReadOrder reads = new ReadOrder(System::nanoTime, bookie -> suspect.test(bookie));
   private volatile Set<BookieId> writable = Set.of();
   private @Nullable RegistrationClient registration;
   private final ZoneSpread spread = new ZoneSpread(this::zone);
+
+  /** Makes suspect bookies the last choice for new replicas and for reads. */
+  public void avoid(Predicate<BookieId> isSuspect) {
+    suspect = isSuspect;
+  }
+
+  /** The bookies that are registered as writable. */
+  public Set<BookieId> writable() {
+    return writable;
+  }
 
   private String zone(BookieId bookie) {
     return registration == null ? BookieZone.NONE : BookieZone.of(registration, bookie);
@@ -106,7 +118,12 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
       throws BKNotEnoughBookiesException {
     Set<BookieId> candidates = new HashSet<>(writable);
     candidates.removeAll(excluded);
-    List<BookieId> chosen = spread.choose(candidates, existing, count, random);
+    List<BookieId> responsive = candidates.stream().filter(suspect.negate()).toList();
+    List<BookieId> chosen = spread.choose(responsive, existing, count, random);
+    if (chosen.size() < count) {
+      // A suspect may only be slow, whereas a ledger without enough bookies fails.
+      chosen = spread.choose(candidates, existing, count, random);
+    }
     if (chosen.size() < count) {
       throw new BKNotEnoughBookiesException();
     }

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.apache.bookkeeper.client.BKException;
-import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.proto.BookieClient;
@@ -24,6 +23,9 @@ public final class BookKeeperClient {
   /** Short, so that a dead machine does not stall the opening of a range for long. */
   private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
 
+  /** When a read also tries the next replica. It covers a slow bookie that is not suspect yet. */
+  private static final int SPECULATIVE_READ_MILLIS = 500;
+
   /**
    * How long to wait for ZooKeeper, which is often started or restarted together with the shards.
    */
@@ -37,17 +39,20 @@ public final class BookKeeperClient {
    * Connects, and blocks until the bookie metadata has been read. Each attempt is limited by the
    * session timeout, so a busy ZooKeeper that has just started may need several.
    */
-  public static BookKeeper connect(JournalSettings settings) {
+  public static ReroutedBookKeeper connect(JournalSettings settings) {
     return connect(settings, client -> client);
   }
 
   /** Like {@link #connect(JournalSettings)}, with a decorator for BookKeeper's bookie client. */
-  public static BookKeeper connect(JournalSettings settings, UnaryOperator<BookieClient> reroute) {
+  public static ReroutedBookKeeper connect(
+      JournalSettings settings, UnaryOperator<BookieClient> reroute) {
     ResilientMetadataDriver.install();
     long deadline = System.nanoTime() + METADATA_TIMEOUT.toNanos();
     while (true) {
       try {
-        return new ReroutedBookKeeper(configuration(settings), reroute);
+        ReroutedBookKeeper client = new ReroutedBookKeeper(configuration(settings));
+        client.reroute(reroute);
+        return client;
       } catch (IOException | BKException e) {
         if (System.nanoTime() - deadline >= 0) {
           throw new IllegalStateException(
@@ -78,6 +83,7 @@ public final class BookKeeperClient {
     configuration.setThrottleValue(0);
     configuration.setAddEntryTimeout((int) settings.appendTimeout().toSeconds());
     configuration.setReadEntryTimeout((int) settings.appendTimeout().toSeconds());
+    configuration.setFirstSpeculativeReadTimeout(SPECULATIVE_READ_MILLIS);
     configuration.setClientConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
     configuration.setNumIOThreads(2);
     configuration.setNumWorkerThreads(2);

@@ -4,24 +4,37 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.ReroutedBookKeeper;
+import org.apache.bookkeeper.client.api.WriteHandle;
+import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.proto.BookieClient;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.RangeJournal;
-import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
+import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
-/** Stops and restarts bookies under a writer that keeps retrying. */
+/** Stops, freezes and restarts bookies under a writer that keeps retrying. */
 final class BookieLossTest {
+
+  private static final Quorum TWO_REPLICAS = new Quorum(2, 2, 2);
 
   @TempDir Path directory;
 
@@ -41,7 +54,7 @@ final class BookieLossTest {
     }
 
     private RangeJournal open(RecordingReplay into) {
-      return RangeJournalsContractTest.get(journals.open(1, "shard-1", into, Runnable::run));
+      return get(journals.open(1, "shard-1", into, Runnable::run));
     }
 
     List<String> reopen() {
@@ -54,7 +67,7 @@ final class BookieLossTest {
     void append(String entry) {
       while (true) {
         try {
-          RangeJournalsContractTest.get(journal.append(new StoredBytes(entry.getBytes(UTF_8))));
+          get(journal.append(new StoredBytes(entry.getBytes(UTF_8))));
           acknowledged.add(entry);
           return;
         } catch (JournalLostException lost) {
@@ -105,6 +118,70 @@ final class BookieLossTest {
             .until(() -> owner.reopen().equals(owner.acknowledged));
       }
     }
+  }
+
+  @Test
+  void ledgersLeaveAFrozenBookieWithoutWaitingForATimeout() throws Exception {
+    try (LocalBookies cluster = new LocalBookies(directory)) {
+      // With two bookies, the first ledgers use both.
+      cluster.startBookie("bookie-1");
+      cluster.startBookie("bookie-2");
+      Set<BookieId> frozen = ConcurrentHashMap.newKeySet();
+      ReroutedBookKeeper client =
+          BookKeeperClient.connect(cluster.settings(), delegate -> dropping(frozen, delegate));
+      try (BookKeeperJournals journals =
+          BookKeeperJournals.connect(cluster.settings(), store, InstantSource.system(), client)) {
+        Owner owner = new Owner(journals);
+        owner.append("before");
+        RangeJournal idle = get(journals.open(2, "shard-1", new RecordingReplay(), Runnable::run));
+        Ledgers ledgers = new Ledgers(client, "test");
+        WriteHandle orphan = get(ledgers.createShared(TWO_REPLICAS));
+        get(orphan.appendAsync(new byte[1]));
+        cluster.startBookie("bookie-3");
+
+        frozen.add(BookieId.parse("bookie-1"));
+        for (int i = 0; i < 20; i++) {
+          owner.append("entry-" + i);
+        }
+        assertThat(owner.journal.epoch()).as("the journal was not lost").isEqualTo(idle.epoch());
+        await()
+            .atMost(Duration.ofSeconds(20))
+            .untilAsserted(
+                () -> {
+                  assertThat(lastEnsemble(client, 1)).containsOnly("bookie-2", "bookie-3");
+                  assertThat(lastEnsemble(client, 2)).containsOnly("bookie-2", "bookie-3");
+                });
+        assertThat(owner.reopen()).isEqualTo(owner.acknowledged).hasSize(21);
+        assertThat(get(ledgers.recover(orphan.getId())).getLastAddConfirmed()).isZero();
+        for (int i = 0; i < 10; i++) {
+          WriteHandle created = get(ledgers.createShared(TWO_REPLICAS));
+          assertThat(created.getLedgerMetadata().getEnsembleAt(0))
+              .doesNotContainAnyElementsOf(frozen);
+        }
+      }
+    }
+  }
+
+  /** Drops the requests to frozen bookies before BookKeeper can time them out. */
+  private static BookieClient dropping(Set<BookieId> frozen, BookieClient delegate) {
+    return (BookieClient)
+        Proxy.newProxyInstance(
+            BookieClient.class.getClassLoader(),
+            new Class<?>[] {BookieClient.class},
+            (proxy, method, arguments) ->
+                method.getReturnType() == void.class
+                        && arguments != null
+                        && frozen.contains(arguments[0])
+                    ? null
+                    : method.invoke(delegate, arguments));
+  }
+
+  private List<String> lastEnsemble(BookKeeper client, int rangeId) {
+    RangeRecord range = get(store.read(rangeId)).value();
+    long ledgerId = range.getSegments(range.getSegmentsCount() - 1).getLedgerId();
+    return get(client.getLedgerMetadata(ledgerId)).getAllEnsembles().lastEntry().getValue().stream()
+        .map(BookieId::getId)
+        .toList();
   }
 
   @Test

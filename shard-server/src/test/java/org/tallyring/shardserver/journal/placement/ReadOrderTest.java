@@ -3,6 +3,7 @@ package org.tallyring.shardserver.journal.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,7 +19,8 @@ final class ReadOrderTest {
       List.of(BookieId.parse("one"), BookieId.parse("two"), BookieId.parse("three"));
 
   private final AtomicLong nanos = new AtomicLong(1);
-  private final ReadOrder order = new ReadOrder(nanos::get);
+  private final Set<BookieId> suspects = new HashSet<>();
+  private final ReadOrder order = new ReadOrder(nanos::get, suspects::contains);
 
   private List<Integer> sorted(BookieId... failed) {
     BookiesHealthInfo health =
@@ -48,6 +50,14 @@ final class ReadOrderTest {
     assertThat(sorted(ENSEMBLE.get(2))).containsExactly(0, 2, 1);
     order.registered(Set.of(ENSEMBLE.get(0)));
     assertThat(sorted()).containsExactly(0, 1, 2);
+  }
+
+  @Test
+  void readsFromASuspectAfterABookieThatWasOnlySlow() {
+    order.registered(ENSEMBLE);
+    suspects.add(ENSEMBLE.get(1));
+    order.slow(ENSEMBLE.get(2));
+    assertThat(sorted()).containsExactly(0, 2, 1);
   }
 
   @Test

@@ -1,0 +1,272 @@
+package org.tallyring.shardserver.journal.transport;
+
+import static java.util.stream.Collectors.toSet;
+
+import com.google.common.collect.Sets;
+import io.netty.util.ReferenceCounted;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.Predicate;
+import org.apache.bookkeeper.client.BKException;
+import org.apache.bookkeeper.client.ReroutedBookKeeper;
+import org.apache.bookkeeper.client.api.WriteFlag;
+import org.apache.bookkeeper.client.api.WriteHandle;
+import org.apache.bookkeeper.discover.RegistrationClient;
+import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.proto.BookieClient;
+import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.WriteCallback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.journal.placement.ZonePlacement;
+
+/**
+ * Times out writes to a slow bookie early, when {@link SlowBookieDetector} allows it. BookKeeper
+ * then changes the ensemble as after its own timeout: it records the spare in ZooKeeper and resends
+ * the unacknowledged entries. Thread-safe.
+ *
+ * <p>Checks run only while writes are in flight, and reviews only while a bookie is suspect.
+ */
+public final class FailFastBookieClient extends ForwardingBookieClient {
+
+  private static final Logger log = LoggerFactory.getLogger(FailFastBookieClient.class);
+
+  /** Also the delay before idle ledgers are evacuated, so that a short stall does not move them. */
+  private static final long REVIEW_MILLIS = 1_000;
+
+  /** BookKeeper's client can lose a response from ZooKeeper when its session expires. */
+  private static final long ZOOKEEPER_PROBE_TIMEOUT_SECONDS = 10;
+
+  private final ZonePlacement placement;
+  private final RegistrationClient registration;
+  private final ScheduledExecutorService timer;
+  private final Consumer<Predicate<WriteHandle>> evacuate;
+  private final SlowBookieDetector detector = new SlowBookieDetector(System::nanoTime);
+
+  /** Whichever thread removes a write completes it, so BookKeeper gets exactly one result. */
+  private final Set<Write> inFlight = ConcurrentHashMap.newKeySet();
+
+  private final Set<BookieId> probesInFlight = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean zooKeeperProbeInFlight = new AtomicBoolean();
+  private final AtomicBoolean checkScheduled = new AtomicBoolean();
+  private final AtomicBoolean reviewScheduled = new AtomicBoolean();
+
+  /** The suspects as last logged. Confined to the timer's thread. */
+  private Set<BookieId> reported = Set.of();
+
+  private FailFastBookieClient(
+      BookieClient delegate,
+      ReroutedBookKeeper client,
+      ScheduledExecutorService timer,
+      Consumer<Predicate<WriteHandle>> evacuate) {
+    super(delegate);
+    this.placement = (ZonePlacement) client.placement();
+    this.registration = client.getMetadataClientDriver().getRegistrationClient();
+    this.timer = timer;
+    this.evacuate = evacuate;
+    placement.avoid(detector::isSuspect);
+  }
+
+  /**
+   * Decorates a client's transport.
+   *
+   * @param timer a single thread; shutting it down stops the checks
+   * @param evacuate moves the open ledgers that match a predicate to other bookies. It is called
+   *     periodically while a bookie is suspect and ZooKeeper responds, and must not block
+   */
+  public static void install(
+      ReroutedBookKeeper client,
+      ScheduledExecutorService timer,
+      Consumer<Predicate<WriteHandle>> evacuate) {
+    client.reroute(delegate -> new FailFastBookieClient(delegate, client, timer, evacuate));
+  }
+
+  /** A write of one replica. */
+  private final class Write {
+
+    private final BookieId bookie;
+    private final List<BookieId> ensemble;
+    private final Executor executor;
+    private final IntConsumer callback;
+
+    Write(BookieId bookie, List<BookieId> ensemble, Executor executor, IntConsumer callback) {
+      this.bookie = bookie;
+      this.ensemble = ensemble;
+      this.executor = executor;
+      this.callback = callback;
+    }
+
+    void onResult(int code) {
+      if (code == BKException.Code.TimeoutException
+          || code == BKException.Code.BookieHandleNotAvailableException) {
+        detector.unreachable(bookie);
+        scheduleReview();
+      } else {
+        detector.responded(bookie);
+      }
+      complete(code);
+    }
+
+    /** Queues behind the responses that have arrived, in case only the ledger's thread is slow. */
+    void abandon() {
+      executor.execute(
+          () -> {
+            if (detector.isSuspect(bookie)) {
+              complete(BKException.Code.TimeoutException);
+            }
+          });
+    }
+
+    private void complete(int code) {
+      if (inFlight.remove(this)) {
+        callback.accept(code);
+      }
+    }
+  }
+
+  @Override
+  public void addEntry(
+      BookieId address,
+      long ledgerId,
+      byte[] masterKey,
+      long entryId,
+      ReferenceCounted toSend,
+      WriteCallback callback,
+      Object context,
+      int options,
+      boolean allowFastFail,
+      EnumSet<WriteFlag> flags,
+      Executor executor) {
+    Write write =
+        new Write(
+            address,
+            ReroutedBookKeeper.ensembleOf(callback),
+            executor,
+            code -> callback.writeComplete(code, ledgerId, entryId, address, context));
+    inFlight.add(write);
+    scheduleCheck();
+    delegate.addEntry(
+        address,
+        ledgerId,
+        masterKey,
+        entryId,
+        toSend,
+        (code, ledger, entry, from, same) -> write.onResult(code),
+        context,
+        options,
+        allowFastFail,
+        flags,
+        executor);
+  }
+
+  private void scheduleCheck() {
+    schedule(checkScheduled, this::check, SlowBookieDetector.CHECK_MILLIS);
+  }
+
+  private void scheduleReview() {
+    schedule(reviewScheduled, this::review, REVIEW_MILLIS);
+  }
+
+  private void schedule(AtomicBoolean scheduled, Runnable task, long delayMillis) {
+    if (scheduled.compareAndSet(false, true)) {
+      try {
+        var unused =
+            timer.schedule(
+                () -> {
+                  scheduled.set(false);
+                  task.run();
+                },
+                delayMillis,
+                TimeUnit.MILLISECONDS);
+      } catch (RejectedExecutionException closed) {
+        log.debug("The checks for slow bookies have stopped", closed);
+      }
+    }
+  }
+
+  private void check() {
+    Set<BookieId> awaited = inFlight.stream().map(write -> write.bookie).collect(toSet());
+    if (awaited.isEmpty()) {
+      return;
+    }
+    scheduleCheck();
+    detector.check(awaited);
+    if (awaited.stream().noneMatch(detector::isSuspect)) {
+      return;
+    }
+    scheduleReview();
+    report();
+    Set<BookieId> writable = placement.writable();
+    for (Write write : inFlight) {
+      if (detector.shouldReplace(write.bookie, write.ensemble, writable)) {
+        write.abandon();
+      }
+    }
+    // The next check uses the responses.
+    probeZooKeeper(() -> {});
+    writable.stream().filter(bookie -> !detector.isSuspect(bookie)).forEach(this::probe);
+  }
+
+  private void review() {
+    if (!detector.suspects().isEmpty()) {
+      scheduleReview();
+      probeZooKeeper(() -> evacuate.accept(this::shouldEvacuate));
+      detector.retain(placement.writable());
+      detector.suspects().forEach(this::probe);
+    }
+    report();
+  }
+
+  private boolean shouldEvacuate(WriteHandle ledger) {
+    return detector.shouldEvacuate(
+        ledger.getLedgerMetadata().getAllEnsembles().lastEntry().getValue(), placement.writable());
+  }
+
+  private void report() {
+    Set<BookieId> suspects = detector.suspects();
+    for (BookieId bookie : Sets.difference(suspects, reported)) {
+      log.warn("Bookie {} is not responding; ledgers avoid it if a spare is available", bookie);
+    }
+    for (BookieId bookie : Sets.difference(reported, suspects)) {
+      if (placement.writable().contains(bookie)) {
+        log.info("Bookie {} is responding again", bookie);
+      }
+    }
+    reported = suspects;
+  }
+
+  private void probe(BookieId bookie) {
+    if (probesInFlight.add(bookie)) {
+      delegate.getBookieInfo(
+          bookie,
+          /* requested= */ 0,
+          (code, info, context) -> {
+            probesInFlight.remove(bookie);
+            if (code == BKException.Code.OK) {
+              detector.probed(bookie);
+            }
+          },
+          bookie);
+    }
+  }
+
+  private void probeZooKeeper(Runnable onResponse) {
+    if (zooKeeperProbeInFlight.compareAndSet(false, true)) {
+      var unused =
+          registration
+              .getWritableBookies()
+              .orTimeout(ZOOKEEPER_PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .whenComplete((bookies, failure) -> zooKeeperProbeInFlight.set(false))
+              .thenRun(detector::zooKeeperProbed)
+              .thenRun(onResponse);
+    }
+  }
+}

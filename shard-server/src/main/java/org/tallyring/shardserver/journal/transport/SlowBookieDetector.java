@@ -1,0 +1,154 @@
+package org.tallyring.shardserver.journal.transport;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.apache.bookkeeper.net.BookieId;
+
+/**
+ * Decides which bookies are suspect, and when a ledger may stop waiting for one. Thread-safe.
+ *
+ * <p>A stall is measured in periodic checks, so a pause of this process counts as one check. The
+ * threshold follows the longest recent stall that ended with a response, so it rises on a starved
+ * machine and after a false suspicion.
+ */
+final class SlowBookieDetector {
+
+  static final long CHECK_MILLIS = 25;
+  static final int MIN_CHECKS = 8;
+  static final int MAX_CHECKS = 80;
+
+  /** A stall raises the threshold for one to two of these windows. */
+  static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** How long a response proves that its sender is reachable. */
+  static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(4 * CHECK_MILLIS);
+
+  /** A bookie with a stalled disk responds to probes, so they do not end a suspicion sooner. */
+  static final long QUARANTINE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final LongSupplier nanoTime;
+  private final Map<BookieId, Integer> stalledChecks = new HashMap<>();
+  private final Map<BookieId, Long> suspectSince = new HashMap<>();
+  private final Map<BookieId, Long> probedAt = new HashMap<>();
+  private long zooKeeperProbedAt;
+  private long windowStart;
+  private int longestStall;
+  private int previousLongestStall;
+
+  SlowBookieDetector(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    windowStart = nanoTime.getAsLong();
+    zooKeeperProbedAt = windowStart - FRESH_NANOS;
+  }
+
+  /**
+   * Runs one periodic check.
+   *
+   * @param awaited the bookies with writes in flight
+   */
+  synchronized void check(Set<BookieId> awaited) {
+    advanceWindow();
+    int longest = Math.max(longestStall, previousLongestStall);
+    int threshold = Math.min(MAX_CHECKS, Math.max(MIN_CHECKS, 2 * longest));
+    for (BookieId bookie : awaited) {
+      if (stalledChecks.merge(bookie, 1, Integer::sum) >= threshold) {
+        suspectSince.putIfAbsent(bookie, nanoTime.getAsLong());
+      }
+    }
+  }
+
+  private void advanceWindow() {
+    long elapsed = nanoTime.getAsLong() - windowStart;
+    if (elapsed >= WINDOW_NANOS) {
+      previousLongestStall = elapsed < 2 * WINDOW_NANOS ? longestStall : 0;
+      longestStall = 0;
+      windowStart += elapsed - elapsed % WINDOW_NANOS;
+    }
+  }
+
+  /** Records a response to a write, even to an abandoned one. */
+  synchronized void responded(BookieId bookie) {
+    suspectSince.remove(bookie);
+    Integer stall = stalledChecks.remove(bookie);
+    if (stall != null) {
+      advanceWindow();
+      longestStall = Math.max(longestStall, stall);
+    }
+  }
+
+  /** Records a write that timed out or had no connection. */
+  synchronized void unreachable(BookieId bookie) {
+    stalledChecks.remove(bookie);
+    suspectSince.putIfAbsent(bookie, nanoTime.getAsLong());
+  }
+
+  /** Records a response to a probe. */
+  synchronized void probed(BookieId bookie) {
+    long now = nanoTime.getAsLong();
+    probedAt.put(bookie, now);
+    Long since = suspectSince.get(bookie);
+    if (since != null && now - since >= QUARANTINE_NANOS) {
+      suspectSince.remove(bookie);
+      stalledChecks.remove(bookie);
+    }
+  }
+
+  /** Records a response from ZooKeeper. */
+  synchronized void zooKeeperProbed() {
+    zooKeeperProbedAt = nanoTime.getAsLong();
+  }
+
+  synchronized boolean isSuspect(BookieId bookie) {
+    return suspectSince.containsKey(bookie);
+  }
+
+  synchronized Set<BookieId> suspects() {
+    return new HashSet<>(suspectSince.keySet());
+  }
+
+  /** Drops the state of the bookies that can get no new replicas anyway. */
+  synchronized void retain(Set<BookieId> writable) {
+    stalledChecks.keySet().retainAll(writable);
+    suspectSince.keySet().retainAll(writable);
+    probedAt.keySet().retainAll(writable);
+  }
+
+  /**
+   * Whether replacing a bookie is better than waiting for it. An ensemble change fails the ledger
+   * if there is no spare, blocks it until ZooKeeper responds, and gains nothing if another member
+   * has stalled too.
+   */
+  synchronized boolean shouldReplace(
+      BookieId bookie, List<BookieId> ensemble, Set<BookieId> writable) {
+    return isSuspect(bookie)
+        && ensemble.contains(bookie)
+        && isFresh(zooKeeperProbedAt)
+        && ensemble.stream().allMatch(member -> member.equals(bookie) || isResponsive(member))
+        && writable.stream().anyMatch(spare -> !ensemble.contains(spare) && isReady(spare));
+  }
+
+  /** Whether an ensemble has a suspect or unwritable member, and enough other bookies exist. */
+  synchronized boolean shouldEvacuate(List<BookieId> ensemble, Set<BookieId> writable) {
+    Set<BookieId> healthy = new HashSet<>(writable);
+    healthy.removeAll(suspectSince.keySet());
+    return !healthy.containsAll(ensemble) && healthy.size() >= ensemble.size();
+  }
+
+  private boolean isResponsive(BookieId bookie) {
+    return !isSuspect(bookie) && stalledChecks.getOrDefault(bookie, 0) < MIN_CHECKS / 2;
+  }
+
+  private boolean isReady(BookieId spare) {
+    Long at = probedAt.get(spare);
+    return at != null && isFresh(at) && isResponsive(spare);
+  }
+
+  private boolean isFresh(long nanos) {
+    return nanoTime.getAsLong() - nanos < FRESH_NANOS;
+  }
+}
