@@ -25,6 +25,7 @@ import org.apache.bookkeeper.discover.RegistrationManager;
 import org.apache.bookkeeper.meta.LayoutManager;
 import org.apache.bookkeeper.meta.LedgerManagerFactory;
 import org.apache.bookkeeper.meta.MetadataBookieDriver;
+import org.apache.bookkeeper.meta.zk.ZKMetadataDriverBase;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.BookieClient;
 import org.apache.bookkeeper.server.EmbeddedServer;
@@ -126,7 +127,8 @@ public final class JournalBookie implements AutoCloseable {
     lock(settings.directory().resolve(LOCK_FILE));
     ServerConfiguration conf = BookieConfigurationKeys.of(settings);
     MetadataBookieDriver metadata = closeOnStop(connect(conf));
-    RegistrationManager registration = closeOnStop(metadata.createRegistrationManager());
+    RegistrationManager registration =
+        closeOnStop(new BookieRegistration(conf, ((ZKMetadataDriverBase) metadata).getZk()));
     setUpMetadata(metadata.getLayoutManager(), registration);
     BookieDirectory directory = BookieDirectory.check(conf, registration);
     MetadataGuard checks = closeOnStop(new MetadataGuard(settings));

@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.bookkeeper.conf.AbstractConfiguration;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.discover.RegistrationClient;
 import org.apache.bookkeeper.meta.MetadataClientDriver;
@@ -11,10 +12,18 @@ import org.apache.bookkeeper.meta.MetadataDrivers;
 import org.apache.bookkeeper.meta.exceptions.MetadataException;
 import org.apache.bookkeeper.meta.zk.ZKMetadataClientDriver;
 import org.apache.bookkeeper.stats.StatsLogger;
+import org.apache.bookkeeper.zookeeper.BoundExponentialBackoffRetryPolicy;
+import org.apache.bookkeeper.zookeeper.RetryPolicy;
 import org.jspecify.annotations.Nullable;
 
 /** BookKeeper's ZooKeeper metadata driver, extended with a {@link ResilientRegistrationClient}. */
 public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
+
+  /**
+   * The backoff before a ZooKeeper request is retried. BookKeeper's default is the session timeout,
+   * which would prolong every outage by as much.
+   */
+  public static final int RETRY_BACKOFF_MILLIS = 250;
 
   private static final long REFRESH_MILLIS = 2_000;
 
@@ -36,6 +45,21 @@ public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
       throws MetadataException {
     timer = scheduler;
     return super.initialize(configuration, scheduler, stats, context);
+  }
+
+  @Override
+  protected void initialize(
+      AbstractConfiguration<?> configuration,
+      StatsLogger stats,
+      RetryPolicy ignored,
+      Optional<Object> context)
+      throws MetadataException {
+    RetryPolicy retries =
+        new BoundExponentialBackoffRetryPolicy(
+            RETRY_BACKOFF_MILLIS,
+            RETRY_BACKOFF_MILLIS,
+            configuration.getZkRetryBackoffMaxRetries());
+    super.initialize(configuration, stats, retries, context);
   }
 
   @Override

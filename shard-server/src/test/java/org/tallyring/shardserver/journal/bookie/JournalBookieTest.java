@@ -16,11 +16,17 @@ import java.util.Set;
 import java.util.concurrent.BrokenBarrierException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.bookkeeper.bookie.BookieException;
+import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.discover.RegistrationManager;
 import org.apache.bookkeeper.net.BookieId;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.Stat;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
@@ -86,6 +92,31 @@ final class JournalBookieTest {
 
     assertThatThrownBy(() -> JournalBookie.unregister(registrationThatCannotBeRemoved(true), id))
         .isInstanceOf(BookieException.MetadataStoreException.class);
+  }
+
+  @Test
+  @SuppressWarnings("try") // ZooKeeper.close throws InterruptedException.
+  void registrationOutlastsAPreviousSessionThatExpiresLate() throws Exception {
+    ServerConfiguration conf = new ServerConfiguration();
+    conf.setZkTimeout(1);
+    AtomicInteger checks = new AtomicInteger();
+    try (ExpiringZooKeeper zooKeeper = ExpiringZooKeeper.start(directory.resolve("zookeeper"))) {
+      ZooKeeper session =
+          new ZooKeeper(zooKeeper.connectString(), 10_000, event -> {}) {
+            @Override
+            public @Nullable Stat exists(String path, Watcher watcher) {
+              Stat previous = new Stat();
+              previous.setEphemeralOwner(-1);
+              return checks.incrementAndGet() == 1 ? previous : null;
+            }
+          };
+      try {
+        assertThat(new BookieRegistration(conf, session).checkRegNodeAndWaitExpired("/bookie-1"))
+            .isFalse();
+      } finally {
+        session.close();
+      }
+    }
   }
 
   private static RegistrationManager registrationThatCannotBeRemoved(boolean registered) {
