@@ -39,7 +39,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
 
   private static final Logger log = LoggerFactory.getLogger(FailFastBookieClient.class);
 
-  /** Also the delay before idle ledgers are evacuated, so that a short stall does not move them. */
+  /** The interval at which suspects are probed and their ledgers evacuated. */
   private static final long REVIEW_MILLIS = 1_000;
 
   /** BookKeeper's client can lose a response from ZooKeeper when its session expires. */

@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.journal.transport;
 
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,6 +29,9 @@ final class SlowBookieDetector {
 
   /** A bookie with a stalled disk responds to probes, so they do not end a suspicion sooner. */
   static final long QUARANTINE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** A shorter suspicion moves no idle ledgers. */
+  static final long EVACUATION_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LongSupplier nanoTime;
   private final Map<BookieId, Integer> stalledChecks = new HashMap<>();
@@ -89,10 +91,8 @@ final class SlowBookieDetector {
 
   /** Records a response to a probe. */
   synchronized void probed(BookieId bookie) {
-    long now = nanoTime.getAsLong();
-    probedAt.put(bookie, now);
-    Long since = suspectSince.get(bookie);
-    if (since != null && now - since >= QUARANTINE_NANOS) {
+    probedAt.put(bookie, nanoTime.getAsLong());
+    if (isSuspectFor(bookie, QUARANTINE_NANOS)) {
       suspectSince.remove(bookie);
       stalledChecks.remove(bookie);
     }
@@ -108,7 +108,7 @@ final class SlowBookieDetector {
   }
 
   synchronized Set<BookieId> suspects() {
-    return new HashSet<>(suspectSince.keySet());
+    return Set.copyOf(suspectSince.keySet());
   }
 
   /** Drops the state of the bookies that can get no new replicas anyway. */
@@ -134,9 +134,16 @@ final class SlowBookieDetector {
 
   /** Whether an ensemble has a suspect or unwritable member, and enough other bookies exist. */
   synchronized boolean shouldEvacuate(List<BookieId> ensemble, Set<BookieId> writable) {
-    Set<BookieId> healthy = new HashSet<>(writable);
-    healthy.removeAll(suspectSince.keySet());
-    return !healthy.containsAll(ensemble) && healthy.size() >= ensemble.size();
+    boolean affected =
+        !writable.containsAll(ensemble)
+            || ensemble.stream().anyMatch(member -> isSuspectFor(member, EVACUATION_DELAY_NANOS));
+    return affected
+        && writable.stream().filter(bookie -> !isSuspect(bookie)).count() >= ensemble.size();
+  }
+
+  private boolean isSuspectFor(BookieId bookie, long nanos) {
+    Long since = suspectSince.get(bookie);
+    return since != null && nanoTime.getAsLong() - since >= nanos;
   }
 
   private boolean isResponsive(BookieId bookie) {

@@ -128,6 +128,8 @@ final class SlowBookieDetectorTest {
   void evacuatesOnlyIfEnoughHealthyBookiesExist() {
     assertThat(detector.shouldEvacuate(ENSEMBLE, ALL)).isFalse();
     detector.unreachable(SLOW);
+    assertThat(detector.shouldEvacuate(ENSEMBLE, ALL)).isFalse();
+    nanos.addAndGet(SlowBookieDetector.EVACUATION_DELAY_NANOS);
     assertThat(detector.shouldEvacuate(ENSEMBLE, ALL)).isTrue();
     assertThat(detector.shouldEvacuate(ENSEMBLE, Set.of(SLOW, PEER))).isFalse();
     assertThat(detector.shouldEvacuate(List.of(PEER, SPARE), ALL)).isFalse();
