@@ -31,7 +31,7 @@ import org.tallyring.topology.planning.AssignmentPlanner;
  * @param moving the ranges that have had an owner but are not yet served by the live shard that
  *     they are assigned to
  */
-record PlanningInput(
+public record PlanningInput(
     ClusterView view,
     List<Shard> shards,
     Set<String> draining,
@@ -46,7 +46,8 @@ record PlanningInput(
   /** How many drain requests of departed shards are retained. */
   static final int MAX_DEPARTED_DRAINS = 32;
 
-  static PlanningInput of(ClusterView view) {
+  /** Derives the input from a view. */
+  public static PlanningInput of(ClusterView view) {
     List<Shard> shards = shards(view);
     Assignment current = current(view.assignment(), view.config().getRangeCount());
     return new PlanningInput(view, shards, view.draining(), current, moving(view, current));
@@ -112,6 +113,11 @@ record PlanningInput(
 
   AssignmentPlan plan() {
     return AssignmentPlanner.plan(shards, draining, current);
+  }
+
+  /** See {@link AssignmentPlanner#standbys}. */
+  public Set<Integer> standbys(String shardId) {
+    return AssignmentPlanner.standbys(shards, draining, current, shardId);
   }
 
   /**

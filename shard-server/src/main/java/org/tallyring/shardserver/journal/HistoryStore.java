@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal;
 
+import java.util.Set;
 import java.util.concurrent.Executor;
 import org.tallyring.shardserver.history.HistoryFiles;
 
@@ -32,4 +33,7 @@ public interface HistoryStore extends HistoryFiles {
   default void check(long file, long offset, long length) {
     read(file, offset, Math.toIntExact(length));
   }
+
+  /** Drops files from the local cache, because they were deleted or are no longer needed here. */
+  default void evict(Set<Long> files) {}
 }

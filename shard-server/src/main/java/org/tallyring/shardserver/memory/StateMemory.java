@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.memory;
 
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,6 +28,9 @@ import org.tallyring.shardserver.engine.counts.StateSize;
  * of existing keys (user sketches, hits, heads that await a flush), batches in flight, responses
  * and the GC. {@link HeapMonitor} guards against its exhaustion. Batches in flight may use the
  * budget that counts do not need yet.
+ *
+ * <p>Standbys borrow from that unused budget too. They do not count as usage, so they never cause a
+ * rejection, and they are evicted as usage grows.
  */
 public final class StateMemory {
 
@@ -50,6 +54,11 @@ public final class StateMemory {
 
   private static final int WARNING_END_PERCENT = 75;
   private static final int REJECTION_END_PERCENT = 97;
+
+  /** Percent of the limit that usage and standbys may reach with a new standby, and at all. */
+  private static final int NEW_STANDBY_PERCENT = 80;
+
+  private static final int STANDBY_PERCENT = 90;
 
   /**
    * The heap divisor for published rankings. The default heap fits 1,000 keys of 100 bytes for each
@@ -87,6 +96,8 @@ public final class StateMemory {
   /** A range that a shard is to serve. */
   private record AssignedRange(String shardId, int rangeId) {}
 
+  private record Standby(long bytes, Runnable evicted) {}
+
   private final HeapMonitor heap;
   private final long limitBytes;
   private final long openingBytes;
@@ -103,6 +114,10 @@ public final class StateMemory {
   /** The ranges that did not fit, and the bytes that each needs. */
   private final Map<AssignedRange, Long> unopened = new HashMap<>();
 
+  /** By ownership term, oldest first. */
+  private final Map<Object, Standby> standbys = new LinkedHashMap<>();
+
+  private volatile long standbyBytes;
   private StateSize sum = StateSize.NONE;
   private long largest;
   private volatile long usedBytes;
@@ -155,7 +170,9 @@ public final class StateMemory {
 
   /** The current limit on bytes in flight. */
   long inFlightLimit() {
-    return Math.max(heap.bytes() / IN_FLIGHT_DIVISOR, (limitBytes - usedBytes) / IN_FLIGHT_COPIES);
+    return Math.max(
+        heap.bytes() / IN_FLIGHT_DIVISOR,
+        (limitBytes - usedBytes - standbyBytes) / IN_FLIGHT_COPIES);
   }
 
   /**
@@ -197,6 +214,7 @@ public final class StateMemory {
 
   /** Releases a term's memory. */
   public synchronized void release(Object term) {
+    releaseStandby(term);
     StateSize before = held.remove(term);
     if (before != null) {
       replace(before, StateSize.NONE);
@@ -221,6 +239,51 @@ public final class StateMemory {
       log.error("Range {} cannot be opened by {}: {}", rangeId, shardId, shortageMessage());
     }
     return false;
+  }
+
+  /**
+   * Reserves unused memory for a standby.
+   *
+   * @param evicted called under this object's lock when the standby must be dropped
+   * @return false if there is not enough
+   */
+  synchronized boolean reserveStandby(Object term, long bytes, Runnable evicted) {
+    if (usedBytes + standbyBytes + bytes > limitBytes / 100 * NEW_STANDBY_PERCENT) {
+      return false;
+    }
+    standbys.put(term, new Standby(bytes, evicted));
+    standbyBytes += bytes;
+    return true;
+  }
+
+  /** Records the current size of a standby, unless it was evicted. */
+  synchronized void holdStandby(Object term, long bytes) {
+    Standby before = standbys.get(term);
+    if (before != null) {
+      standbys.put(term, new Standby(bytes, before.evicted()));
+      standbyBytes += bytes - before.bytes();
+      evictStandbys();
+    }
+  }
+
+  synchronized void releaseStandby(Object term) {
+    Standby released = standbys.remove(term);
+    if (released != null) {
+      standbyBytes -= released.bytes();
+    }
+  }
+
+  private void evictStandbys() {
+    while (!standbys.isEmpty() && usedBytes + standbyBytes > limitBytes / 100 * STANDBY_PERCENT) {
+      Standby oldest = standbys.remove(standbys.keySet().iterator().next());
+      standbyBytes -= oldest.bytes();
+      oldest.evicted().run();
+    }
+  }
+
+  /** The size of the standbys' states. */
+  public long standbyBytes() {
+    return standbyBytes;
   }
 
   /** Whether the states exceed the limit for opening ranges, so that a rebuild must abort. */
@@ -281,6 +344,7 @@ public final class StateMemory {
       largest = held.values().stream().mapToLong(StateSize::bytes).max().orElse(0);
     }
     usedBytes = sum.bytes() + sum.renewedBytes() + largest;
+    evictStandbys();
     checkThresholds();
   }
 

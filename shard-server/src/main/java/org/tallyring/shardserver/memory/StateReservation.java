@@ -22,6 +22,8 @@ public final class StateReservation {
   private long keys;
   private long measuredAtMillis = Long.MIN_VALUE;
   private boolean ended;
+  private volatile boolean standby;
+  private long standbyBytes;
 
   public StateReservation(StateMemory memory, String shardId, int rangeId) {
     this.memory = memory;
@@ -30,13 +32,26 @@ public final class StateReservation {
   }
 
   /**
-   * Reserves memory in advance.
+   * Reserves memory in advance, or turns the reservation of a standby into a regular one.
    *
    * @param bytes the minimum that the state needs
    * @return false if there is not enough
    */
-  public boolean reserve(long bytes) {
-    return memory.reserve(this, shardId, rangeId, bytes);
+  public synchronized boolean reserve(long bytes) {
+    standby = false;
+    memory.releaseStandby(this);
+    return memory.reserve(this, shardId, rangeId, Math.max(bytes, standbyBytes));
+  }
+
+  /**
+   * Reserves memory that the served ranges can reclaim.
+   *
+   * @param evicted must release the state, without blocking
+   * @return false if there is not enough
+   */
+  public boolean reserveStandby(long bytes, Runnable evicted) {
+    standby = true;
+    return memory.reserveStandby(this, bytes, evicted);
   }
 
   /** Measures after an applied entry, if that is due. */
@@ -54,11 +69,19 @@ public final class StateReservation {
   public void replayed(RangeEngine engine, long nowMillis) {
     if (isDue(engine, nowMillis)) {
       measure(engine, nowMillis);
-      if (memory.isOver()) {
+      if (standby) {
+        requireNotEnded();
+      } else if (memory.isOver()) {
         StateSize size = engine.stats().size();
         memory.outgrown(shardId, rangeId, size);
         throw new IllegalStateException("range " + rangeId + ": its counts do not fit in the heap");
       }
+    }
+  }
+
+  private synchronized void requireNotEnded() {
+    if (ended) {
+      throw new IllegalStateException("range " + rangeId + ": its standby was dropped");
     }
   }
 
@@ -72,7 +95,10 @@ public final class StateReservation {
   public synchronized void measure(RangeEngine engine, long nowMillis) {
     keys = engine.stats().keys();
     measuredAtMillis = nowMillis;
-    if (!ended) {
+    if (standby) {
+      standbyBytes = engine.stats().size().bytes();
+      memory.holdStandby(this, standbyBytes);
+    } else if (!ended) {
       memory.hold(this, engine.stats().size());
     }
   }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
@@ -144,6 +145,22 @@ public final class ShardMeters {
           .tags(shard.and("state", state.name().toLowerCase(Locale.ROOT)))
           .register(registry);
     }
+  }
+
+  /** Registers the gauges of standbys. */
+  void standbys(Supplier<Number> ready, Supplier<Number> pending, Supplier<Number> bytes) {
+    Map.of("ready", ready, "pending", pending)
+        .forEach(
+            (state, count) ->
+                Gauge.builder("tallyring.standby.ranges", count)
+                    .description(
+                        "Ranges of other shards that this shard is a standby for, by state")
+                    .tags(shard.and("state", state))
+                    .register(registry));
+    Gauge.builder("tallyring.standby.bytes", bytes)
+        .description("Heap used by the state of standbys")
+        .tags(shard)
+        .register(registry);
   }
 
   /** Wraps a submission so that its response is recorded before it is sent. */

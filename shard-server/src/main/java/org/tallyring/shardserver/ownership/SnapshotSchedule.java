@@ -31,6 +31,9 @@ import org.tallyring.topology.window.Elapsed;
  * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one, and
  * after keys were deleted, since it rewrites the files that have their counts. {@link
  * ErasureSchedule} requests two more.
+ *
+ * <p>Finally, a snapshot is due after many duplicates of flushed event ids. They do not grow the
+ * head, but a replay on another shard would read a block from a bookie for each.
  */
 final class SnapshotSchedule {
 
@@ -46,6 +49,12 @@ final class SnapshotSchedule {
    * A snapshot deletes the files that the one before it replaced, and queries may still read them.
    */
   private static final long ERASURE_PAUSE_MILLIS = 30_000;
+
+  /** A duplicate is found twice, by admission and by apply, and its replay reads 64 KiB. */
+  private static final long REPLAY_BYTES_PER_RUN_HIT = 32 << 10;
+
+  /** Smaller reads of history files by a replay do not justify a snapshot. */
+  private static final long MIN_REPLAY_READ_BYTES = 4 << 20;
 
   private final int rangeId;
   private final RangeSettings settings;
@@ -63,6 +72,11 @@ final class SnapshotSchedule {
   /** The value of {@link RangeEngine#deletions} at the last capture. */
   private long deletions;
 
+  /** The number of event ids found in runs at the last capture. */
+  private long runHits;
+
+  private boolean appliedSinceCapture;
+  private boolean replayIsSlow;
   private boolean inProgress;
   private @Nullable Runnable queuedFlush;
   private long failedAtMillis = Elapsed.LONG_AGO;
@@ -123,6 +137,7 @@ final class SnapshotSchedule {
   /** Counts an applied entry, and takes a snapshot if one is due. */
   void applied(ServedRange range, JournalEntry entry) {
     count(range.applied());
+    appliedSinceCapture = true;
     erasure.applied(range, entry, clock.millis());
     head.update(range.engine(), entry.getSerializedSize(), snapshotBytes, clock.millis());
     takeIfDue(range);
@@ -131,6 +146,10 @@ final class SnapshotSchedule {
   /** Continues the work that must not wait for the next write. */
   void maintain(ServedRange range) {
     erasure.advance(range, clock.millis());
+    replayIsSlow =
+        appliedSinceCapture
+            && (range.engine().history().eventIdRunHits() - runHits) * REPLAY_BYTES_PER_RUN_HIT
+                >= Math.max(snapshotBytes, MIN_REPLAY_READ_BYTES);
     if (mustQueue(range)) {
       takeIfDue(range);
     }
@@ -182,6 +201,7 @@ final class SnapshotSchedule {
   private boolean mustQueue(ServedRange range) {
     return unflushed
         || head.needsFlush()
+        || (replayIsSlow && Elapsed.atLeast(MIN_INTERVAL_MILLIS, begunAtMillis, clock.millis()))
         || (erasure.needsSnapshot(range)
             && Elapsed.atLeast(ERASURE_PAUSE_MILLIS, storedAtMillis, clock.millis()));
   }
@@ -246,6 +266,9 @@ final class SnapshotSchedule {
     boolean erases = erasure.needsSnapshot(range);
     boolean erasurePending = erasure.isPendingAfterSnapshot(range);
     entries = 0;
+    runHits = range.engine().history().eventIdRunHits();
+    appliedSinceCapture = false;
+    replayIsSlow = false;
     deletions = range.engine().deletions();
     begunAtMillis = clock.millis();
     Timer.Sample started = meters.begin();

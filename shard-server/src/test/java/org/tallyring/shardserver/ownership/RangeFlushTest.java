@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
+import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -102,6 +103,28 @@ final class RangeFlushTest {
         .as("2 merged runs and 5 others")
         .hasSize(7)
         .isEqualTo(JournalLayout.historyFiles(harness.store.record(RangeHarness.RANGE)));
+  }
+
+  @Test
+  void manyDuplicatesOfFlushedIdsCauseOneSnapshot() {
+    sendEvents(harness.open(), 1, 64);
+    harness.settings = RangeSettings.DEFAULT;
+    OwnedRange range = harness.open();
+
+    sendEvents(range, 1, 63);
+    assertThat(takesSnapshot(range)).isFalse();
+    sendEvents(range, 64, 64);
+    assertThat(takesSnapshot(range)).isTrue();
+    sendEvents(range, 1, 1);
+    assertThat(takesSnapshot(range)).isFalse();
+  }
+
+  private boolean takesSnapshot(OwnedRange range) {
+    SnapshotReference before = harness.store.record(RangeHarness.RANGE).getSnapshot();
+    harness.now += 15_000;
+    range.term().maintain();
+    harness.settle();
+    return !harness.store.record(RangeHarness.RANGE).getSnapshot().equals(before);
   }
 
   @Test

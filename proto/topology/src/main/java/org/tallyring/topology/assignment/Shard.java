@@ -8,8 +8,8 @@ import org.tallyring.topology.name.NameRules;
  * @param id its name, which follows {@link NameRules}
  * @param weight its share of the ranges relative to the other shards' weights, 1 to {@value
  *     #MAX_WEIGHT}
- * @param zone its failure zone, for display only; may be empty. Placement ignores it: a range has
- *     one owner at a time, and its journal's replicas are spread over the bookies' zones
+ * @param zone its failure zone; may be empty. It affects only standbys: a range has one owner at a
+ *     time, and its journal's replicas are spread over the bookies' zones
  */
 public record Shard(String id, int weight, String zone) {
 

@@ -2,8 +2,10 @@ package org.tallyring.topology.planning;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.assignment.Assignment;
@@ -124,6 +126,36 @@ public final class AssignmentPlanner {
     return eligible.isEmpty()
         ? new AssignmentPlan(current, List.of())
         : new Spreading(eligible, current, loads).plan(tolerancePercent, maxMoves);
+  }
+
+  /**
+   * The ranges of which a shard keeps a standby: those that {@link #plan} would move to it if their
+   * owner failed or were drained, or if all shards of the owner's zone failed. So a range moves to
+   * its standby without any preference in the planner, and has one outside its owner's zone.
+   */
+  public static Set<Integer> standbys(
+      Collection<Shard> members, Set<String> draining, Assignment current, String shardId) {
+    Set<Set<String>> failures = new HashSet<>();
+    members.forEach(shard -> failures.add(Set.of(shard.id())));
+    failures.addAll(
+        members.stream()
+            .filter(shard -> !shard.zone().isEmpty())
+            .collect(
+                Collectors.groupingBy(
+                    Shard::zone, Collectors.mapping(Shard::id, Collectors.toSet())))
+            .values());
+    failures.removeIf(failed -> failed.contains(shardId));
+    Set<Integer> ranges = new TreeSet<>();
+    for (Set<String> failed : failures) {
+      List<Shard> survivors =
+          members.stream().filter(shard -> !failed.contains(shard.id())).toList();
+      for (Move move : plan(survivors, draining, current).moves()) {
+        if (move.to().equals(shardId) && failed.contains(move.from())) {
+          ranges.add(move.rangeId());
+        }
+      }
+    }
+    return ranges;
   }
 
   private static List<Shard> eligible(Collection<Shard> members, Set<String> draining) {

@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import net.jqwik.api.ForAll;
@@ -108,6 +112,61 @@ final class PlanPropertiesTest {
     assertThat(plan.moves()).extracting(Move::rangeId).containsExactlyElementsOf(left);
     assertThat(plan.moves())
         .allSatisfy(move -> assertThat(move.reason()).isEqualTo(Reason.OWNER_DEAD));
+  }
+
+  @Property(tries = 300)
+  void aRangeMovesToAStandbyWhenItsOwnerFailsOrIsDrained(
+      @ForAll @IntRange(max = 7) int bits,
+      @ForAll @Size(max = 12) List<@IntRange(max = 8) Integer> history) {
+    Cluster cluster = new Cluster(1 << bits);
+    cluster.step(98, 1);
+    cluster.step(99, 1);
+    history.forEach(shard -> cluster.step(shard, 1));
+    List<Shard> members = List.copyOf(cluster.members.values());
+    Assignment before = cluster.assignment;
+    List<String> expected = new ArrayList<>(before.toList());
+    int standbys = 0;
+    for (Shard shard : members) {
+      for (int range : AssignmentPlanner.standbys(members, Set.of(), before, shard.id())) {
+        standbys++;
+        if (before.toList().get(range).equals("shard-99")) {
+          expected.set(range, shard.id());
+        }
+      }
+    }
+    Assignment drained = before;
+    while (!drained.rangesOf("shard-99").isEmpty()) {
+      drained =
+          AssignmentPlanner.plan(members, Set.of("shard-99"), drained).step(Set.of(), 8).target();
+    }
+
+    assertThat(standbys).isEqualTo(1 << bits);
+    assertThat(drained.toList()).isEqualTo(expected);
+    assertThat(cluster.step(99, 1).target().toList()).isEqualTo(expected);
+  }
+
+  @Property(tries = 300)
+  void everyRangeHasAStandbyInAnotherZone(
+      @ForAll @IntRange(min = 2, max = 9) int shards,
+      @ForAll @IntRange(min = 2, max = 4) int zones) {
+    Map<String, Shard> members = new TreeMap<>();
+    for (int i = 0; i < shards; i++) {
+      members.put("shard-" + i, new Shard("shard-" + i, 1, "zone-" + i % zones));
+    }
+    Assignment assignment = AssignmentPlanner.plan(members.values(), Assignment.empty(64)).target();
+
+    Set<Integer> covered = new HashSet<>();
+    for (Shard shard : members.values()) {
+      AssignmentPlanner.standbys(members.values(), Set.of(), assignment, shard.id()).stream()
+          .filter(
+              range ->
+                  !Objects.requireNonNull(members.get(assignment.ownerOf(range)))
+                      .zone()
+                      .equals(shard.zone()))
+          .forEach(covered::add);
+    }
+
+    assertThat(covered).hasSize(64);
   }
 
   @Property(tries = 300)

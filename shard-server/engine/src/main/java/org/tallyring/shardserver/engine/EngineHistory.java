@@ -1,11 +1,14 @@
 package org.tallyring.shardserver.engine;
 
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
@@ -96,6 +99,28 @@ public final class EngineHistory {
       }
     }
     return bytes;
+  }
+
+  /**
+   * Loads the event id filters, which lookups otherwise do on first use. Blocks.
+   *
+   * @return by file, the filters that take no heap
+   */
+  public Map<Long, ByteBuffer> loadFilters() {
+    Map<Long, ByteBuffer> mapped = new HashMap<>();
+    eventIds().forEach(ids -> ids.loadFilters(mapped));
+    return mapped;
+  }
+
+  /** See {@link EventIds#runHits}. Visits every namespace. */
+  public long eventIdRunHits() {
+    return eventIds().mapToLong(EventIds::runHits).sum();
+  }
+
+  private Stream<EventIds> eventIds() {
+    return state.namespaces.values().stream()
+        .map(NamespaceCounts::eventIds)
+        .filter(Objects::nonNull);
   }
 
   /** See {@link History#attempt}. */

@@ -96,6 +96,7 @@ final class JournalRecovery {
   private CompletableFuture<Optional<List<JournalSegment>>> ahead =
       CompletableFuture.completedFuture(Optional.empty());
 
+  private boolean handedOff;
   private boolean restoreCalled;
   private long bytes;
   private long entries;
@@ -122,6 +123,7 @@ final class JournalRecovery {
    * @return always completes normally; {@link #run} reports any failure
    */
   CompletableFuture<Void> runAhead() {
+    handedOff = true;
     RangeRecord range = followed;
     if (range != null) {
       ahead =
@@ -158,8 +160,8 @@ final class JournalRecovery {
     }
     Supplier<CompletableFuture<Void>> rebuild =
         () -> restoreOnce(range).thenCompose(restored -> replay(checked(fenced)));
-    // Bypass the limiter for a followed journal: little is left, and producers are waiting.
-    boolean bypassLimiter = reached != null;
+    // After a hand-off, little is left and producers are waiting. A standby can be far behind.
+    boolean bypassLimiter = handedOff && reached != null;
     return CompletableFuture.allOf(fenced.toArray(CompletableFuture[]::new))
         .thenCompose(all -> bypassLimiter ? rebuild.get() : limiter.run(rebuild))
         .whenComplete(

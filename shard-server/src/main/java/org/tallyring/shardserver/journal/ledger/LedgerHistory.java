@@ -68,6 +68,12 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
               })
           .build();
 
+  private record Region(long file, long offset, int length) {}
+
+  /** The mappings in use. An engine shares them with its predecessor, instead of fetching again. */
+  private final Cache<Region, ByteBuffer> mappings =
+      Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
+
   private volatile int allowedFormat = StorageFormat.OLDEST_WRITTEN;
   private @Nullable BookKeeper client;
   private boolean closed;
@@ -130,7 +136,15 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
 
   @Override
   public ByteBuffer map(long file, long offset, int length) {
-    return cache.map(read(file, offset, length));
+    Region region = new Region(file, offset, length);
+    ByteBuffer buffer = mappings.getIfPresent(region);
+    if (buffer == null) {
+      buffer = cache.map(read(file, offset, length));
+      if (buffer.isDirect()) {
+        mappings.put(region, buffer);
+      }
+    }
+    return buffer;
   }
 
   @Override
@@ -182,8 +196,8 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
     return new Writer(new BlockingLedger(ledger));
   }
 
-  /** Evicts files that no snapshot references any more. */
-  void evict(Set<Long> files) {
+  @Override
+  public void evict(Set<Long> files) {
     handles.invalidateAll(files);
     cache.evict(files);
   }

@@ -233,6 +233,15 @@ public final class JournalLayout {
     return range.hasSnapshot() ? position(range.getSnapshot()) : Position.START;
   }
 
+  /**
+   * The heap that a snapshot's state needs. Storage formats 1 and 2 do not record it. Old states
+   * take 0.7 times their stored size. Young ones take more, which the check after the restore
+   * detects.
+   */
+  public static long heapBytes(SnapshotReference snapshot) {
+    return snapshot.getHeapBytes() > 0 ? snapshot.getHeapBytes() : snapshot.getByteSize();
+  }
+
   /** The last position that a snapshot covers. */
   public static Position position(SnapshotReference snapshot) {
     return new Position(snapshot.getSegment(), snapshot.getEntry(), snapshot.getPart());

@@ -377,6 +377,9 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
           .isEqualTo(Arrays.copyOfRange(bytes, 65_000, 66_000));
       assertThat(others.map(named.id(), 0, bytes.length)).isEqualTo(ByteBuffer.wrap(bytes));
     }
+    assertThat(others.map(named.id(), 0, 2_000))
+        .as("a mapping is shared while it is in use")
+        .isSameAs(others.map(named.id(), 0, 2_000));
     assertThatThrownBy(() -> others.read(named.id(), bytes.length - 1, 2))
         .isInstanceOf(HistoryException.class);
 

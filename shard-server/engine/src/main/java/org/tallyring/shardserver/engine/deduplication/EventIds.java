@@ -3,7 +3,9 @@ package org.tallyring.shardserver.engine.deduplication;
 import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hasher128;
 import com.dynatrace.hash4j.hashing.Hashing;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -39,6 +41,7 @@ public final class EventIds {
   private long generation;
   private int newestTick;
   private boolean keyless;
+  private long runHits;
 
   static EventId keyless(EventId id, byte[] bytes, int keyStart, int keyLength) {
     return keyless(id, Tombstone.of(bytes, keyStart, keyLength));
@@ -144,6 +147,21 @@ public final class EventIds {
   private @Nullable KnownId find(EventId id, int slot, @Nullable EventIdLookup lookup) {
     long hash = EventIdSegment.hash(id, slot);
     KnownId known = head.find(hash, id, slot);
+    if (known == null) {
+      known = findInRuns(hash, id, slot, lookup);
+      runHits += known == null ? 0 : 1;
+    }
+    return known;
+  }
+
+  /** How often this process has found an id in a run. Admission and apply each count. */
+  public long runHits() {
+    return runHits;
+  }
+
+  private @Nullable KnownId findInRuns(
+      long hash, EventId id, int slot, @Nullable EventIdLookup lookup) {
+    KnownId known = null;
     for (int i = runs.size() - 1; known == null && i >= 0; i--) {
       if (lookup != null && lookup.covers(this, runs.get(i))) {
         return lookup.result(id, slot);
@@ -246,6 +264,18 @@ public final class EventIds {
   /** The size of those files. */
   public long diskBytes() {
     return storedRuns().mapToLong(StoredRun::fileBytes).sum();
+  }
+
+  /**
+   * Loads the filters of those files, and adds the ones outside the heap to a map by file. Blocks.
+   */
+  public void loadFilters(Map<Long, ByteBuffer> mapped) {
+    for (StoredRun run : storedRuns().toList()) {
+      ByteBuffer filter = run.mapped();
+      if (filter != null && filter.isDirect()) {
+        mapped.put(run.reference().getFile(), filter);
+      }
+    }
   }
 
   private Stream<StoredRun> storedRuns() {

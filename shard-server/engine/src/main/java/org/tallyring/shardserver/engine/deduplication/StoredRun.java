@@ -206,7 +206,7 @@ final class StoredRun implements EventIdRun {
   }
 
   /** The filter and the index; null while there is no memory for them. */
-  private @Nullable ByteBuffer mapped() {
+  @Nullable ByteBuffer mapped() {
     ByteBuffer held = filterAndIndex.get();
     if (held != null || readsUntilNextAttempt > 0) {
       return held;

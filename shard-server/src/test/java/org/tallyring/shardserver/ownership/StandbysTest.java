@@ -1,0 +1,331 @@
+package org.tallyring.shardserver.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
+
+import com.google.protobuf.ByteString;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.AssignmentTarget;
+import org.tallyring.proto.internal.v1.ClusterConfig;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.KeysDeleted;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.snapshot.StateDifferences;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.journal.HistoryStore;
+import org.tallyring.shardserver.journal.JournalFollower;
+import org.tallyring.shardserver.journal.JournalReplay;
+import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.memory.HeapMonitor;
+import org.tallyring.shardserver.memory.StateMemory;
+
+/** The standby of a range that its owner flushes after a few batches. */
+final class StandbysTest {
+
+  private static final String OWNER = "shard-1";
+  private static final String STANDBY = "shard-2";
+  private static final long HEAP = 1L << 30;
+  private static final int CHUNK_BYTES = 1 << 20;
+
+  private final RangeHarness harness = new RangeHarness();
+  private final HeapMonitor heap = new HeapMonitor(HEAP, HEAP, () -> {}, () -> 0);
+  private final StateMemory memory = new StateMemory(heap);
+  private final ManualScheduler scheduler = new ManualScheduler();
+  private final Object otherRanges = new Object();
+  private final ObservedJournals journals = new ObservedJournals();
+  private final Standbys standbys;
+  private OwnedRange owner;
+
+  /** Records what the standby reads and caches. */
+  private final class ObservedJournals implements RangeJournals, HistoryStore {
+    final Set<Long> cached = new HashSet<>();
+    int loads;
+
+    @Override
+    public JournalFollower follow(
+        int rangeId, String shard, JournalReplay replay, Executor executor) {
+      loads++;
+      return harness.journals.follow(rangeId, shard, replay, executor);
+    }
+
+    @Override
+    public HistoryStore history() {
+      return this;
+    }
+
+    @Override
+    public byte[] read(long file, long offset, int length) {
+      cached.add(file);
+      return harness.journals.history().read(file, offset, length);
+    }
+
+    @Override
+    public void evict(Set<Long> files) {
+      cached.removeAll(files);
+    }
+
+    @Override
+    public CompletableFuture<RangeJournal> open(
+        int rangeId, String shard, JournalReplay replay, Executor executor) {
+      throw new UnsupportedOperationException("open");
+    }
+
+    @Override
+    public CompletableFuture<StoredJournal> stored(int rangeId) {
+      throw new UnsupportedOperationException("stored");
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  StandbysTest() {
+    harness.memory = memory;
+    harness.settings = new RangeSettings(400, Long.MAX_VALUE, Long.MAX_VALUE, 4_096);
+    harness.journals.allowFormat(StorageFormat.LATEST);
+    standbys =
+        new Standbys(
+            STANDBY,
+            journals,
+            rangeId -> harness.newRange(),
+            memory,
+            () -> Instant.ofEpochMilli(harness.now),
+            harness.loop,
+            scheduler.asService(),
+            harness.meters);
+    owner = harness.open();
+  }
+
+  private RangeRecord record() {
+    return harness.store.record(RANGE);
+  }
+
+  private ClusterView view(String... members) {
+    TreeMap<String, Member> live = new TreeMap<>();
+    for (String id : members) {
+      live.put(id, Member.newBuilder().setId(id).setReadsHistoryFiles(true).build());
+    }
+    return new ClusterView(
+        ClusterConfig.newBuilder().setRangeCount(1).build(),
+        live,
+        "",
+        new Versioned<>(0, AssignmentTarget.newBuilder().addOwners(OWNER).build()),
+        List.of(record()),
+        new TreeMap<>());
+  }
+
+  private void reconcile() throws InterruptedException {
+    standbys.reconcile(view(OWNER, STANDBY));
+    settle();
+  }
+
+  private void settle() throws InterruptedException {
+    harness.settle();
+    while (!scheduler.isEmpty()) {
+      scheduler.take().task().run();
+      harness.settle();
+    }
+  }
+
+  private void retry() throws InterruptedException {
+    harness.now += Standbys.RETRY_MILLIS;
+    standbys.maintain();
+    settle();
+  }
+
+  private void write(int key, int id) {
+    ByteString bytes = ByteString.copyFromUtf8("id-" + id);
+    harness.submit(
+        owner,
+        0,
+        RangeHarness.batch(0, "key-" + key).toBuilder()
+            .setEventIds(bytes)
+            .addEventIdLengths(bytes.size())
+            .build());
+    harness.settle();
+    assertThat(harness.takeAnswers()).containsExactly("0:APPLIED");
+  }
+
+  private void writeIds(int first, int last) {
+    IntStream.rangeClosed(first, last).forEach(id -> write(0, id));
+  }
+
+  private void delete(int key) {
+    KeysDeleted.Builder keys =
+        KeysDeleted.newBuilder()
+            .setNamespaceUid(RangeHarness.UID)
+            .addKeys(ByteString.copyFromUtf8("key-" + key))
+            .setAcceptedAtMillis(harness.now);
+    var unused =
+        owner.append(JournalEntry.newBuilder().setKeysDeleted(keys).build(), engine -> true);
+    harness.settle();
+  }
+
+  private int gauge(String state) {
+    return (int)
+        harness.registry.get("tallyring.standby.ranges").tag("state", state).gauge().value();
+  }
+
+  private void useMemory(int percentOfLimit) {
+    // The largest state counts twice.
+    memory.hold(otherRanges, new StateSize(memory.limitBytes() / 200 * percentOfLimit, 0));
+  }
+
+  @Test
+  void aTakeoverGivesTheStateOfAColdOpen() throws InterruptedException {
+    Random random = new Random(57);
+    Set<String> outcomes = new HashSet<>();
+    for (int round = 0; round < 60; round++) {
+      work(random, 10);
+      retry();
+      reconcile();
+      RangeRecord seen = record();
+      if (random.nextInt(8) == 0) {
+        useMemory(95);
+        useMemory(0);
+      }
+      // The views of this work never arrive, so the standby can fall behind by many snapshots.
+      work(random, 1 << random.nextInt(6));
+      outcomes.add(failOver(seen));
+    }
+
+    assertThat(outcomes)
+        .containsExactlyInAnyOrder("current", "behind", "too far behind", "evicted");
+  }
+
+  private void work(Random random, int steps) {
+    for (int step = 0; step < steps; step++) {
+      harness.now += random.nextInt(300_000);
+      if (random.nextInt(12) == 0) {
+        delete(random.nextInt(8));
+      } else {
+        write(random.nextInt(8), random.nextInt(60));
+      }
+      owner.term().maintain();
+      harness.settle();
+    }
+  }
+
+  /** Makes the standby the owner if it can serve, and otherwise a range that was opened cold. */
+  private String failOver(RangeRecord seen) {
+    boolean current = record().getSnapshot().equals(seen.getSnapshot());
+    var unusedRelease = owner.term().release();
+    harness.settle();
+    owner = harness.open();
+    OwnedRange standby = standbys.take(RANGE, seen).orElse(null);
+    if (standby == null) {
+      return "evicted";
+    }
+    List<byte[]> cold = harness.ask(owner, engine -> engine.snapshots().write(CHUNK_BYTES));
+    unusedRelease = owner.term().release();
+    assertThat(standby.term().reserve(0)).isTrue();
+    assertThat(memory.standbyBytes()).isZero();
+    var unusedTake = standby.term().take(Optional.empty());
+    harness.settle();
+    if (!current && standby.state() == RangeState.LOST) {
+      owner = harness.open();
+      return "too far behind";
+    }
+    owner = standby;
+    assertThat(
+            harness.<StateDifferences>ask(
+                standby, engine -> engine.snapshots().differencesOf(cold, CHUNK_BYTES, 3)))
+        .isEqualTo(StateDifferences.NONE);
+    return current ? "current" : "behind";
+  }
+
+  @Test
+  void loadsOncePerSnapshotAndCachesOnlyItsFiles() throws InterruptedException {
+    reconcile();
+    assertThat(journals.loads).as("without a snapshot").isZero();
+
+    for (int round = 1; round <= 3; round++) {
+      writeIds(round * 100, round * 100 + 60);
+      reconcile();
+      retry();
+      reconcile();
+
+      assertThat(journals.loads).isEqualTo(round);
+      assertThat(gauge("ready")).isOne();
+      assertThat(journals.cached)
+          .isNotEmpty()
+          .isEqualTo(Set.copyOf(record().getSnapshot().getHistoryLedgerIdsList()));
+    }
+
+    standbys.reconcile(view(OWNER));
+    settle();
+    assertThat(journals.cached).isEmpty();
+    assertThat(memory.standbyBytes()).isZero();
+  }
+
+  @Test
+  void outlivesItsOwnerButNotItsSnapshot() throws InterruptedException {
+    writeIds(1, 20);
+    reconcile();
+    standbys.reconcile(view(STANDBY));
+    settle();
+    assertThat(gauge("ready")).isOne();
+
+    harness.now += 15_000;
+    delete(0);
+    standbys.reconcile(view(STANDBY));
+    settle();
+
+    assertThat(memory.standbyBytes()).isZero();
+    assertThat(gauge("pending")).as("no load starts during a failover").isOne();
+  }
+
+  @Test
+  void yieldsMemoryAndReturnsWhenThereIsRoom() throws InterruptedException {
+    writeIds(1, 20);
+    long used = memory.usedBytes();
+    reconcile();
+    assertThat(memory.usedBytes()).isEqualTo(used);
+
+    useMemory(85);
+    assertThat(gauge("ready")).isOne();
+    useMemory(95);
+    assertThat(gauge("ready")).isZero();
+    useMemory(85);
+    retry();
+    assertThat(gauge("ready")).isZero();
+    useMemory(0);
+    retry();
+    assertThat(gauge("ready")).isOne();
+
+    heap.collected(HEAP, HEAP);
+    retry();
+    assertThat(memory.standbyBytes()).isZero();
+    assertThat(memory.warning().orElseThrow()).doesNotContain("closed");
+  }
+
+  @Test
+  void aFailedLoadIsRetriedLater() throws InterruptedException {
+    writeIds(1, 20);
+    harness.journals.historyFiles().setUnavailable(true);
+    reconcile();
+    harness.journals.historyFiles().setUnavailable(false);
+    reconcile();
+    assertThat(standbys.take(RANGE, record())).isEmpty();
+    assertThat(harness.lost).isEmpty();
+
+    retry();
+    assertThat(gauge("ready")).isOne();
+  }
+}
