@@ -21,6 +21,7 @@ import org.tallyring.topology.range.RangeTable;
  *     from then on
  * @param sessionTimeout the ZooKeeper session timeout
  * @param failureTimeout how long a shard may not respond before its peers suspect it
+ * @param standbys whether the shard keeps standbys of other shards' ranges
  * @param journalRollBytes the size above which a journal segment is closed
  * @param journalSnapshotBytes the amount of journal that triggers a snapshot
  * @param journalRetention the minimum time to retain journal entries that snapshots cover
@@ -47,6 +48,7 @@ public record ShardConfig(
     List<HostPort> zookeeper,
     Duration sessionTimeout,
     Duration failureTimeout,
+    boolean standbys,
     long journalRollBytes,
     long journalSnapshotBytes,
     Duration journalRetention,
@@ -82,6 +84,8 @@ public record ShardConfig(
 
   private static final Setting<Duration> FAILURE_TIMEOUT =
       Setting.duration("shard.failure-timeout", Duration.ofMillis(600), Duration.ofMillis(100));
+
+  private static final Setting<Boolean> STANDBYS = Setting.flag("shard.standbys", true);
 
   /** Far too small for production, but lets short tests roll segments and take snapshots. */
   private static final long MIN_JOURNAL_BYTES = 16 << 10;
@@ -121,6 +125,7 @@ public record ShardConfig(
               WEIGHT,
               ZONE,
               FAILURE_TIMEOUT,
+              STANDBYS,
               CLUSTER_NAME,
               RANGES,
               ZOOKEEPER,
@@ -164,6 +169,7 @@ public record ShardConfig(
         settings.get(ZOOKEEPER),
         settings.get(SESSION_TIMEOUT),
         settings.get(FAILURE_TIMEOUT),
+        settings.get(STANDBYS),
         settings.get(ROLL_BYTES),
         settings.get(SNAPSHOT_BYTES),
         settings.get(RETENTION),

@@ -275,9 +275,10 @@ public final class StateMemory {
 
   private void evictStandbys() {
     while (!standbys.isEmpty() && usedBytes + standbyBytes > limitBytes / 100 * STANDBY_PERCENT) {
-      Standby oldest = standbys.remove(standbys.keySet().iterator().next());
-      standbyBytes -= oldest.bytes();
-      oldest.evicted().run();
+      Map.Entry<Object, Standby> oldest = standbys.entrySet().iterator().next();
+      Runnable evicted = oldest.getValue().evicted();
+      releaseStandby(oldest.getKey());
+      evicted.run();
     }
   }
 

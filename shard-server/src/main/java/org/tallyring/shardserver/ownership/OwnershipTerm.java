@@ -1,7 +1,11 @@
 package org.tallyring.shardserver.ownership;
 
+import static com.google.common.base.Throwables.getRootCause;
+
+import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -187,6 +191,17 @@ final class OwnershipTerm {
     opening.follow(journals);
   }
 
+  /** Like {@link #reserve}, for a standby; see {@link StateReservation#reserveStandby}. */
+  boolean reserveStandby(long bytes, Runnable evicted) {
+    return reservation.reserveStandby(bytes, evicted);
+  }
+
+  /** Follows the range, advances once, and completes with its mapped event id filters by file. */
+  CompletableFuture<Map<Long, ByteBuffer>> standBy(RangeJournals journals) {
+    follow(journals);
+    return opening.warmUp();
+  }
+
   /**
    * Reopens a range that this shard still owns but lost for lack of bookies. An alternative to
    * {@link #open}. Until this term serves or ends, queries read the previous term's state.
@@ -273,17 +288,7 @@ final class OwnershipTerm {
                 lost(mismatch);
                 throw mismatch;
               }
-              if (!opened.journal().historyFiles().containsAll(opened.engine().history().files())) {
-                // The next attempt starts from the newest snapshot.
-                IllegalStateException outdated =
-                    new IllegalStateException(
-                        "range "
-                            + rangeId
-                            + ": the owner deleted history files while this shard was catching up");
-                closeJournal(opened.journal());
-                lost(outdated);
-                throw outdated;
-              }
+
               serve(opened);
               return CompletableFuture.<Void>completedFuture(null);
             },
@@ -447,7 +452,7 @@ final class OwnershipTerm {
     ServedRange open = served;
     boolean wasOpening = state == RangeState.FOLLOWING || state == RangeState.RECOVERING;
     if (wasOpening || cause instanceof JournalLostException) {
-      log.info("range {}: lost in state {} ({})", rangeId, state, rootMessage(cause));
+      log.info("range {}: lost in state {} ({})", rangeId, state, getRootCause(cause).toString());
       if (open != null) {
         // Report the counters before the engine is dropped.
         open.countAccounts();
@@ -490,16 +495,11 @@ final class OwnershipTerm {
     return open.close()
         .exceptionally(
             failure -> {
-              log.info("range {}: cannot close the journal ({})", rangeId, rootMessage(failure));
+              log.info(
+                  "range {}: cannot close the journal ({})",
+                  rangeId,
+                  getRootCause(failure).toString());
               return null;
             });
-  }
-
-  private static String rootMessage(Throwable failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
-    return root.toString();
   }
 }

@@ -1,8 +1,10 @@
 package org.tallyring.shardserver.ownership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -91,6 +93,11 @@ final class RangeOpening {
     return withInitialRanking(followed().advance());
   }
 
+  /** Advances, then loads the event id filters. Completes with the mapped ones, by file. */
+  CompletableFuture<Map<Long, ByteBuffer>> warmUp() {
+    return advance().thenApplyAsync(entries -> engine.history().loadFilters(), replayer);
+  }
+
   /** Does the slow part of the takeover in advance. */
   CompletableFuture<Void> prepare() {
     return followed().prepare();
@@ -123,7 +130,18 @@ final class RangeOpening {
   }
 
   private CompletableFuture<Opened> opened(CompletableFuture<RangeJournal> journal) {
-    return journal.thenApply(open -> new Opened(engine, open, applied));
+    return journal.thenApply(
+        open -> {
+          if (!open.historyFiles().containsAll(engine.history().files())) {
+            // The next attempt starts from the newest snapshot, and recovers an unclosed journal.
+            var unused = open.close();
+            throw new IllegalStateException(
+                "range "
+                    + rangeId
+                    + ": the owner deleted history files while this shard was catching up");
+          }
+          return new Opened(engine, open, applied);
+        });
   }
 
   /** Computes the first ranking off the loop, so that it does not delay other ranges. */

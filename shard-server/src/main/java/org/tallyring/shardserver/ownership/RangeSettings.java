@@ -10,9 +10,20 @@ package org.tallyring.shardserver.ownership;
  * @param inFlightBytes the limit on unacknowledged batch bytes, over all ranges
  * @param headBytes the size at which the head of a range is flushed to history files; 0 for an
  *     equal share of 1/8 of the heap
+ * @param standbys whether the shard keeps standbys of other shards' ranges
  */
 public record RangeSettings(
-    long snapshotBytes, long snapshotEntries, long inFlightBytes, long headBytes) {
+    long snapshotBytes,
+    long snapshotEntries,
+    long inFlightBytes,
+    long headBytes,
+    boolean standbys) {
+
+  /** Keeps no standbys, which suits shards that share a process and so fail together. */
+  public RangeSettings(
+      long snapshotBytes, long snapshotEntries, long inFlightBytes, long headBytes) {
+    this(snapshotBytes, snapshotEntries, inFlightBytes, headBytes, false);
+  }
 
   /** Derives the head size from the heap size. */
   public RangeSettings(long snapshotBytes, long snapshotEntries, long inFlightBytes) {

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.RangeRecord;
-import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.quota.Quotas;
@@ -62,12 +62,13 @@ public final class ShardRanges {
   private final ShardMeters meters;
   private final @Nullable ReadLeases leases;
   private final InFlightBudget budget;
-  private final StateMemory memory;
+  private final StateMemory memory = StateMemory.ofProcess();
   private final Quotas quotas = new Quotas(System::nanoTime);
   private final ChangeNotifier notifier = new ChangeNotifier(System::nanoTime);
   private final NamespaceCleaner namespaceCleaner;
   private final RangeAudit audit;
   private final HistoryRepair repair;
+  private final Standbys standbys;
 
   private final Map<Integer, OwnedRange> held = new ConcurrentHashMap<>();
 
@@ -105,35 +106,6 @@ public final class ShardRanges {
       ScheduledExecutorService scheduler,
       ShardMeters meters,
       @Nullable ReadLeases leases) {
-    this(
-        shardId,
-        table,
-        journals,
-        requests,
-        namespaces,
-        loops,
-        settings,
-        clock,
-        scheduler,
-        meters,
-        leases,
-        StateMemory.ofProcess());
-  }
-
-  /** Uses the given memory budget instead of the process's. */
-  ShardRanges(
-      String shardId,
-      RangeTable table,
-      RangeJournals journals,
-      HandOffRequests requests,
-      NamespaceStore namespaces,
-      RangeLoops loops,
-      RangeSettings settings,
-      InstantSource clock,
-      ScheduledExecutorService scheduler,
-      ShardMeters meters,
-      @Nullable ReadLeases leases,
-      StateMemory memory) {
     this.shardId = shardId;
     this.table = table;
     this.journals = journals;
@@ -144,12 +116,15 @@ public final class ShardRanges {
     this.scheduler = scheduler;
     this.meters = meters;
     this.leases = leases;
-    this.memory = memory;
+
     this.budget = new InFlightBudget(settings.inFlightBytes(), memory);
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
     this.namespaceCleaner = new NamespaceCleaner(namespaces, this::all);
     this.audit = new RangeAudit(journals, loops.scanner(), scheduler, meters);
     this.repair = new HistoryRepair(journals, this::find);
+    this.standbys =
+        new Standbys(
+            shardId, journals, this::newRange, memory, clock, loops.replayer(), scheduler, meters);
     meters.ranges(this::countIn);
   }
 
@@ -163,6 +138,9 @@ public final class ShardRanges {
       releaseIfUnwanted(rangeId, view);
     }
     fetchMissing(view);
+    if (settings.standbys()) {
+      standbys.reconcile(view);
+    }
     namespaceCleaner.compare(view);
     quotas.keep(view.namespaces().values());
     // A stale view is harmless here: older revisions are ignored.
@@ -233,17 +211,19 @@ public final class ShardRanges {
         pendingHandOff.ownerIsGone();
       }
     } else if (!elsewhere) {
-      OwnedRange range = newRange(rangeId);
-      if (reserveMemory(range, record)) {
+      OwnedRange range = reserve(rangeId, record);
+      if (range != null) {
         held.put(rangeId, range);
-        range.term().open(journals, repair.pending(rangeId)).thenRun(() -> opened(range));
+        var unused = open(range).thenRun(() -> opened(range));
       }
     } else if (incoming.size() + arriving.size() < MAX_CONCURRENT_HAND_OFFS) {
-      OwnedRange range = newRange(rangeId);
-      if (!reserveMemory(range, record)) {
+      OwnedRange range = reserve(rangeId, record);
+      if (range == null) {
         return;
       }
-      range.term().follow(journals);
+      if (range.state() != RangeState.FOLLOWING) {
+        range.term().follow(journals);
+      }
       HandOff handOff =
           new HandOff(
               range,
@@ -259,24 +239,36 @@ public final class ShardRanges {
     }
   }
 
+  private CompletableFuture<Void> open(OwnedRange range) {
+    if (range.state() != RangeState.FOLLOWING) {
+      return range.term().open(journals, repair.pending(range.rangeId()));
+    }
+    log.info("range {}: taking over from its standby", range.rangeId());
+    return CompletableFuture.completedFuture(range.term())
+        .thenComposeAsync(term -> term.take(Optional.empty()), loops.loopOf(range.rangeId()));
+  }
+
   /**
-   * Reserves memory for a range's state. On failure, schedules a retry; meanwhile the range stays
-   * unserved or with its current owner.
+   * Returns the range's standby, which is following, or else a new range. Without enough memory,
+   * returns null and schedules a retry; meanwhile the range stays unserved or with its owner.
    */
-  private boolean reserveMemory(OwnedRange range, RangeRecord record) {
-    // Snapshots of storage formats 1 and 2 do not record their heap size. Old states take 0.7 times
-    // their stored size. Young ones take more, which the check after the restore detects.
-    SnapshotReference snapshot = record.getSnapshot();
-    long needed = snapshot.getHeapBytes() > 0 ? snapshot.getHeapBytes() : snapshot.getByteSize();
-    if (range.term().reserve(needed)) {
-      return true;
+  private @Nullable OwnedRange reserve(int rangeId, RangeRecord record) {
+    // A repair applies its discards to the snapshot, before the replay.
+    Optional<OwnedRange> standby =
+        repair.pending(rangeId).isEmpty() ? standbys.take(rangeId, record) : Optional.empty();
+    OwnedRange range = standby.orElseGet(() -> newRange(rangeId));
+    if (range.term().reserve(JournalLayout.heapBytes(record.getSnapshot()))) {
+      return range;
+    }
+    if (standby.isPresent()) {
+      var unused = range.term().release();
     }
     if (!memoryRetryScheduled) {
       memoryRetryScheduled = true;
       scheduler.schedule(
           this::retryAfterMemoryShortage, MEMORY_RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
-    return false;
+    return null;
   }
 
   private synchronized void retryAfterMemoryShortage() {
@@ -430,6 +422,7 @@ public final class ShardRanges {
   /** Continues the background work of all ranges. To be called every few seconds. */
   public void maintain() {
     all().forEach(range -> range.term().maintain());
+    standbys.maintain();
   }
 
   /** Signals changes in this shard's ranges. */
@@ -497,6 +490,7 @@ public final class ShardRanges {
   public CompletableFuture<Void> close() {
     synchronized (this) {
       closed = true;
+      standbys.close();
       incoming.values().forEach(handOff -> leave(handOff.range()));
       incoming.clear();
       all().forEach(this::release);

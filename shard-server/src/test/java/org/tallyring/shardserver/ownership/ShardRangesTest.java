@@ -18,8 +18,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
+import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -29,8 +33,10 @@ import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.JournalReplay;
@@ -71,6 +77,8 @@ final class ShardRangesTest {
 
   private ShardMeters meters = new ShardMeters(registry, ME);
 
+  private RangeSettings settings = RangeSettings.DEFAULT;
+
   @AfterEach
   void stopLoops() {
     loops.close();
@@ -86,7 +94,7 @@ final class ShardRangesTest {
         requests,
         namespaces,
         loops,
-        RangeSettings.DEFAULT,
+        settings,
         () -> Instant.ofEpochMilli(RangeHarness.NOON),
         scheduler.asService(),
         meters,
@@ -496,6 +504,33 @@ final class ShardRangesTest {
     await().until(() -> ranges.find(0).isPresent());
     assertThat(serving(ranges, 0).epoch()).isEqualTo(2);
     assertThat(inState("following")).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailoverOrHandOffStartsFromTheStandby(boolean ownerLives) throws InterruptedException {
+    RangeJournal theirs = servedByOther(1).get(0);
+    JournalEntry empty =
+        JournalEntry.newBuilder().setBatches(AcceptedBatches.getDefaultInstance()).build();
+    Position applied = theirs.append(EntryBytes.of(empty)).join();
+    theirs.snapshot(applied, new RangeEngine(0).snapshots().write(1 << 20)).join();
+    settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 0, true);
+    ShardRanges ranges = ranges(1, journals);
+    ranges.reconcile(view(List.of(OTHER), BOTH));
+    scheduler.take().task().run();
+    assertThat(writes(theirs)).isTrue();
+    ClusterView reassigned = view(List.of(ME), ownerLives ? BOTH : List.of(ME));
+    // A range that is opened without the standby would now fail to read its snapshot.
+    ((InMemoryJournals) journals).tamperSnapshot(store, 0, chunk -> new byte[] {1});
+
+    ranges.reconcile(reassigned);
+    if (ownerLives) {
+      requests.take().answer().complete(Optional.of(new HandOffResult(1, 0, 0)));
+    }
+
+    await().until(() -> ranges.find(0).isPresent());
+    assertThat(serving(ranges, 0).epoch()).isEqualTo(2);
+    ranges.close().join();
   }
 
   @Test

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -121,10 +122,10 @@ final class StandbysTest {
     for (String id : members) {
       live.put(id, Member.newBuilder().setId(id).setReadsHistoryFiles(true).build());
     }
-    return new ClusterView(
+    return ClusterView.of(
         ClusterConfig.newBuilder().setRangeCount(1).build(),
         live,
-        "",
+        List.of(),
         new Versioned<>(0, AssignmentTarget.newBuilder().addOwners(OWNER).build()),
         List.of(record()),
         new TreeMap<>());
@@ -232,7 +233,8 @@ final class StandbysTest {
     if (standby == null) {
       return "evicted";
     }
-    List<byte[]> cold = harness.ask(owner, engine -> engine.snapshots().write(CHUNK_BYTES));
+    List<byte[]> cold =
+        Objects.requireNonNull(harness.ask(owner, engine -> engine.snapshots().write(CHUNK_BYTES)));
     unusedRelease = owner.term().release();
     assertThat(standby.term().reserve(0)).isTrue();
     assertThat(memory.standbyBytes()).isZero();
