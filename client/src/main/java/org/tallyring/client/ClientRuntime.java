@@ -50,16 +50,7 @@ final class ClientRuntime implements AutoCloseable {
     FailureLog log = new FailureLog(loop, line -> callbacks.execute(() -> FailureLog.write(line)));
     failures = new FailureReporter(given.onFailure, log, loop);
     feed = new TopologyFeed(given.servers, channels, loop, random);
-    reader =
-        new Reader(
-            given.namespace,
-            given.servers,
-            given.deadline,
-            feed,
-            channels,
-            loop,
-            callbacks,
-            random);
+    reader = new Reader(given.namespace, given.deadline, feed, channels, loop, callbacks, random);
     catalog = new MetricCatalog(reader::lookUpNamespace, loop);
     settings =
         new RecordingSettings(

@@ -51,7 +51,6 @@ final class Reader implements AutoCloseable {
   private static final Duration MAX_DELAY = Duration.ofSeconds(1);
 
   private final String namespace;
-  private final List<String> servers;
   private final Duration deadline;
   private final TopologyFeed feed;
   private final ShardChannels channels;
@@ -64,7 +63,6 @@ final class Reader implements AutoCloseable {
 
   Reader(
       String namespace,
-      List<String> servers,
       Duration deadline,
       TopologyFeed feed,
       ShardChannels channels,
@@ -72,7 +70,6 @@ final class Reader implements AutoCloseable {
       Executor callbacks,
       RandomGenerator random) {
     this.namespace = namespace;
-    this.servers = servers;
     this.deadline = deadline;
     this.feed = feed;
     this.channels = channels;
@@ -153,7 +150,7 @@ final class Reader implements AutoCloseable {
   }
 
   private <R> ReadCall<R> toAnyServer(ReadCall.Attempt<R> attempt, Duration timeout) {
-    Set<String> known = new LinkedHashSet<>(servers);
+    Set<String> known = new LinkedHashSet<>(feed.seeds());
     ClusterTopology topology = feed.current();
     if (topology != null) {
       topology.shards().stream().map(ShardMember::getAddress).forEach(known::add);
@@ -184,7 +181,7 @@ final class Reader implements AutoCloseable {
     return start(
         request,
         call(
-            () -> key == null ? servers : shardsFor(key),
+            () -> key == null ? feed.seeds() : shardsFor(key),
             timeout,
             request.attemptLimit(),
             request.call()));
@@ -215,7 +212,7 @@ final class Reader implements AutoCloseable {
     Watch<R, A> watch =
         new Watch<>(
             subscription,
-            servers,
+            feed.seeds(),
             listener,
             channels,
             loop,
@@ -256,8 +253,9 @@ final class Reader implements AutoCloseable {
   private List<String> shardsFor(ByteString key) {
     ClusterTopology topology = feed.current();
     if (topology == null) {
-      return servers;
+      return feed.seeds();
     }
+    feed.watchShards();
     Collection<String> addresses = new LinkedHashSet<>();
     long hash = new KeyHash(namespace).hash(key.toByteArray());
     String owner =
@@ -266,7 +264,7 @@ final class Reader implements AutoCloseable {
       addresses.add(owner);
     }
     topology.shards().stream().map(ShardMember::getAddress).forEach(addresses::add);
-    addresses.addAll(servers);
+    addresses.addAll(feed.seeds());
     return List.copyOf(addresses);
   }
 

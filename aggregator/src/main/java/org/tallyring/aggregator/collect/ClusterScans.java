@@ -63,7 +63,7 @@ public final class ClusterScans {
     this.cluster = cluster;
     this.calls = calls;
     this.loop = loop;
-    this.movingRangeRetries = new MovingRangeRetries(loop::schedule);
+    this.movingRangeRetries = new MovingRangeRetries(loop::schedule, loop::nanoTime);
   }
 
   /**
@@ -186,6 +186,10 @@ public final class ClusterScans {
       if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NO_SESSION) {
         disconnected.add(failure);
       }
+      if (!cluster.topology().isLive(shard.getKey())) {
+        // Its ranges are moving to other shards, where the next rounds look for them.
+        return ScanResponse.getDefaultInstance();
+      }
       allResponded = false;
       logger.warn(
           "{} at {} did not respond to a query, so its ranges are missing from the result: {}",
@@ -205,7 +209,11 @@ public final class ClusterScans {
                 }
                 CompletableFuture<Void> later = new CompletableFuture<>();
                 loop.schedule(() -> later.complete(null), RETRY_DELAY);
-                return later.thenCompose(due -> call(address, sent));
+                return later.thenCompose(
+                    due ->
+                        cluster.topology().addresses().containsValue(address)
+                            ? call(address, sent)
+                            : CompletableFuture.failedFuture(failure));
               });
     }
 

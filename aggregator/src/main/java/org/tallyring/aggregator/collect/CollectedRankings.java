@@ -68,7 +68,7 @@ public final class CollectedRankings {
   }
 
   synchronized void observe(TopologySnapshot newer) {
-    if (!newer.epochs().equals(topology.epochs())
+    if (!newer.topology().getRangesList().equals(topology.topology().getRangesList())
         || !newer.addresses().keySet().equals(topology.addresses().keySet())) {
       ownershipChanges++;
     }

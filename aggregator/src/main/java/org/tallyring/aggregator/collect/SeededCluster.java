@@ -35,6 +35,7 @@ public final class SeededCluster implements Cluster, AutoCloseable {
           listeners.forEach(listener -> listener.accept(snapshot));
         });
     feed.start();
+    feed.watchShards();
   }
 
   @Override

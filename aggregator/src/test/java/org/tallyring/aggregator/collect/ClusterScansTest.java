@@ -115,6 +115,25 @@ final class ClusterScansTest {
   }
 
   @Test
+  void readsTheRangesOfAPausedShardAtTheirNewOwner() {
+    shards.pausedShard = "shard-2";
+    CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
+
+    cluster.drop("shard-2");
+    loop.turn(Duration.ofMillis(500));
+    for (int range = 0; range < RANGES; range++) {
+      if (!shards.topology().getRanges(range).getOwner().equals("shard-1")) {
+        shards.move(range, "shard-1");
+      }
+    }
+    cluster.publish();
+    loop.turn(Duration.ofMillis(100));
+
+    assertThat(result).isCompleted();
+    assertThat(result.join().response().getGroups(0).getRowsList()).hasSize(KEYS);
+  }
+
+  @Test
   void discardsTheResponseOfAReplacedOwner() {
     shards.move(0, "shard-2");
     cluster.publish();

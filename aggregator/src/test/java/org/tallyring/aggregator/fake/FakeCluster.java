@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.TopologySnapshot;
@@ -53,6 +54,14 @@ public final class FakeCluster implements Cluster, AutoCloseable {
     if (server != null) {
       server.shutdownNow();
     }
+  }
+
+  /** Removes a running shard from the topology and fails its calls, as the topology feed does. */
+  public void drop(String shardId) {
+    String address = snapshot.addresses().get(shardId);
+    shards.leave(shardId);
+    publish();
+    Objects.requireNonNull(channels.remove(address)).shutdownNow();
   }
 
   /** Publishes the current topology to the listeners. */

@@ -131,6 +131,9 @@ public final class FakeShards {
   /** Whether scans get no response. */
   public volatile boolean holdsScans;
 
+  /** The shard that never responds to a scan. */
+  public volatile String pausedShard = "";
+
   /** Range 0 is missing from scans that end at this time or before. */
   public volatile long firstRangeMissingUntilMillis = Long.MIN_VALUE;
 
@@ -373,7 +376,7 @@ public final class FakeShards {
 
     @Override
     public void scan(ScanRequest request, StreamObserver<ScanResponse> call) {
-      if (holdsScans) {
+      if (holdsScans || shardId.equals(pausedShard)) {
         ((ServerCallStreamObserver<ScanResponse>) call)
             .setOnCancelHandler(scansCancelled::incrementAndGet);
         return;

@@ -144,6 +144,21 @@ public final class ShardChannels implements AutoCloseable {
     }
   }
 
+  /**
+   * Closes the connection to an address, and fails its calls with UNAVAILABLE. A later {@link
+   * #channel} call opens a new channel.
+   */
+  public void abort(String address) {
+    ManagedChannel channel;
+    synchronized (this) {
+      channel = channels.remove(address);
+    }
+    // Outside the lock, because the callbacks of the calls may run on this thread.
+    if (channel != null) {
+      channel.shutdownNow();
+    }
+  }
+
   /** The server's error message, or that of the transport failure. */
   public static String textOf(Throwable failure) {
     Status status = Status.fromThrowable(failure);

@@ -56,8 +56,8 @@ final class Lane {
   private LaneState state = LaneState.FLOWING;
   private @Nullable ShardStream stream;
 
-  /** The range's ownership when the current wait began. A change ends the wait. */
-  private @Nullable RangeOwnership ownershipAtWait;
+  /** The range's ownership in the last topology. A change ends a wait. */
+  private @Nullable RangeOwnership ownership;
 
   /** Whether only the first batch is sent, to test whether the range accepts writes. */
   private boolean probing;
@@ -327,8 +327,6 @@ final class Lane {
     blocked = false;
     state = state.become(LaneState.WAITING);
     probing = true;
-    ClusterTopology cluster = topology.get();
-    ownershipAtWait = cluster == null ? null : cluster.range(rangeId);
     retries.schedule(
         requestedDelay,
         () -> {
@@ -349,9 +347,14 @@ final class Lane {
   }
 
   void topologyChanged(ClusterTopology cluster) {
+    boolean changed = !cluster.range(rangeId).equals(ownership);
+    ownership = cluster.range(rangeId);
+    if (changed) {
+      // Also while a probe is in flight, whose rejection would otherwise start a long wait.
+      retries.resetBackoff();
+    }
     if (state == LaneState.WAITING) {
-      if (!cluster.range(rangeId).equals(ownershipAtWait)) {
-        retries.resetBackoff();
+      if (changed) {
         reroute();
       }
       return;

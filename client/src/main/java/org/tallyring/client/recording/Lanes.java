@@ -54,7 +54,7 @@ final class Lanes implements ShardStream.Listener {
     this.loop = loop;
     this.budget = budget;
     this.results = results;
-    streams = new ShardStreams(channels, loop, this);
+    streams = new ShardStreams(feed, channels, loop, this);
     hash = ThreadLocal.withInitial(() -> new KeyHash(settings.namespace()));
     for (int range = 0; range < ranges.rangeCount(); range++) {
       lanes.add(new Lane(range, settings, loop, streams, results, feed::current, counts, random));

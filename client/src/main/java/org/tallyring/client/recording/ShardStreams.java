@@ -11,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.client.topology.TopologyFeed;
 import org.tallyring.proto.recording.EncodedStream;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
@@ -25,6 +26,7 @@ final class ShardStreams implements ShardStream.Listener {
    */
   private static final int READY_BELOW_BYTES = 256 << 10;
 
+  private final TopologyFeed feed;
   private final ShardChannels channels;
   private final EventLoop loop;
   private final ShardStream.Listener lanes;
@@ -38,7 +40,9 @@ final class ShardStreams implements ShardStream.Listener {
   /**
    * @param lanes receives the events of all streams
    */
-  ShardStreams(ShardChannels channels, EventLoop loop, ShardStream.Listener lanes) {
+  ShardStreams(
+      TopologyFeed feed, ShardChannels channels, EventLoop loop, ShardStream.Listener lanes) {
+    this.feed = feed;
     this.channels = channels;
     this.loop = loop;
     this.lanes = lanes;
@@ -53,6 +57,7 @@ final class ShardStreams implements ShardStream.Listener {
     if (open != null) {
       return open;
     }
+    feed.watchShards();
     ShardStream stream = new ShardStream(address, loop, this);
     streams.put(address, stream);
     try {

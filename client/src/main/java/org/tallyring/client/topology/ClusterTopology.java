@@ -1,9 +1,11 @@
 package org.tallyring.client.topology;
 
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
@@ -103,10 +105,57 @@ public final class ClusterTopology {
     return message.getReadsCompactBatches();
   }
 
+  /** The addresses of the live shards. */
+  Collection<String> addresses() {
+    return addresses.values();
+  }
+
+  /** Whether its shard is disconnected from ZooKeeper, so that it is only the last known state. */
+  boolean isOutOfTouch() {
+    return message.getOutOfTouch();
+  }
+
+  /** Whether any range has a lower epoch than in another snapshot of the same ring. */
+  boolean isBehind(ClusterTopology other) {
+    return message.getRangesList().stream()
+        .anyMatch(range -> range.getEpoch() < other.range(range.getRangeId()).getEpoch());
+  }
+
   /**
-   * Whether both snapshots have the same cluster and ranges, so that keys map to the same ranges.
+   * The addresses of the shards that have dropped out since an earlier snapshot. Omits those that
+   * left after a drain, because they still complete their calls.
    */
-  boolean isSameRing(ClusterTopology other) {
-    return cluster().equals(other.cluster()) && rangeTable.equals(other.rangeTable);
+  List<String> failedSince(ClusterTopology earlier) {
+    return earlier.shards().stream()
+        .filter(shard -> !addresses.containsValue(shard.getAddress()))
+        .filter(shard -> shard.getState() != MemberState.MEMBER_STATE_DRAINING || ownsRanges(shard))
+        .map(ShardMember::getAddress)
+        .toList();
+  }
+
+  private boolean ownsRanges(ShardMember shard) {
+    return message.getRangesList().stream()
+        .anyMatch(range -> range.getOwner().equals(shard.getId()));
+  }
+
+  /**
+   * Checks that both snapshots have the same cluster and ranges, so that keys map to the same
+   * ranges.
+   *
+   * @throws IllegalArgumentException if they differ
+   */
+  void requireSameRing(ClusterTopology known) {
+    if (!cluster().equals(known.cluster()) || !rangeTable.equals(known.rangeTable)) {
+      throw new IllegalArgumentException(
+          "cluster: "
+              + cluster()
+              + " of "
+              + rangeTable.rangeCount()
+              + " ranges (expected: "
+              + known.cluster()
+              + " of "
+              + known.rangeTable.rangeCount()
+              + ")");
+    }
   }
 }

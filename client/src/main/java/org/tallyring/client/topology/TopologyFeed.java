@@ -1,14 +1,16 @@
 package org.tallyring.client.topology;
 
-import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -17,21 +19,22 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.v1.ShardMember;
-import org.tallyring.proto.v1.TopologyServiceGrpc;
-import org.tallyring.proto.v1.WatchTopologyRequest;
-import org.tallyring.proto.v1.WatchTopologyResponse;
+import org.tallyring.proto.v1.Topology;
 
 /**
- * Subscribes to the cluster's topology on any available server.
+ * Subscribes to the cluster's topology, and fails the calls to shards that drop out of it.
  *
- * <p>Each message is a complete snapshot, so the latest one is current, and a broken subscription
- * is replaced with one to another server. The candidates are the seeds and then the shards of the
- * last snapshot, in round-robin order. After a restart of the whole cluster only the seeds may
- * still be valid, while in a long-running cluster the seeds may be gone.
+ * <p><b>Subscriptions.</b> The main subscription goes to any available server. Its candidates are
+ * the seeds and then the shards of the last snapshot, in round-robin order. After a restart of the
+ * whole cluster only the seeds may still be valid, while in a long-running cluster the seeds may be
+ * gone. A paused or partitioned server keeps its streams open but sends nothing, so {@link
+ * #watchShards()} adds backup subscriptions until two shards are watched.
  *
- * <p>A partitioned server keeps its subscriptions open but sends no updates. The stream cannot
- * reveal that, so callers that find the topology stale call {@link #resubscribe()}.
+ * <p><b>Ordering.</b> Each message is a complete snapshot, but has no version. Range epochs only
+ * grow, so a snapshot with a lower epoch is ignored. Between equal epochs, the feed follows one
+ * subscription, the source, so that a lagging server cannot undo a change. Another subscription
+ * becomes the source if it is the first to report a higher epoch or a shard's departure, or if the
+ * source ends or loses its connection to ZooKeeper.
  *
  * <p>Thread-safe. All events are handled on the loop; listeners are called there and must not
  * block.
@@ -43,8 +46,13 @@ public final class TopologyFeed implements AutoCloseable {
   private static final Duration FIRST_DELAY = Duration.ofMillis(50);
   private static final Duration MAX_DELAY = Duration.ofSeconds(1);
 
-  /** The timeout for the first snapshot of a subscription. */
-  private static final Duration FIRST_SNAPSHOT_TIMEOUT = Duration.ofSeconds(5);
+  /** Long, because a client may be able to reach only the aggregators. */
+  private static final Duration MAX_BACKUP_DELAY = Duration.ofSeconds(30);
+
+  private static final int WATCHED_SHARDS = 2;
+
+  /** If all servers report lower epochs for this long, the cluster has been recreated. */
+  private static final Duration RECREATED_AFTER = Duration.ofSeconds(2);
 
   /**
    * How long all servers may be unreachable before a warning is logged. They may still be starting.
@@ -58,6 +66,8 @@ public final class TopologyFeed implements AutoCloseable {
   private final ShardChannels channels;
   private final EventLoop loop;
   private final Backoff backoff;
+  private final Backoff backupBackoff;
+  private final Subscription.Listener events = new Events();
   private final CompletableFuture<ClusterTopology> first = new CompletableFuture<>();
   private final List<Consumer<ClusterTopology>> listeners = new CopyOnWriteArrayList<>();
 
@@ -66,9 +76,21 @@ public final class TopologyFeed implements AutoCloseable {
   /** The address and error of the last failed subscription; null if none has failed. */
   private volatile @Nullable String trouble;
 
+  /** The seeds that were shards, and have dropped out of the topology. */
+  private final Set<String> departedSeeds = ConcurrentHashMap.newKeySet();
+
+  private final AtomicBoolean watchingShards = new AtomicBoolean();
+
   // The rest is confined to the loop.
+  private final List<Subscription> subscriptions = new ArrayList<>();
   private int nextCandidate;
-  private @Nullable Subscription subscription;
+  private int nextBackup;
+  private @Nullable Subscription main;
+
+  /** The open subscription that delivered the current snapshot. */
+  private @Nullable Subscription source;
+
+  private boolean backupDelayed;
 
   /** Numbers the waits, so that a stale timer is ignored. */
   private int waits;
@@ -76,7 +98,7 @@ public final class TopologyFeed implements AutoCloseable {
   private boolean waiting;
   private boolean reachable = true;
 
-  /** When the last stream that delivered a snapshot ended, or the feed was created. */
+  /** When the last source ended, or the feed was created. */
   private long disconnectedSince;
 
   private boolean closed;
@@ -96,13 +118,34 @@ public final class TopologyFeed implements AutoCloseable {
     this.channels = channels;
     this.loop = loop;
     backoff = new Backoff(FIRST_DELAY, MAX_DELAY, random);
+    backupBackoff = new Backoff(FIRST_DELAY, MAX_BACKUP_DELAY, random);
     nextCandidate = random.nextInt(seeds.size());
+    nextBackup = random.nextInt();
     disconnectedSince = loop.nanoTime();
   }
 
   /** Starts the subscription. Call it once. */
   public void start() {
     loop.execute(this::subscribe);
+  }
+
+  /**
+   * Watches two shards from now on. Callers that send requests to shards call this, so that a
+   * client that uses only aggregators does not connect to any shard.
+   */
+  public void watchShards() {
+    if (!watchingShards.get() && watchingShards.compareAndSet(false, true)) {
+      loop.execute(this::addBackups);
+    }
+  }
+
+  /** The seeds, with those that have dropped out of the topology last. */
+  public List<String> seeds() {
+    if (departedSeeds.isEmpty()) {
+      return seeds;
+    }
+    Set<String> departed = Set.copyOf(departedSeeds);
+    return seeds.stream().sorted(Comparator.comparing(departed::contains)).toList();
   }
 
   /** The latest snapshot; null before the first. */
@@ -145,7 +188,7 @@ public final class TopologyFeed implements AutoCloseable {
   public void resubscribe() {
     loop.execute(
         () -> {
-          Subscription active = subscription;
+          Subscription active = main;
           if (active != null
               && loop.nanoTime() - active.startedAt >= MIN_SUBSCRIPTION_AGE.toNanos()) {
             active.abandon("the topology appears to be stale");
@@ -166,16 +209,13 @@ public final class TopologyFeed implements AutoCloseable {
         });
   }
 
-  /** Ends the subscription. The channels and the loop stay open. */
+  /** Ends the subscriptions. The channels and the loop stay open. */
   @Override
   public void close() {
     loop.execute(
         () -> {
           closed = true;
-          Subscription active = subscription;
-          if (active != null) {
-            active.abandon("the client is closing");
-          }
+          List.copyOf(subscriptions).forEach(open -> open.abandon("the client is closing"));
         });
   }
 
@@ -184,158 +224,206 @@ public final class TopologyFeed implements AutoCloseable {
     if (closed) {
       return;
     }
-    List<String> candidates = candidates();
-    String address = candidates.get(Math.floorMod(nextCandidate++, candidates.size()));
-    Subscription next = new Subscription(address, loop.nanoTime());
-    subscription = next;
-    try {
-      TopologyServiceGrpc.newStub(channels.channel(address))
-          .watchTopology(WatchTopologyRequest.getDefaultInstance(), next);
-    } catch (IllegalArgumentException | IllegalStateException failure) {
-      next.end(failure);
-      return;
-    }
-    loop.schedule(next::abandonIfNoSnapshot, FIRST_SNAPSHOT_TIMEOUT);
+    List<String> candidates = List.copyOf(seedsAndShards());
+    main = open(candidates.get(Math.floorMod(nextCandidate++, candidates.size())));
   }
 
-  private List<String> candidates() {
+  private Subscription open(String address) {
+    Subscription subscription = new Subscription(address, loop, events);
+    subscriptions.add(subscription);
+    subscription.start(channels);
+    return subscription;
+  }
+
+  private Set<String> seedsAndShards() {
     Set<String> addresses = new LinkedHashSet<>(seeds);
     ClusterTopology known = current;
     if (known != null) {
-      known.shards().stream().map(ShardMember::getAddress).forEach(addresses::add);
+      addresses.addAll(known.addresses());
     }
-    return new ArrayList<>(addresses);
+    return addresses;
   }
 
-  private void accept(ClusterTopology topology) {
+  /** Only the addresses in the topology count, because a seed may be an alias of any shard. */
+  private void addBackups() {
     ClusterTopology known = current;
-    if (known != null && !known.isSameRing(topology)) {
-      throw new IllegalArgumentException(
-          "cluster: "
-              + topology.cluster()
-              + " of "
-              + topology.rangeTable().rangeCount()
-              + " ranges (expected: "
-              + known.cluster()
-              + " of "
-              + known.rangeTable().rangeCount()
-              + ")");
+    if (closed
+        || backupDelayed
+        || !watchingShards.get()
+        || known == null
+        || known.message().getOneProcess()) {
+      return;
     }
-    current = topology;
-    Set<String> addresses = new LinkedHashSet<>(seeds);
-    topology.shards().stream().map(ShardMember::getAddress).forEach(addresses::add);
-    channels.retainOnly(addresses);
-    first.complete(topology);
-    listeners.forEach(listener -> listener.accept(topology));
+    List<String> unwatched = new ArrayList<>(known.addresses());
+    subscriptions.forEach(subscription -> unwatched.remove(subscription.address));
+    while (!unwatched.isEmpty() && known.addresses().size() - unwatched.size() < WATCHED_SHARDS) {
+      open(unwatched.remove(Math.floorMod(nextBackup++, unwatched.size())));
+    }
   }
 
   /**
-   * One stream from one server. Its callbacks may arrive on any thread and are passed to the loop.
+   * Accepts a subscription's latest snapshot if it supersedes the current one.
+   *
+   * @param reportsDeparture whether it has just dropped a shard that the current one lists
    */
-  private final class Subscription
-      implements ClientResponseObserver<WatchTopologyRequest, WatchTopologyResponse> {
-
-    private final String address;
-    private final long startedAt;
-    private volatile @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
-    private boolean receivedSnapshot;
-    private boolean ended;
-
-    Subscription(String address, long startedAt) {
-      this.address = address;
-      this.startedAt = startedAt;
+  private void offer(Subscription from, boolean reportsDeparture) {
+    ClusterTopology offered = from.latest;
+    ClusterTopology known = current;
+    if (offered == null || (known != null && offered.isBehind(known))) {
+      return;
     }
-
-    @Override
-    public void beforeStart(ClientCallStreamObserver<WatchTopologyRequest> call) {
-      this.call = call;
+    if (known == null
+        || source == null
+        || source == from
+        || known.isBehind(offered)
+        || (!offered.isOutOfTouch() && (reportsDeparture || known.isOutOfTouch()))) {
+      accept(from, offered);
     }
+  }
 
-    @Override
-    public void onNext(WatchTopologyResponse message) {
-      loop.execute(() -> onSnapshot(message));
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      loop.execute(() -> end(failure));
-    }
-
-    @Override
-    public void onCompleted() {
-      loop.execute(() -> end(null));
-    }
-
-    private void onSnapshot(WatchTopologyResponse message) {
-      if (ended) {
-        return;
-      }
-      try {
-        accept(ClusterTopology.of(message.getTopology()));
-      } catch (IllegalArgumentException unusable) {
-        logger.error(
-            "The topology from {} is incompatible: {}. Upgrade this client"
-                + " or correct its list of servers.",
-            address,
-            unusable.getMessage());
-        abandon("the topology is incompatible");
-        return;
-      }
-      if (!reachable) {
-        logger.info("Topology updates have resumed, from {}.", address);
-      }
-      receivedSnapshot = true;
-      reachable = true;
-      backoff.reset();
-    }
-
-    private void abandonIfNoSnapshot() {
-      if (!ended && !receivedSnapshot) {
-        abandon("no topology within " + FIRST_SNAPSHOT_TIMEOUT.toSeconds() + " s");
+  private void offerOthers() {
+    for (Subscription subscription : subscriptions) {
+      if (subscription != source) {
+        offer(subscription, false);
       }
     }
+  }
 
-    private void abandon(String reason) {
-      ClientCallStreamObserver<WatchTopologyRequest> open = call;
-      if (open != null) {
-        open.cancel(reason, null);
-      }
-      end(null);
+  /** Accepts lower epochs if no server has the current ones any more. */
+  private void acceptIfRecreated(Subscription from) {
+    ClusterTopology offered = from.latest;
+    ClusterTopology known = current;
+    if (offered != null
+        && known != null
+        && !offered.isOutOfTouch()
+        && subscriptions.contains(from)
+        && subscriptions.stream()
+            .allMatch(any -> any.latest == null || any.latest.isBehind(known))) {
+      accept(from, offered);
     }
+  }
 
-    private void end(@Nullable Throwable failure) {
-      if (ended) {
-        return;
+  private void accept(Subscription from, ClusterTopology topology) {
+    ClusterTopology previous = current;
+    if (source == null
+        || previous == null
+        || !previous.addresses().containsAll(topology.addresses())) {
+      // A shard that was unreachable may be back.
+      backupDelayed = false;
+    }
+    current = topology;
+    source = from;
+    departedSeeds.removeAll(topology.addresses());
+    first.complete(topology);
+    // Before the calls fail, so that their retries use the new topology.
+    listeners.forEach(listener -> listener.accept(topology));
+    if (previous != null) {
+      for (String address : topology.failedSince(previous)) {
+        // A shard that reports its own departure is responsive, and may be the only known server.
+        if (!address.equals(from.address)) {
+          if (seeds.contains(address)) {
+            departedSeeds.add(address);
+          }
+          channels.abort(address);
+        }
       }
-      ended = true;
-      if (closed) {
-        return;
-      }
-      if (!receivedSnapshot) {
-        trouble =
-            address + ": " + (failure == null ? "no response" : ShardChannels.textOf(failure));
-      }
-      if (receivedSnapshot) {
-        disconnectedSince = loop.nanoTime();
-      } else if (reachable
+    }
+    channels.retainOnly(seedsAndShards());
+  }
+
+  private void replaceMain(Subscription ended, @Nullable Throwable failure) {
+    if (ended.latest == null) {
+      trouble =
+          ended.address + ": " + (failure == null ? "no response" : ShardChannels.textOf(failure));
+      if (reachable
           && failure != null
+          && source == null
           && loop.nanoTime() - disconnectedSince >= WARN_AFTER.toNanos()) {
         reachable = false;
         logger.warn(
             "No topology from {}: {}. Trying other servers until one responds; check that the"
                 + " cluster is up and that the list of servers is correct.",
-            address,
+            ended.address,
             ShardChannels.textOf(failure));
       }
-      waiting = true;
-      int wait = ++waits;
+    }
+    waiting = true;
+    int wait = ++waits;
+    loop.schedule(
+        () -> {
+          if (waiting && wait == waits) {
+            subscribe();
+          }
+        },
+        backoff.next());
+  }
+
+  private void replaceBackup() {
+    if (!backupDelayed) {
+      backupDelayed = true;
       loop.schedule(
           () -> {
-            if (waiting && wait == waits) {
-              subscribe();
-            }
+            backupDelayed = false;
+            addBackups();
           },
-          backoff.next());
+          backupBackoff.next());
+    }
+  }
+
+  private final class Events implements Subscription.Listener {
+
+    @Override
+    public void received(Subscription from, Topology message) {
+      ClusterTopology known = current;
+      ClusterTopology topology;
+      try {
+        topology = ClusterTopology.of(message);
+        if (known != null) {
+          topology.requireSameRing(known);
+        }
+      } catch (IllegalArgumentException unusable) {
+        logger.error(
+            "The topology from {} is incompatible: {}. Upgrade this client"
+                + " or correct its list of servers.",
+            from.address,
+            unusable.getMessage());
+        from.abandon("the topology is incompatible");
+        return;
+      }
+      if (!reachable) {
+        logger.info("Topology updates have resumed, from {}.", from.address);
+      }
+      reachable = true;
+      ClusterTopology previous = from.latest;
+      from.latest = topology;
+      (from == main ? backoff : backupBackoff).reset();
+      if (known != null && topology.isBehind(known)) {
+        loop.schedule(() -> acceptIfRecreated(from), RECREATED_AFTER);
+      }
+      offer(
+          from,
+          known != null
+              && previous != null
+              && !Collections.disjoint(topology.failedSince(previous), known.addresses()));
+      offerOthers();
+      addBackups();
+    }
+
+    @Override
+    public void ended(Subscription subscription, @Nullable Throwable failure) {
+      subscriptions.remove(subscription);
+      if (closed) {
+        return;
+      }
+      if (subscription == source) {
+        source = null;
+        disconnectedSince = loop.nanoTime();
+        offerOthers();
+      }
+      if (subscription == main) {
+        replaceMain(subscription, failure);
+      }
+      replaceBackup();
     }
   }
 }

@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +70,8 @@ public final class FakeCluster implements AutoCloseable {
   private final long[] epochs;
   private final boolean[] serving;
   private final @Nullable Server[] servers;
+  private final Set<Integer> paused = new HashSet<>();
+  private final Set<Integer> dropped = new HashSet<>();
   private final List<Server> extraServers = new ArrayList<>();
   private final List<Set<ServerCallStreamObserver<WatchTopologyResponse>>> watchers =
       new ArrayList<>();
@@ -149,6 +152,26 @@ public final class FakeCluster implements AutoCloseable {
     publish();
   }
 
+  /** Makes a shard ignore batches and reads, and send no topology. Its connections stay open. */
+  public synchronized void pause(int shard) {
+    paused.add(shard);
+  }
+
+  /** Removes a shard from the topology, without stopping it, and publishes the topology. */
+  public synchronized void drop(int shard) {
+    dropped.add(shard);
+    publish();
+  }
+
+  synchronized boolean isPaused(int shard) {
+    return paused.contains(shard);
+  }
+
+  /** The number of topology subscriptions at a shard. */
+  public synchronized int watchers(int shard) {
+    return watchers.get(shard).size();
+  }
+
   /** Creates in-process channels to these shards. */
   public ShardChannels channels() {
     return new ShardChannels(InProcessChannelBuilder::forName);
@@ -194,9 +217,18 @@ public final class FakeCluster implements AutoCloseable {
 
   /** Sends the current topology to the watchers of all shards. */
   public synchronized void publish() {
-    WatchTopologyResponse topology =
-        WatchTopologyResponse.newBuilder().setTopology(message()).build();
-    watchers.forEach(set -> List.copyOf(set).forEach(watcher -> watcher.onNext(topology)));
+    for (int shard = 0; shard < servers.length; shard++) {
+      if (!isPaused(shard)) {
+        publish(shard, message());
+      }
+    }
+  }
+
+  /** Sends any topology to the watchers of one shard. */
+  public synchronized void publish(int shard, Topology topology) {
+    WatchTopologyResponse response =
+        WatchTopologyResponse.newBuilder().setTopology(topology).build();
+    List.copyOf(watchers.get(shard)).forEach(watcher -> watcher.onNext(response));
   }
 
   /** Sets the function that chooses the fault for each batch. */
@@ -294,7 +326,7 @@ public final class FakeCluster implements AutoCloseable {
             .setOneProcess(oneProcess)
             .setReadsCompactBatches(readsCompactBatches);
     for (int shard = 0; shard < servers.length; shard++) {
-      if (servers[shard] != null) {
+      if (servers[shard] != null && !dropped.contains(shard)) {
         topology.addShards(
             ShardMember.newBuilder().setId(id(shard)).setAddress(address(shard)).setWeight(1));
       }
@@ -360,7 +392,9 @@ public final class FakeCluster implements AutoCloseable {
           });
       synchronized (FakeCluster.this) {
         watchers.get(shard).add(watcher);
-        watcher.onNext(WatchTopologyResponse.newBuilder().setTopology(message()).build());
+        if (!isPaused(shard)) {
+          watcher.onNext(WatchTopologyResponse.newBuilder().setTopology(message()).build());
+        }
       }
     }
   }

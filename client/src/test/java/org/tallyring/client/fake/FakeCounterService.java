@@ -55,6 +55,9 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
 
       @Override
       public void onNext(RecordStreamRequest request) {
+        if (cluster.isPaused(shard)) {
+          return;
+        }
         // The batches of a stream are processed in order, regardless of their delays.
         earliest = Math.max(earliest, cluster.loop.nanoTime() + cluster.delays.get().toNanos());
         cluster.loop.schedule(

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -422,9 +423,16 @@ final class RecorderTest {
     assertThat(harness.recorder.totals()).isEqualTo(new RecordTotals(1, 1, 0, 0));
   }
 
+  /** Records first, because the subscription that this opens would reveal the move. */
+  private void moveSilently() {
+    var unused = harness.record("first", 1);
+    harness.advance(Duration.ofMillis(3));
+    harness.cluster.moveSilently(0, 1);
+  }
+
   @Test
   void followsAnOwnerHintImmediately() {
-    harness.cluster.moveSilently(0, 1);
+    moveSilently();
     CompletableFuture<RecordResult> result = harness.record("a", 1);
     harness.advance(Duration.ofMillis(3));
 
@@ -434,7 +442,7 @@ final class RecorderTest {
   @Test
   void withoutAHintATopologyUpdateEndsTheBackoff() {
     harness.cluster.hints(false);
-    harness.cluster.moveSilently(0, 1);
+    moveSilently();
     CompletableFuture<RecordResult> result = harness.record("a", 1);
     harness.advance(Duration.ofMillis(3));
     assertThat(result).isNotDone();
@@ -457,6 +465,44 @@ final class RecorderTest {
 
     assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
     assertThat(harness.cluster.rows()).hasSize(1);
+  }
+
+  @Test
+  void leavesAPausedOwnerThatWasTheSourceOfTheTopology() {
+    harness.cluster.pause(0);
+    CompletableFuture<RecordResult> result = harness.record("a", 1);
+    harness.advance(Duration.ofMillis(700));
+
+    harness.cluster.drop(0);
+    harness.cluster.move(0, 1);
+    harness.loop.run();
+
+    assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
+    assertThat(harness.cluster.rows()).hasSize(1);
+    assertThat(harness.cluster.streams(0)).isZero();
+  }
+
+  @Test
+  void anOwnershipChangeDuringAProbeResetsTheBackoff() {
+    harness.cluster.faults(request -> Fault.IN_DOUBT_LOST);
+    CompletableFuture<RecordResult> result = harness.record("a", 1);
+    harness.advance(Duration.ofMillis(1_500));
+    AtomicBoolean announced = new AtomicBoolean();
+    harness.cluster.faults(
+        request -> {
+          if (announced.getAndSet(true)) {
+            return Fault.NONE;
+          }
+          harness.cluster.move(0, 0);
+          return Fault.IN_DOUBT_LOST;
+        });
+    while (!announced.get()) {
+      harness.advance(Duration.ofMillis(10));
+    }
+
+    harness.advance(Duration.ofMillis(20));
+
+    assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
   }
 
   @Test

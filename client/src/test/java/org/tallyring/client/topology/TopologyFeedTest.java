@@ -2,16 +2,26 @@ package org.tallyring.client.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.loop.ManualLoop;
+import org.tallyring.proto.v1.MemberState;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.proto.v1.WatchTopologyRequest;
+import org.tallyring.proto.v1.WatchTopologyResponse;
 
 final class TopologyFeedTest {
 
@@ -102,6 +112,149 @@ final class TopologyFeedTest {
     feed.resubscribe();
     loop.advance(Duration.ofSeconds(1));
     assertThat(snapshots).hasSize(before + 1);
+  }
+
+  @Test
+  void watchesASecondShardOnlyOnRequest() {
+    loop.advance(Duration.ofMinutes(1));
+    assertThat(cluster.watchers(1) + cluster.watchers(2)).isZero();
+
+    watchShards();
+    loop.advance(Duration.ofMinutes(1));
+
+    assertThat(cluster.watchers(1) + cluster.watchers(2)).isEqualTo(1);
+    assertThat(snapshots).hasSize(1);
+  }
+
+  @Test
+  void failsTheCallsToAPausedSourceWhenItDropsOut() {
+    watchShards();
+    cluster.pause(0);
+    CompletableFuture<Status.Code> call = callTo(0);
+
+    cluster.drop(0);
+    loop.advance(Duration.ofMillis(100));
+
+    assertThat(latest()).isEqualTo(cluster.message());
+    assertThat(call).isCompletedWithValue(Status.Code.UNAVAILABLE);
+    assertThat(List.of(cluster.watchers(1), cluster.watchers(2))).doesNotContain(0);
+  }
+
+  @Test
+  void aDrainedShardCompletesItsCalls() {
+    CompletableFuture<Status.Code> call = callTo(2);
+    cluster.moveSilently(2, 1);
+    Topology.Builder draining = cluster.message().toBuilder();
+    draining.getShardsBuilder(2).setState(MemberState.MEMBER_STATE_DRAINING);
+    cluster.publish(0, draining.build());
+
+    cluster.drop(2);
+    loop.run();
+
+    assertThat(latest().getShardsCount()).isEqualTo(2);
+    assertThat(call).isNotDone();
+  }
+
+  @Test
+  void triesADepartedSeedLast() {
+    List<String> seeds = List.of(cluster.address(0), cluster.address(1));
+    try (TopologyFeed other = new TopologyFeed(seeds, channels, loop, new Random(1))) {
+      other.start();
+      other.watchShards();
+      loop.run();
+
+      cluster.pause(0);
+      cluster.drop(0);
+      loop.run();
+
+      assertThat(other.seeds()).containsExactly(cluster.address(1), cluster.address(0));
+    }
+  }
+
+  @Test
+  void aLaggingServerDoesNotUndoAChange() {
+    watchShards();
+    Topology old = cluster.message();
+    cluster.serve(2, false);
+    cluster.moveSilently(2, 1);
+    Topology recovering = cluster.message();
+    cluster.serve(2, true);
+    publishAtBackup(cluster.message());
+
+    cluster.publish(0, old);
+    loop.advance(Duration.ofSeconds(10));
+    cluster.publish(0, recovering);
+    loop.run();
+
+    assertThat(snapshots)
+        .extracting(ClusterTopology::message)
+        .containsExactly(old, cluster.message());
+  }
+
+  @Test
+  void acceptsTheLowerEpochsOfARecreatedCluster() {
+    Topology recreated = cluster.message();
+    cluster.move(2, 1);
+    cluster.publish(0, recreated);
+    loop.advance(Duration.ofSeconds(1));
+    assertThat(latest()).isEqualTo(cluster.message());
+
+    loop.advance(Duration.ofSeconds(1));
+
+    assertThat(latest()).isEqualTo(recreated);
+  }
+
+  @Test
+  void reportsAZooKeeperOutageOnlyWhileEveryWatchedShardDoes() {
+    watchShards();
+    Topology connected = cluster.message();
+    Topology disconnected = connected.toBuilder().setOutOfTouch(true).build();
+    cluster.publish(0, disconnected);
+    loop.run();
+    assertThat(latest()).isEqualTo(connected);
+
+    publishAtBackup(disconnected);
+    int before = snapshots.size();
+    loop.advance(Duration.ofMinutes(1));
+    assertThat(latest()).isEqualTo(disconnected);
+    assertThat(snapshots).hasSize(before);
+
+    cluster.publish(0, connected);
+    loop.run();
+    assertThat(latest()).isEqualTo(connected);
+  }
+
+  private void watchShards() {
+    feed.watchShards();
+    loop.run();
+  }
+
+  private void publishAtBackup(Topology topology) {
+    cluster.publish(1, topology);
+    cluster.publish(2, topology);
+    loop.run();
+  }
+
+  private Topology latest() {
+    return snapshots.get(snapshots.size() - 1).message();
+  }
+
+  /** Starts a call that stays open, and returns a future of its final status. */
+  private CompletableFuture<Status.Code> callTo(int shard) {
+    CompletableFuture<Status.Code> ended = new CompletableFuture<>();
+    ClientCall<WatchTopologyRequest, WatchTopologyResponse> call =
+        channels
+            .channel(cluster.address(shard))
+            .newCall(TopologyServiceGrpc.getWatchTopologyMethod(), CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ended.complete(status.getCode());
+          }
+        },
+        new Metadata());
+    return ended;
   }
 
   @Test

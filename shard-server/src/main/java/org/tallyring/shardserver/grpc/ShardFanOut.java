@@ -169,7 +169,7 @@ final class ShardFanOut {
     private final Read<Q, R> read;
     private volatile Result<R> result = new Result<>(Stream.empty());
 
-    /** Ends the retries, because a failover takes longer than they do. */
+    /** Whether a current owner has failed. That ends the retries, which would fail too. */
     private volatile boolean peerFailed;
 
     Run(Collection<Integer> rangeIds, Read<Q, R> read) {
@@ -221,7 +221,11 @@ final class ShardFanOut {
                     peer.getAddress(),
                     read.method().getBareMethodName(),
                     cause.toString());
-                peerFailed = true;
+                if (served.stream()
+                    .flatMap(id -> owners.peerServing(id).stream())
+                    .anyMatch(owner -> owner.getId().equals(peer.getId()))) {
+                  peerFailed = true;
+                }
                 return new Result<>(Stream.empty());
               });
     }

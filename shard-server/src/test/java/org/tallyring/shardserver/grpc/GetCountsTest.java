@@ -150,6 +150,21 @@ final class GetCountsTest {
   }
 
   @Test
+  void leavesAPausedOwnerWhenItDropsOut() throws Exception {
+    CountDownLatch timers = cluster.holdTimers(FIRST);
+    cluster.pause(SECOND);
+    Future<GetCountsResponse> counts =
+        CounterServiceGrpc.newFutureStub(cluster.channel(FIRST))
+            .getCounts(request(Window.WINDOW_ALL, key(2)).build());
+
+    cluster.drop(SECOND);
+    cluster.assign(2, FIRST);
+    timers.countDown();
+
+    assertThat(counts.get().getCountsList()).containsExactly(count(key(2), 24));
+  }
+
+  @Test
   void waitsForAMovingRange() throws Exception {
     CountDownLatch timers = cluster.holdTimers(FIRST);
     Future<GetSeriesResponse> series =

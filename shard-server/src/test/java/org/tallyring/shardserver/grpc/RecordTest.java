@@ -21,6 +21,7 @@ import java.util.Base64;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -90,6 +91,19 @@ final class RecordTest {
     assertThat(second.record(request))
         .isEqualTo(RecordResponse.newBuilder().setDuplicate(4).build());
     assertThat(entries()).isEqualTo(3);
+  }
+
+  @Test
+  void forwardingLeavesAPausedOwnerWhenItDropsOut() throws Exception {
+    cluster.pause(SECOND);
+    Future<RecordResponse> response =
+        CounterServiceGrpc.newFutureStub(cluster.channel(FIRST))
+            .record(request(ShardCluster.session(1), increment(key(2))));
+
+    cluster.drop(SECOND);
+    cluster.assign(2, FIRST);
+
+    assertThat(response.get()).isEqualTo(RecordResponse.newBuilder().setApplied(1).build());
   }
 
   @Test

@@ -292,6 +292,28 @@ final class ShardCluster {
     tell();
   }
 
+  /** Makes a shard accept calls without ever responding, while it remains a member. */
+  void pause(String id) {
+    String address = InProcessServerBuilder.generateName();
+    ServerInterceptor silent =
+        new ServerInterceptor() {
+          @Override
+          public <Q, R> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            return new ServerCall.Listener<>() {};
+          }
+        };
+    grpc.serve(address, builder -> services(id).addTo(builder).intercept(silent));
+    join(of(members, id).toBuilder().setAddress(address).build());
+    tell();
+  }
+
+  /** Removes a shard from the members, and publishes the change. */
+  void drop(String id) {
+    connection(id).leave();
+    tell();
+  }
+
   /** Makes both shards announce the latest storage format. */
   void upgrade() {
     List.copyOf(members.values())

@@ -50,7 +50,7 @@ public final class OwnerCalls {
   private final Executor executor;
 
   /**
-   * Creates the caller.
+   * Creates the caller. From now on, every call on these channels fails when its shard does.
    *
    * @param executor must provide a thread per task
    */
@@ -58,6 +58,7 @@ public final class OwnerCalls {
     this.watch = watch;
     this.peers = peers;
     this.executor = executor;
+    peers.abortCallsToFailedShards(watch);
   }
 
   /** Calls the owner of a range. The RPC must be idempotent. */

@@ -10,14 +10,18 @@ import io.grpc.health.v1.HealthGrpc;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceFutureStub;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceFutureStub;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.ClusterWatch;
 
 /**
  * Caches channels to other shards by address, created on first use. Thread-safe.
@@ -60,6 +64,33 @@ public final class PeerChannels implements AutoCloseable {
         .keepAliveTime(KEEPALIVE_TIME_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .build();
+  }
+
+  /**
+   * From now on, fails the calls to a shard with UNAVAILABLE when it drops out of the cluster view,
+   * so that callers retry at the new owner instead of waiting for a paused process. A shard that
+   * leaves after a drain still completes its calls.
+   */
+  void abortCallsToFailedShards(ClusterWatch watch) {
+    AtomicReference<ClusterView> last = new AtomicReference<>(watch.view());
+    watch.listen(
+        view -> {
+          ClusterView previous = last.getAndSet(view);
+          for (Member member : previous.members().values()) {
+            String id = member.getId();
+            if (!view.members().containsKey(id)
+                && (!previous.draining().contains(id) || view.rangesOwnedOrAssigned(id) > 0)) {
+              abort(member.getAddress());
+            }
+          }
+        });
+  }
+
+  private void abort(String address) {
+    ManagedChannel channel = channels.remove(address);
+    if (channel != null) {
+      channel.shutdownNow();
+    }
   }
 
   /** Starts connecting if the channel is idle. */

@@ -25,6 +25,7 @@ public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
     this.shardId = shardId;
     this.watch = watch;
     this.peers = peers;
+    peers.abortCallsToFailedShards(watch);
   }
 
   /**

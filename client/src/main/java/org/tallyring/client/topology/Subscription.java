@@ -1,0 +1,107 @@
+package org.tallyring.client.topology;
+
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.client.channel.ShardChannels;
+import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.proto.v1.WatchTopologyRequest;
+import org.tallyring.proto.v1.WatchTopologyResponse;
+
+/**
+ * One stream of topology snapshots from one server. gRPC callbacks may arrive on any thread and are
+ * passed to the loop. Everything else is confined to the loop.
+ */
+final class Subscription
+    implements ClientResponseObserver<WatchTopologyRequest, WatchTopologyResponse> {
+
+  /** Receives the events of a subscription on the loop. {@link #ended} is the last event. */
+  interface Listener {
+
+    void received(Subscription from, Topology message);
+
+    void ended(Subscription subscription, @Nullable Throwable failure);
+  }
+
+  private static final Duration FIRST_SNAPSHOT_TIMEOUT = Duration.ofSeconds(5);
+
+  final String address;
+  final long startedAt;
+
+  /** The last valid snapshot; null before the first. The listener sets it. */
+  @Nullable ClusterTopology latest;
+
+  private final EventLoop loop;
+  private final Listener listener;
+  private volatile @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
+  private boolean ended;
+
+  Subscription(String address, EventLoop loop, Listener listener) {
+    this.address = address;
+    this.loop = loop;
+    this.listener = listener;
+    startedAt = loop.nanoTime();
+  }
+
+  /** Opens the stream. A failure is reported asynchronously. */
+  void start(ShardChannels channels) {
+    try {
+      TopologyServiceGrpc.newStub(channels.channel(address))
+          .watchTopology(WatchTopologyRequest.getDefaultInstance(), this);
+    } catch (IllegalArgumentException | IllegalStateException failure) {
+      onError(failure);
+      return;
+    }
+    loop.schedule(
+        () -> {
+          if (latest == null) {
+            abandon("no topology within " + FIRST_SNAPSHOT_TIMEOUT.toSeconds() + " s");
+          }
+        },
+        FIRST_SNAPSHOT_TIMEOUT);
+  }
+
+  /** Cancels the stream, unless it has ended. */
+  void abandon(String reason) {
+    ClientCallStreamObserver<WatchTopologyRequest> open = call;
+    if (!ended && open != null) {
+      open.cancel(reason, null);
+    }
+    end(null);
+  }
+
+  @Override
+  public void beforeStart(ClientCallStreamObserver<WatchTopologyRequest> call) {
+    this.call = call;
+  }
+
+  @Override
+  public void onNext(WatchTopologyResponse message) {
+    loop.execute(
+        () -> {
+          if (!ended) {
+            listener.received(this, message.getTopology());
+          }
+        });
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    loop.execute(() -> end(failure));
+  }
+
+  @Override
+  public void onCompleted() {
+    loop.execute(() -> end(null));
+  }
+
+  private void end(@Nullable Throwable failure) {
+    if (!ended) {
+      ended = true;
+      listener.ended(this, failure);
+    }
+  }
+}
