@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.load.keys.ZipfKeys;
@@ -35,16 +36,14 @@ final class AgedCluster implements AutoCloseable {
   private static final Pattern PAUSE =
       Pattern.compile("handed off by .*, unavailable for (\\d+) ms");
 
-  private final Path tally;
   private final Path directory;
   private final int port;
-  private final List<Process> processes = new ArrayList<>();
-  private final List<Path> logs = new ArrayList<>();
+  private final ServerProcesses servers;
   private final Process[] shards = new Process[SHARDS + 1];
 
   /** Uses the standalone's data in {@code directory/data}. */
   AgedCluster(LauncherOptions launcher, Path directory) {
-    this.tally = launcher.tally();
+    servers = new ServerProcesses(launcher.tally(), directory);
     this.port = launcher.port();
     this.directory = directory;
   }
@@ -122,7 +121,7 @@ final class AgedCluster implements AutoCloseable {
   /** The pauses of all hand-offs so far, in milliseconds. */
   List<Integer> handOffPauses() throws IOException {
     List<Integer> pauses = new ArrayList<>();
-    for (Path log : logs) {
+    for (Path log : servers.logs()) {
       PAUSE
           .matcher(Files.readString(log))
           .results()
@@ -165,26 +164,11 @@ final class AgedCluster implements AutoCloseable {
   }
 
   private Process start(String role, String... settings) throws IOException, InterruptedException {
-    Path log = directory.resolve(role + "-" + logs.size() + ".log");
-    logs.add(log);
-    List<String> command =
-        Stream.concat(Stream.of(tally.toString(), role), Stream.of(settings).map("--set="::concat))
-            .toList();
-    Process process =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    processes.add(process);
-    long started = System.nanoTime();
-    while (!Files.readString(log).contains(" is ready")) {
-      if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)
-          || System.nanoTime() - started > LIMIT.toNanos()) {
-        throw new IOException(role + " did not start: " + Files.readString(log));
-      }
-    }
-    return process;
+    return servers.start(role, Stream.of(settings).map("--set="::concat).toList());
   }
 
   @Override
   public void close() {
-    processes.forEach(process -> process.destroyForcibly().onExit().join());
+    servers.close();
   }
 }

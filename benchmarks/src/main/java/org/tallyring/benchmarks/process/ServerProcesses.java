@@ -1,0 +1,62 @@
+package org.tallyring.benchmarks.process;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** Starts servers with the launcher, each with its own log file, and kills them on close. */
+public final class ServerProcesses implements AutoCloseable {
+
+  private static final Duration START_LIMIT = Duration.ofMinutes(5);
+  private static final long POLL_MILLIS = 50;
+
+  private final Path tally;
+  private final Path directory;
+  private final List<Process> processes = new CopyOnWriteArrayList<>();
+  private final List<Path> logs = new CopyOnWriteArrayList<>();
+
+  /**
+   * Starts nothing yet.
+   *
+   * @param tally the launcher
+   * @param directory receives the log files
+   */
+  public ServerProcesses(Path tally, Path directory) {
+    this.tally = tally;
+    this.directory = directory;
+  }
+
+  /** Starts a server, and waits until it reports that it is ready. */
+  public Process start(String role, List<String> options) throws IOException, InterruptedException {
+    Path log = directory.resolve(role + "-" + logs.size() + ".log");
+    logs.add(log);
+    List<String> command =
+        Stream.concat(Stream.of(tally.toString(), role), options.stream()).toList();
+    Process process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    processes.add(process);
+    long started = System.nanoTime();
+    while (!Files.readString(log).contains(" is ready")) {
+      if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)
+          || System.nanoTime() - started > START_LIMIT.toNanos()) {
+        throw new IOException(role + " did not start: " + Files.readString(log));
+      }
+    }
+    return process;
+  }
+
+  /** The log files of all processes so far. */
+  public List<Path> logs() {
+    return List.copyOf(logs);
+  }
+
+  @Override
+  public void close() {
+    processes.forEach(process -> process.destroyForcibly().onExit().join());
+  }
+}
