@@ -35,6 +35,7 @@ final class LongChaos {
 
   private static final String NAMESPACE = "shop";
   private static final Duration COMPARISON_INTERVAL = Duration.ofMinutes(5);
+  private static final Duration GAP_MARGIN = Duration.ofSeconds(10);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -68,6 +69,7 @@ final class LongChaos {
         PartialRequests partial = new PartialRequests(cluster.api(), seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
       run.quietPeriod(quietPeriod);
+      run.gapMargin(GAP_MARGIN);
       long end = System.nanoTime() + duration.toNanos();
       while (System.nanoTime() < end && run.faults() < count) {
         Duration left = Duration.ofNanos(end - System.nanoTime());

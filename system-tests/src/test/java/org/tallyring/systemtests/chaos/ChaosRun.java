@@ -49,6 +49,10 @@ public final class ChaosRun implements AutoCloseable {
   private final OutageCheck health;
   private final Map<Fault, FaultStats> faultStats = new EnumMap<>(Fault.class);
   private Duration quietPeriod = Duration.ZERO;
+
+  /** The default allows for a machine that other tests saturate. */
+  private Duration gapMargin = Duration.ofMinutes(1);
+
   private final List<String> differences = new ArrayList<>();
 
   /** The maximum over all comparisons. */
@@ -97,6 +101,11 @@ public final class ChaosRun implements AutoCloseable {
     quietPeriod = time;
   }
 
+  /** Sets the time by which a write gap may exceed the duration of its fault. */
+  public void gapMargin(Duration margin) {
+    gapMargin = margin;
+  }
+
   /** Waits until the shards are balanced, and then for the quiet period. */
   public void awaitBalanced() {
     stage.awaitBalanced(quietPeriod);
@@ -113,6 +122,7 @@ public final class ChaosRun implements AutoCloseable {
     long succeededBefore = load.successfulReads();
     long failedBefore = load.failedReads();
     long stale = load.staleReads();
+    stage.takeFaultDuration();
     try {
       fault.inject(stage);
       stage.recover();
@@ -121,6 +131,12 @@ public final class ChaosRun implements AutoCloseable {
     }
     WriteGaps.Gap gap = load.gaps().takeWorst();
     faultStats.computeIfAbsent(fault, first -> new FaultStats()).gapsMillis.add(gap.millis());
+    long bound = stage.takeFaultDuration().plus(gapMargin).toMillis();
+    if (gap.millis() > bound) {
+      report(
+          "%s at %s: write gap of %s (expected: at most %d ms)"
+              .formatted(fault.text(), at, gap.since(startNanos), bound));
+    }
     Figures.print(
         "%s at %s: %d ms, worst write gap %s, reads: %d succeeded, %d failed, %d stale",
         fault.text(),

@@ -98,6 +98,20 @@ public enum Fault {
         stage.pause(stage.anyShard());
         stage.hold(Duration.ofSeconds(1));
       }),
+  /** Pauses a shard for just over its read lease of 500 ms. */
+  PAUSE_SHARD_PAST_LEASE(
+      3,
+      stage -> {
+        stage.pause(stage.anySettledShard());
+        stage.hold(stage.randomDuration(Duration.ofMillis(500), Duration.ofMillis(700)));
+      }),
+  /** Pauses a shard for just over the failure timeout, so that it resumes during the takeover. */
+  PAUSE_SHARD_PAST_DETECTION(
+      4,
+      stage -> {
+        stage.pause(stage.anySettledShard());
+        stage.hold(stage.randomDuration(Duration.ofMillis(700), Duration.ofMillis(1_900)));
+      }),
   /** Pauses a bookie: its connections stay open, but it acknowledges nothing. */
   PAUSE_BOOKIE(
       4,
@@ -155,6 +169,23 @@ public enum Fault {
       5,
       stage -> {
         stage.links().clients(stage.anyShard()).cut();
+        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+      }),
+  /**
+   * Partitions a shard from the other shards. It keeps its ZooKeeper session, its bookies and its
+   * clients while its ranges are taken over. Requires the links of a cluster with an ensemble.
+   */
+  CUT_SHARD_FROM_PEERS(
+      4,
+      stage -> {
+        stage.cutFromPeers(stage.anySettledShard());
+        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+      }),
+  /** The same for the calls in one direction only. */
+  CUT_SHARDS_ONE_WAY(
+      4,
+      stage -> {
+        stage.cutFromPeersOneWay(stage.anySettledShard());
         stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
       }),
   /** Adds 100 ms of latency in each direction between the shards and the bookies. */

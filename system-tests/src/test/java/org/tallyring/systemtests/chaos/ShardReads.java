@@ -1,31 +1,44 @@
 package org.tallyring.systemtests.chaos;
 
+import com.google.common.util.concurrent.FutureCallback;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
-import io.grpc.stub.StreamObserver;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
-import org.tallyring.proto.v1.GetCountsResponse;
+import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.KeyCount;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.topology.hash.KeyHash;
 
 /**
  * Queries every shard directly, regardless of current ownership. A shard responds for the ranges
  * that it believes it owns, so this detects reads from a stale owner. Normal clients would miss
  * them, because they query the new owner. Not thread-safe.
+ *
+ * <p>Queries overlap, so that a resumed shard finds some that were sent after it had been replaced.
+ * Every second one names only the keys that the shard last reported as its own, so that it can
+ * respond while it is cut off from its peers.
  */
 final class ShardReads implements AutoCloseable {
 
-  /** Short, so that a resumed shard finds a query that was sent after it had been replaced. */
   private static final long DEADLINE_SECONDS = 2;
+  private static final int ROUNDS_PER_TOPOLOGY = 10;
 
   private final String namespace;
   private final List<String> keys;
@@ -38,7 +51,7 @@ final class ShardReads implements AutoCloseable {
   private static final class Shard {
     private final String address;
     private final ManagedChannel channel;
-    private final AtomicBoolean inFlight = new AtomicBoolean();
+    private volatile List<String> ownKeys = List.of();
 
     Shard(String address, ChannelCredentials credentials) {
       this.address = address;
@@ -66,71 +79,96 @@ final class ShardReads implements AutoCloseable {
     addresses.forEach(address -> shards.add(new Shard(address, credentials)));
   }
 
-  /** Queries the next metric on every shard that has no query in flight. */
+  /** Sends the next query to every shard. */
   void queryAll() {
-    int metric = next++ % metrics.size();
+    int round = next++;
+    for (Shard shard : shards) {
+      // After a long outage, the backoff would delay the first query to the restarted shard.
+      shard.channel.resetConnectBackoff();
+      if (round % ROUNDS_PER_TOPOLOGY == 0) {
+        updateOwnKeys(shard);
+      }
+      List<String> own = shard.ownKeys;
+      query(shard, round / 2 % metrics.size(), round % 2 == 0 || own.isEmpty() ? keys : own);
+    }
+  }
+
+  private void query(Shard shard, int metric, List<String> queried) {
     GetCountsRequest request =
         GetCountsRequest.newBuilder()
             .setNamespace(namespace)
             .setMetric(metrics.get(metric))
             .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL))
-            .addAllKeys(keys.stream().map(ByteString::copyFromUtf8).toList())
+            .addAllKeys(queried.stream().map(ByteString::copyFromUtf8).toList())
             .build();
-    for (Shard shard : shards) {
-      if (shard.inFlight.compareAndSet(false, true)) {
-        // After a long outage, the backoff would delay the first query to the restarted shard.
-        shard.channel.resetConnectBackoff();
-        CounterServiceGrpc.newStub(shard.channel)
+    long[] atLeast =
+        IntStream.range(0, keys.size())
+            .mapToLong(key -> check.atLeast(cell(key, metric)))
+            .toArray();
+    onSuccess(
+        CounterServiceGrpc.newFutureStub(shard.channel)
             .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-            .getCounts(request, new ResponseObserver(shard, metric));
-      }
-    }
+            .getCounts(request),
+        response -> {
+          responses.incrementAndGet();
+          for (KeyCount count : response.getCountsList()) {
+            int key = keys.indexOf(count.getKey().toStringUtf8());
+            check.verify(
+                "%s, %s at %s".formatted(metrics.get(metric), keys.get(key), shard.address),
+                cell(key, metric),
+                atLeast[key],
+                count.getCount());
+          }
+        });
+  }
+
+  private int cell(int key, int metric) {
+    return key * metrics.size() + metric;
+  }
+
+  /** A shard that has lost all its keys is still queried for them. */
+  private void updateOwnKeys(Shard shard) {
+    onSuccess(
+        TopologyServiceGrpc.newFutureStub(shard.channel)
+            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+            .getTopology(GetTopologyRequest.getDefaultInstance()),
+        response -> {
+          ClusterTopology topology = ClusterTopology.of(response.getTopology());
+          List<String> own =
+              keys.stream()
+                  .filter(key -> shard.address.equals(ownerAddress(topology, key)))
+                  .toList();
+          if (!own.isEmpty()) {
+            shard.ownKeys = own;
+          }
+        });
+  }
+
+  private @Nullable String ownerAddress(ClusterTopology topology, String key) {
+    long hash = new KeyHash(namespace).hash(key.getBytes(StandardCharsets.UTF_8));
+    return topology.addressOf(topology.range(topology.rangeTable().rangeOf(hash)).getOwner());
+  }
+
+  private static <T> void onSuccess(ListenableFuture<T> call, Consumer<T> action) {
+    Futures.addCallback(
+        call,
+        new FutureCallback<T>() {
+          @Override
+          public void onSuccess(@Nullable T response) {
+            action.accept(Objects.requireNonNull(response));
+          }
+
+          @Override
+          public void onFailure(Throwable failure) {
+            // Expected during faults, and for shards that are not running.
+          }
+        },
+        Runnable::run);
   }
 
   /** The number of queries that got a response. */
   long responses() {
     return responses.get();
-  }
-
-  private final class ResponseObserver implements StreamObserver<GetCountsResponse> {
-    private final Shard shard;
-    private final int metric;
-    private final long[] atLeast = new long[keys.size()];
-
-    ResponseObserver(Shard shard, int metric) {
-      this.shard = shard;
-      this.metric = metric;
-      for (int key = 0; key < atLeast.length; key++) {
-        atLeast[key] = check.atLeast(cell(key));
-      }
-    }
-
-    private int cell(int key) {
-      return key * metrics.size() + metric;
-    }
-
-    @Override
-    public void onNext(GetCountsResponse response) {
-      responses.incrementAndGet();
-      for (KeyCount count : response.getCountsList()) {
-        int key = keys.indexOf(count.getKey().toStringUtf8());
-        check.verify(
-            "%s, %s at %s".formatted(metrics.get(metric), keys.get(key), shard.address),
-            cell(key),
-            atLeast[key],
-            count.getCount());
-      }
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      shard.inFlight.set(false);
-    }
-
-    @Override
-    public void onCompleted() {
-      shard.inFlight.set(false);
-    }
   }
 
   @Override

@@ -27,11 +27,15 @@ final class Stage {
   /** The ZooKeeper client waits up to a second before it reconnects. */
   private static final Duration RECONNECT_DELAY = Duration.ofSeconds(2);
 
+  /** Failure detection is slower for this long after a shard has joined or rejoined. */
+  private static final Duration JOIN_GRACE = Duration.ofSeconds(20);
+
   private final ProcessCluster cluster;
   private final Workload load;
   private final List<SmallDisk> disks;
   private final Random random;
   private final Set<String> paused = new HashSet<>();
+  private Duration faultDuration = Duration.ZERO;
 
   Stage(ProcessCluster cluster, Workload load, List<SmallDisk> disks, Random random) {
     this.cluster = cluster;
@@ -45,7 +49,11 @@ final class Stage {
     return switch (fault) {
       case DISK_FULL, CACHE_DISK_FULL -> !disks.isEmpty();
       case WIPE_CACHES, CORRUPT_CACHES -> CacheFile.isReachable();
-      case KILL_ZOOKEEPER_LEADER, CUT_FOLLOWER_FROM_LEADER, CUT_LEADER_FROM_FOLLOWERS ->
+      case KILL_ZOOKEEPER_LEADER,
+          CUT_FOLLOWER_FROM_LEADER,
+          CUT_LEADER_FROM_FOLLOWERS,
+          CUT_SHARD_FROM_PEERS,
+          CUT_SHARDS_ONE_WAY ->
           cluster.zookeepers().size() > 1;
       default -> true;
     };
@@ -65,6 +73,12 @@ final class Stage {
 
   String anyShard() {
     return any(shards());
+  }
+
+  /** Waits until failures are detected at full speed, and returns a shard. */
+  String anySettledShard() {
+    awaitBalanced(JOIN_GRACE);
+    return anyShard();
   }
 
   String anyBookie() {
@@ -99,6 +113,26 @@ final class Stage {
     return cluster.zookeeperOf(shard);
   }
 
+  /** Blocks the calls between a shard and its peers, in both directions. */
+  void cutFromPeers(String shard) {
+    for (String peer : peersOf(shard)) {
+      links().cutCalls(shard, peer);
+      links().cutCalls(peer, shard);
+    }
+  }
+
+  /** Blocks either a shard's calls to its peers, or their calls to it. */
+  void cutFromPeersOneWay(String shard) {
+    boolean outgoing = random.nextBoolean();
+    for (String peer : peersOf(shard)) {
+      links().cutCalls(outgoing ? shard : peer, outgoing ? peer : shard);
+    }
+  }
+
+  private List<String> peersOf(String shard) {
+    return shards().stream().filter(name -> !name.equals(shard)).toList();
+  }
+
   void killZookeeper() {
     cluster.zookeepers().forEach(this::kill);
   }
@@ -119,7 +153,23 @@ final class Stage {
 
   /** Keeps the fault in effect for the given time. */
   void hold(Duration time) {
-    await("the fault to last").pollDelay(time).atMost(time.plus(TIMEOUT)).until(() -> true);
+    long begin = load.now();
+    pass(time);
+    faultDuration = faultDuration.plusNanos(load.now() - begin);
+  }
+
+  /**
+   * Returns and resets the time for which faults were held and processes were restarting. It omits
+   * the waits for a failover, which the cluster is responsible for.
+   */
+  Duration takeFaultDuration() {
+    Duration taken = faultDuration;
+    faultDuration = Duration.ZERO;
+    return taken;
+  }
+
+  private static void pass(Duration time) {
+    await("time to pass").pollDelay(time).atMost(time.plus(TIMEOUT)).until(() -> true);
   }
 
   void kill(String name) {
@@ -237,7 +287,11 @@ final class Stage {
               }
             });
     paused.clear();
-    cluster.startAll();
+    long begin = load.now();
+    cluster.launchAll();
+    shards().forEach(shard -> cluster.role(shard).awaitOutput(shard + " is ready", TIMEOUT));
+    faultDuration = faultDuration.plusNanos(load.now() - begin);
+    cluster.awaitComplete();
     long complete = load.now();
     await("writes to all ranges to resume")
         .pollDelay(Duration.ZERO)
@@ -257,7 +311,7 @@ final class Stage {
             () ->
                 cluster.api().topology().getShardsList().stream()
                     .allMatch(shard -> shard.getState() == MemberState.MEMBER_STATE_ACTIVE));
-    hold(time);
+    pass(time);
   }
 
   private boolean hasEnded(String name) {

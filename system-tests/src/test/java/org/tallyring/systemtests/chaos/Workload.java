@@ -66,6 +66,10 @@ public final class Workload implements AutoCloseable {
   private final AtomicLong failedReads = new AtomicLong();
   private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
   private final ScheduledExecutorService reads = Executors.newSingleThreadScheduledExecutor();
+
+  /** Separate from {@link #reads}, which blocks while a range has no owner. */
+  private final ScheduledExecutorService directReads = Executors.newSingleThreadScheduledExecutor();
+
   private final List<ScheduledFuture<?>> running = new ArrayList<>();
   private long nextId = 1;
 
@@ -149,6 +153,9 @@ public final class Workload implements AutoCloseable {
   public void start() {
     running.add(ticks.scheduleAtFixedRate(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS));
     running.add(reads.scheduleWithFixedDelay(this::read, 0, READ_MILLIS, TimeUnit.MILLISECONDS));
+    running.add(
+        directReads.scheduleWithFixedDelay(
+            shardReads::queryAll, 0, READ_MILLIS, TimeUnit.MILLISECONDS));
   }
 
   /** Pauses the load and waits for all increments in flight. */
@@ -248,9 +255,8 @@ public final class Workload implements AutoCloseable {
     }
   }
 
-  /** Reads one key through a client, and all hot keys directly from each shard. */
+  /** Reads one key through a client. */
   private void read() {
-    shardReads.queryAll();
     int metrics = traffic.metrics().size();
     int cell = readRandom.nextInt(READ_KEYS * metrics);
     String key = traffic.keys().get(cell / metrics);
@@ -318,6 +324,7 @@ public final class Workload implements AutoCloseable {
   public void close() {
     ticks.shutdownNow();
     reads.shutdownNow();
+    directReads.shutdownNow();
     // Closes asynchronously: after an aborted run, some increments never complete.
     clients.forEach(client -> CompletableFuture.runAsync(client::close));
     reader.close();

@@ -26,7 +26,8 @@ import org.tallyring.systemtests.proxy.Link;
  * listen on the same ports that the servers use on 127.0.0.1. ZooKeeper's address is in the shard's
  * configuration. A bookie advertises one host name, which each JVM resolves through its own hosts
  * file: to 127.0.0.1 for the bookie, and to the shard's loopback address for a shard. Clients in
- * this JVM reach a shard through an HTTP proxy, which needs no extra address.
+ * this JVM reach a shard through an HTTP proxy, which needs no extra address. Shards can reach each
+ * other in the same way.
  */
 public final class ClusterLinks implements AutoCloseable {
 
@@ -40,6 +41,8 @@ public final class ClusterLinks implements AutoCloseable {
   private final Map<String, Link> toZookeeper = new ConcurrentHashMap<>();
   private final Map<String, List<Link>> toBookies = new ConcurrentHashMap<>();
   private final Map<String, Link> fromClients = new ConcurrentHashMap<>();
+  private final Map<String, Link> toPeers = new ConcurrentHashMap<>();
+  private final Map<String, Integer> shardPorts = new ConcurrentHashMap<>();
   private final Map<Integer, Integer> proxyOfPort = new ConcurrentHashMap<>();
   private final @Nullable ProxySelector previousSelector = ProxySelector.getDefault();
 
@@ -82,6 +85,16 @@ public final class ClusterLinks implements AutoCloseable {
     Link clients = Link.ofHttpProxy();
     fromClients.put(shard, clients);
     proxyOfPort.put(shardPort, clients.port());
+    shardPorts.put(shard, shardPort);
+  }
+
+  /** The JVM options that route a shard's connections to other shards through a link. */
+  List<String> peerOptions(String shard) {
+    return List.of(
+        "-Dhttps.proxyHost=127.0.0.1",
+        "-Dhttps.proxyPort=" + toPeers.computeIfAbsent(shard, first -> Link.ofHttpProxy()).port(),
+        // Without an empty nonProxyHosts, Java bypasses the proxy for loopback addresses.
+        "-Dhttp.nonProxyHosts=");
   }
 
   static InetAddress address(int number) {
@@ -155,6 +168,11 @@ public final class ClusterLinks implements AutoCloseable {
     return link(fromClients, shard);
   }
 
+  /** Blocks one shard's calls to another. Calls in the other direction still pass. */
+  public void cutCalls(String from, String to) {
+    link(toPeers, from).cut(link(shardPorts, to));
+  }
+
   private static <L> L link(Map<String, L> links, String shard) {
     L link = links.get(shard);
     if (link == null) {
@@ -169,6 +187,7 @@ public final class ClusterLinks implements AutoCloseable {
     toZookeeper.values().forEach(Link::heal);
     toBookies.values().forEach(links -> links.forEach(Link::heal));
     fromClients.values().forEach(Link::heal);
+    toPeers.values().forEach(Link::heal);
   }
 
   @Override
@@ -178,5 +197,6 @@ public final class ClusterLinks implements AutoCloseable {
     toZookeeper.values().forEach(Link::close);
     toBookies.values().forEach(links -> links.forEach(Link::close));
     fromClients.values().forEach(Link::close);
+    toPeers.values().forEach(Link::close);
   }
 }

@@ -134,8 +134,8 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * As {@link #startWithLinks}, with security enabled and three linked ZooKeeper servers. The
-   * shards prefer different servers.
+   * As {@link #startWithLinks}, with security, links between the shards, and three linked ZooKeeper
+   * servers. The shards prefer different servers.
    */
   public static ProcessCluster startWithEnsemble(
       Processes processes, Map<String, Path> directories) {
@@ -227,11 +227,14 @@ public final class ProcessCluster implements AutoCloseable {
   private void defineShard(int number) {
     String name = "shard-" + number;
     String zookeeper = zookeepers.connectString();
-    List<String> jvmOptions = List.of();
+    List<String> jvmOptions = new ArrayList<>();
     if (links != null) {
       links.add(name, number, port + number);
       zookeeper = links.zookeeperOf(number);
-      jvmOptions = List.of(links.hostsOption(number));
+      jvmOptions.add(links.hostsOption(number));
+      if (zookeepers.servers() > 1) {
+        jvmOptions.addAll(links.peerOptions(name));
+      }
     }
     Map<String, Object> settings = new LinkedHashMap<>();
     settings.put("cluster.ranges", ranges);
@@ -280,6 +283,12 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Starts all processes that are not running, in dependency order, and waits for them. */
   public void startAll() {
+    launchAll();
+    awaitComplete();
+  }
+
+  /** As {@link #startAll}, but waits only for ZooKeeper and the bookies. */
+  public void launchAll() {
     running.values().removeIf(process -> !process.isAlive());
     List<String> missing = roles.keySet().stream().filter(name -> !isRunning(name)).toList();
     List<String> coordinators = missing.stream().filter(zookeepers.names()::contains).toList();
@@ -293,7 +302,6 @@ public final class ProcessCluster implements AutoCloseable {
     missing.stream()
         .filter(name -> !coordinators.contains(name) && !bookies.contains(name))
         .forEach(this::launch);
-    awaitComplete();
   }
 
   private void launch(String name) {

@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,6 +45,7 @@ public final class Link implements AutoCloseable {
           });
   private final Object lock = new Object();
   private boolean isCut;
+  private final Set<Integer> cutPorts = new HashSet<>();
   private volatile boolean dropsResponses;
   private volatile long delayNanos;
 
@@ -125,10 +127,18 @@ public final class Link implements AutoCloseable {
     }
   }
 
+  /** Blocks only the connections to the server on this port. */
+  public void cut(int serverPort) {
+    synchronized (lock) {
+      cutPorts.add(serverPort);
+    }
+  }
+
   /** Ends a cut or a delay, and delivers the data that was held back. */
   public void heal() {
     synchronized (lock) {
       isCut = false;
+      cutPorts.clear();
       delayNanos = 0;
       lock.notifyAll();
     }
@@ -139,10 +149,10 @@ public final class Link implements AutoCloseable {
     delayNanos = each.toNanos();
   }
 
-  private void awaitPassable() throws IOException {
+  private void awaitPassable(int serverPort) throws IOException {
     synchronized (lock) {
       try {
-        while (isCut) {
+        while (isCut || cutPorts.contains(serverPort)) {
           lock.wait();
         }
       } catch (InterruptedException closed) {
@@ -169,7 +179,8 @@ public final class Link implements AutoCloseable {
 
   private void serve(Socket client) {
     try {
-      awaitPassable();
+      // The server is not known yet.
+      awaitPassable(0);
       InputStream fromClient = new BufferedInputStream(client.getInputStream(), CHUNK_BYTES);
       Socket server = route.open(client, fromClient);
       open.add(server);
@@ -184,12 +195,13 @@ public final class Link implements AutoCloseable {
   }
 
   private void pump(InputStream in, Socket to, Socket from, boolean responses) {
+    int serverPort = (responses ? from : to).getPort();
     byte[] buffer = new byte[CHUNK_BYTES];
     try {
       OutputStream out = to.getOutputStream();
       int read = in.read(buffer);
       while (read >= 0) {
-        awaitPassable();
+        awaitPassable(serverPort);
         if (!(responses && dropsResponses)) {
           out.write(buffer, 0, read);
         }
@@ -199,7 +211,7 @@ public final class Link implements AutoCloseable {
       // A peer disconnected. The other side is closed below, once the link is not cut.
     }
     try {
-      awaitPassable();
+      awaitPassable(serverPort);
     } catch (IOException closed) {
       // The link is closing, so the sockets are closed without waiting.
     }

@@ -54,6 +54,25 @@ final class LinkTest {
   }
 
   @Test
+  void cutsOnlyTheConnectionsToOneServer() throws IOException {
+    link.cut(server.getLocalPort() + 1);
+    try (Socket client = connect();
+        Socket accepted = server.accept()) {
+      client.getOutputStream().write('a');
+      assertThat(accepted.getInputStream().read()).isEqualTo('a');
+
+      link.cut(server.getLocalPort());
+      accepted.getOutputStream().write('b');
+      assertThatThrownBy(() -> client.getInputStream().read())
+          .isInstanceOf(SocketTimeoutException.class);
+
+      link.heal();
+      client.setSoTimeout(0);
+      assertThat(client.getInputStream().read()).isEqualTo('b');
+    }
+  }
+
+  @Test
   void deliversHeldDataWhenHealed() throws IOException {
     try (Socket client = connect();
         Socket accepted = server.accept()) {
