@@ -16,10 +16,11 @@ public interface Cluster {
   Watch watch(Consumer<TopologySnapshot> listener);
 
   /**
-   * Returns a channel to a shard, which connects on the first call.
+   * Returns a channel to a shard, which connects on the first call. Its calls fail with UNAVAILABLE
+   * when the shard drops out of the topology, except for long admin operations.
    *
-   * @throws IllegalStateException if the cluster is closed
-   * @throws IllegalArgumentException if the address is malformed
+   * <p>A new call throws {@link IllegalStateException} if the cluster is closed, and {@link
+   * IllegalArgumentException} if the address is malformed.
    */
   Channel channel(String address);
 

@@ -1,6 +1,9 @@
 package org.tallyring.aggregator.collect;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.MethodDescriptor;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -8,6 +11,7 @@ import java.util.function.Consumer;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.v1.AdminServiceGrpc;
 
 /** Discovers the cluster through the addresses of seed shards. Thread-safe. */
 public final class SeededCluster implements Cluster, AutoCloseable {
@@ -57,7 +61,29 @@ public final class SeededCluster implements Cluster, AutoCloseable {
 
   @Override
   public Channel channel(String address) {
-    return channels.channel(address);
+    return new Channel() {
+      @Override
+      public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+        return (isLongOperation(method)
+                ? channels.lastingChannel(address)
+                : channels.channel(address))
+            .newCall(method, options);
+      }
+
+      @Override
+      public String authority() {
+        return address;
+      }
+    };
+  }
+
+  /** No other shard can resume a snapshot, a restore or a verification, so they outlast a pause. */
+  private static boolean isLongOperation(MethodDescriptor<?, ?> method) {
+    return AdminServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+        && method.getType() != MethodDescriptor.MethodType.UNARY
+        && !method
+            .getFullMethodName()
+            .equals(AdminServiceGrpc.getWatchEventsMethod().getFullMethodName());
   }
 
   @Override

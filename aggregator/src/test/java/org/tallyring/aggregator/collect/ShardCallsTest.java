@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.aggregator.fake.FakeShards;
@@ -25,6 +26,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
+import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
@@ -81,6 +83,65 @@ final class ShardCallsTest {
                       .isEqualTo(ErrorReason.ERROR_REASON_IN_DOUBT));
     } finally {
       server.shutdownNow();
+    }
+  }
+
+  @Test
+  void leavesAPausedShardWhenItDropsOutExceptForLongOperations() throws Exception {
+    CountDownLatch recording = new CountDownLatch(1);
+    CompletableFuture<StreamObserver<CreateSnapshotResponse>> creation = new CompletableFuture<>();
+    Server paused =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(
+                new CounterServiceGrpc.CounterServiceImplBase() {
+                  @Override
+                  public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
+                    recording.countDown();
+                  }
+                })
+            .addService(
+                new AdminServiceGrpc.AdminServiceImplBase() {
+                  @Override
+                  public void createSnapshot(
+                      CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> call) {
+                    creation.complete(call);
+                  }
+                })
+            .build()
+            .start();
+    String address = "127.0.0.1:" + paused.getPort();
+    FakeShards shards =
+        new FakeShards(new MovableClock("2026-01-15T10:30:00Z"), 4, "shard-1", "shard-2");
+    try (TcpShards servers = new TcpShards(shards, "shard-1");
+        EventLoop loop = NetworkLoop.start("shard-calls-test");
+        SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
+      shards.join("shard-2", address);
+      await().atMost(TIMEOUT).until(() -> cluster.topology().addresses().size() == 2);
+      ShardCalls calls = new ShardCalls(cluster);
+      CompletableFuture<RecordResponse> record =
+          calls.toAny(
+              CounterServiceGrpc.getRecordMethod(),
+              RecordRequest.getDefaultInstance(),
+              TIMEOUT,
+              Retry.SAFE,
+              address);
+      CompletableFuture<CreateSnapshotResponse> snapshot =
+          calls.to(
+              address,
+              AdminServiceGrpc.getCreateSnapshotMethod(),
+              CreateSnapshotRequest.getDefaultInstance(),
+              TIMEOUT);
+      recording.await();
+      StreamObserver<CreateSnapshotResponse> response = creation.get();
+
+      shards.leave("shard-2");
+
+      assertThat(record).succeedsWithin(TIMEOUT);
+      response.onNext(CreateSnapshotResponse.getDefaultInstance());
+      response.onCompleted();
+      assertThat(snapshot).succeedsWithin(TIMEOUT);
+    } finally {
+      paused.shutdownNow();
     }
   }
 

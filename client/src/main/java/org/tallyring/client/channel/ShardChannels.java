@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +51,7 @@ public final class ShardChannels implements AutoCloseable {
   private final Duration pingAfter;
   private final Duration pingTimeout;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private final Map<String, ManagedChannel> lastingChannels = new HashMap<>();
   private boolean closed;
 
   /** Creates plaintext TCP channels on gRPC's shared network threads. */
@@ -102,11 +104,20 @@ public final class ShardChannels implements AutoCloseable {
    * @throws IllegalStateException after {@link #close()}
    * @throws IllegalArgumentException if the address is malformed
    */
-  public synchronized ManagedChannel channel(String address) {
+  public ManagedChannel channel(String address) {
+    return open(channels, address);
+  }
+
+  /** As {@link #channel}, on a separate connection that {@link #abort} leaves open. */
+  public ManagedChannel lastingChannel(String address) {
+    return open(lastingChannels, address);
+  }
+
+  private synchronized ManagedChannel open(Map<String, ManagedChannel> cache, String address) {
     if (closed) {
       throw new IllegalStateException("the connections to the shards are closed");
     }
-    ManagedChannel channel = channels.get(address);
+    ManagedChannel channel = cache.get(address);
     if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // Calls in flight on an earlier connection still complete.
       channel.shutdown();
@@ -124,7 +135,7 @@ public final class ShardChannels implements AutoCloseable {
               .keepAliveTime(pingAfter.toNanos(), TimeUnit.NANOSECONDS)
               .keepAliveTimeout(pingTimeout.toNanos(), TimeUnit.NANOSECONDS)
               .build();
-      channels.put(address, channel);
+      cache.put(address, channel);
     }
     return channel;
   }
@@ -134,12 +145,14 @@ public final class ShardChannels implements AutoCloseable {
    * #channel} call opens a new channel.
    */
   public synchronized void retainOnly(Collection<String> addresses) {
-    Set<String> others = new HashSet<>(channels.keySet());
-    others.removeAll(addresses);
-    for (String address : others) {
-      ManagedChannel channel = channels.remove(address);
-      if (channel != null) {
-        channel.shutdown();
+    for (Map<String, ManagedChannel> cache : List.of(channels, lastingChannels)) {
+      Set<String> others = new HashSet<>(cache.keySet());
+      others.removeAll(addresses);
+      for (String address : others) {
+        ManagedChannel channel = cache.remove(address);
+        if (channel != null) {
+          channel.shutdown();
+        }
       }
     }
   }
@@ -176,8 +189,10 @@ public final class ShardChannels implements AutoCloseable {
     Set<ManagedChannel> open;
     synchronized (this) {
       closed = true;
-      open = Set.copyOf(channels.values());
+      open = new HashSet<>(channels.values());
+      open.addAll(lastingChannels.values());
       channels.clear();
+      lastingChannels.clear();
     }
     open.forEach(ManagedChannel::shutdownNow);
     try {

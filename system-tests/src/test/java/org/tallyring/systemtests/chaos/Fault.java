@@ -102,7 +102,7 @@ public enum Fault {
   PAUSE_SHARD_PAST_LEASE(
       3,
       stage -> {
-        stage.pause(stage.anySettledShard());
+        stage.pause(stage.anyShard());
         stage.hold(stage.randomDuration(Duration.ofMillis(500), Duration.ofMillis(700)));
       }),
   /** Pauses a shard for just over the failure timeout, so that it resumes during the takeover. */

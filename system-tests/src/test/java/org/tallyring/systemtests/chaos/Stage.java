@@ -27,8 +27,8 @@ final class Stage {
   /** The ZooKeeper client waits up to a second before it reconnects. */
   private static final Duration RECONNECT_DELAY = Duration.ofSeconds(2);
 
-  /** Failure detection is slower for this long after a shard has joined or rejoined. */
-  private static final Duration JOIN_GRACE = Duration.ofSeconds(20);
+  /** Failure detection is slower for a shard that has recently joined or paused. */
+  private static final Duration SETTLING_TIME = Duration.ofSeconds(20);
 
   private final ProcessCluster cluster;
   private final Workload load;
@@ -77,7 +77,7 @@ final class Stage {
 
   /** Waits until failures are detected at full speed, and returns a shard. */
   String anySettledShard() {
-    awaitBalanced(JOIN_GRACE);
+    awaitBalanced(SETTLING_TIME);
     return anyShard();
   }
 
