@@ -64,11 +64,11 @@ public record ClusterView(
   }
 
   /** The ids of the shards that have a session, but count as failed. */
-public Set<String> suspected() {
-Set<String> suspected = new TreeSet<>(registered.keySet());
-suspected.removeAll(members.keySet());
-return suspected;
-}
+  public Set<String> suspected() {
+    Set<String> suspected = new TreeSet<>(registered.keySet());
+    suspected.removeAll(members.keySet());
+    return suspected;
+  }
 
   /** Whether every shard that could take over a range waits for its read lease. */
   public boolean allUseReadLeases() {

@@ -79,7 +79,8 @@ final class TopologyMessages {
   }
 
   /**
-   * Finds referenced shards that are not live: dead if they are suspected or a range still names them, otherwise left.
+   * Finds referenced shards that are not live: dead if they are suspected or a range still names
+   * them, otherwise left.
    */
   private static SortedMap<String, MemberState> gone(ClusterView view) {
     SortedMap<String, MemberState> gone = new TreeMap<>();
@@ -91,7 +92,7 @@ final class TopologyMessages {
       gone.put(view.ranges().get(rangeId).getOwner(), MemberState.MEMBER_STATE_DEAD);
     }
     view.suspected().forEach(id -> gone.put(id, MemberState.MEMBER_STATE_DEAD));
-gone.remove("");
+    gone.remove("");
     gone.keySet().removeAll(view.members().keySet());
     return gone;
   }

@@ -199,7 +199,7 @@ final class OwnershipTerm {
   /** Follows the range, advances once, and completes with its mapped event id filters by file. */
   CompletableFuture<Map<Long, ByteBuffer>> standBy(RangeJournals journals) {
     follow(journals);
-    return opening.warmUp();
+    return opening.advance().thenCompose(entries -> opening.loadFilters());
   }
 
   /**

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -47,6 +48,10 @@ final class RangeOpening {
   private volatile @Nullable ReadLease ownLease;
 
   private @Nullable JournalFollower follower;
+
+  /** The last read of the followed journal. A takeover can arrive during a standby's read. */
+  private CompletableFuture<?> lastRead = CompletableFuture.completedFuture(null);
+
   private RangeEngine engine;
   private Position applied = Position.START;
 
@@ -90,12 +95,20 @@ final class RangeOpening {
 
   /** Replays the owner's new entries, and completes with their number. */
   CompletableFuture<Long> advance() {
-    return withInitialRanking(followed().advance());
+    return afterLastRead(() -> withInitialRanking(followed().advance()));
   }
 
-  /** Advances, then loads the event id filters. Completes with the mapped ones, by file. */
-  CompletableFuture<Map<Long, ByteBuffer>> warmUp() {
-    return advance().thenApplyAsync(entries -> engine.history().loadFilters(), replayer);
+  /** Loads the event id filters after an advance. Completes with the mapped ones, by file. */
+  CompletableFuture<Map<Long, ByteBuffer>> loadFilters() {
+    return afterLastRead(
+        () -> CompletableFuture.supplyAsync(() -> engine.history().loadFilters(), replayer));
+  }
+
+  /** Fails if the last read did, because the state is then unknown. */
+  private synchronized <T> CompletableFuture<T> afterLastRead(Supplier<CompletableFuture<T>> read) {
+    CompletableFuture<T> result = lastRead.thenCompose(done -> read.get());
+    lastRead = result;
+    return result;
   }
 
   /** Does the slow part of the takeover in advance. */
@@ -105,7 +118,7 @@ final class RangeOpening {
 
   /** Takes over the followed journal, as {@link #open} does. */
   CompletableFuture<Opened> take() {
-    return opened(followed().take());
+    return opened(afterLastRead(followed()::take));
   }
 
   /** Takes the followed journal again, while this shard serves reads under the given lease. */
@@ -117,7 +130,7 @@ final class RangeOpening {
   /** Takes over the followed journal after the owner of an epoch has stopped serving it. */
   CompletableFuture<Opened> takeHandedOff(long epoch) {
     surrenderedEpoch = epoch;
-    return opened(followed().takeHandedOff());
+    return opened(afterLastRead(followed()::takeHandedOff));
   }
 
   /** Stops following, and discards what was prepared. */

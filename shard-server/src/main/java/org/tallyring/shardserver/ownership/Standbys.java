@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -30,13 +31,13 @@ import org.tallyring.topology.window.Elapsed;
 /**
  * Keeps warm standbys of the ranges that this shard would get if their owner failed. Thread-safe.
  *
- * <p>A standby is a range in the state {@link RangeState#FOLLOWING} that has read the journal once
- * and has loaded its event id filters. So a takeover is that of a {@link HandOff} whose owner died,
- * and is equally safe however old the standby is.
+ * <p>A standby is a range in the state {@link RangeState#FOLLOWING} that tails the journal and has
+ * loaded its event id filters. So a takeover is that of a {@link HandOff} whose owner died, and is
+ * equally safe however old the standby is.
  *
- * <p>Only a cluster view that names a new snapshot changes a standby: its state is dropped at once
- * and loaded again. It therefore never flushes, never polls, and retains a deleted key no longer
- * than the newest snapshot does. The filters of unchanged files stay mapped meanwhile.
+ * <p>When a cluster view names a new snapshot, the state is dropped at once and loaded again. A
+ * standby therefore never flushes, and retains a deleted key no longer than the newest snapshot
+ * does. The filters of unchanged files stay mapped meanwhile.
  *
  * <p>One background task runs at a time, and none starts during a failover or while this shard has
  * ranges to acquire.
@@ -46,7 +47,7 @@ final class Standbys {
   private static final Logger log = LoggerFactory.getLogger(Standbys.class);
 
   /**
-   * A pause of this multiple of its duration follows a load, so loads use 25% of a core at most.
+   * A pause of this multiple of its duration follows each read, so reads use about 25% of a core.
    */
   private static final int PAUSE_FACTOR = 3;
 
@@ -54,6 +55,11 @@ final class Standbys {
 
   /** The retry delay for a standby that failed to load or was evicted. */
   static final long RETRY_MILLIS = 60_000;
+
+  /** The delay between reads of a journal. It doubles while they find nothing. */
+  static final long MIN_POLL_MILLIS = 5_000;
+
+  static final long MAX_POLL_MILLIS = 160_000;
 
   private static final class Standby {
     final int rangeId;
@@ -66,6 +72,8 @@ final class Standbys {
 
     boolean ready;
     long failedAtMillis = Elapsed.LONG_AGO;
+    long readAtMillis = Elapsed.LONG_AGO;
+    long pollMillis = MIN_POLL_MILLIS;
 
     /** By file. The history store shares a filter for as long as it is referenced. */
     final Map<Long, ByteBuffer> filters = new HashMap<>();
@@ -83,7 +91,7 @@ final class Standbys {
   private final Executor background;
   private final ScheduledExecutorService scheduler;
 
-  /** By range id, the least recently loaded first. */
+  /** By range id, the least recently read first. */
   private final Map<Integer, Standby> wanted = new LinkedHashMap<>();
 
   private @Nullable ClusterView latest;
@@ -91,7 +99,7 @@ final class Standbys {
   /** The view from which {@link #wanted} was computed. */
   private @Nullable ClusterView placed;
 
-  /** Whether a placement, a load or the pause after it is in progress. */
+  /** Whether a placement, a read or the pause after it is in progress. */
   private boolean busy;
 
   /**
@@ -154,7 +162,7 @@ final class Standbys {
     return Optional.ofNullable(range);
   }
 
-  /** Retries loads, and drops all standbys while the heap is exhausted. Call every few seconds. */
+  /** Polls, retries, and drops all standbys while the heap is exhausted. Call every few seconds. */
   synchronized void maintain() {
     if (!memory.takesIncrements()) {
       wanted.values().forEach(standby -> fail(standby, standby.range));
@@ -183,14 +191,18 @@ final class Standbys {
     }
     for (Standby standby : wanted.values()) {
       RangeRecord record = view.ranges().get(standby.rangeId);
-      if (isPending(standby)
-          && record.getOwner().equals(view.assigned(standby.rangeId))
-          && Elapsed.atLeast(RETRY_MILLIS, standby.failedAtMillis, clock.millis())
-          && reserve(standby)) {
-        load(standby);
+      if (record.getOwner().equals(view.assigned(standby.rangeId)) && isDue(standby)) {
+        read(standby);
         return;
       }
     }
+  }
+
+  /** Whether to read a standby's journal now. Reserves the memory for one that is not loaded. */
+  private boolean isDue(Standby standby) {
+    return standby.ready
+        ? Elapsed.atLeast(standby.pollMillis, standby.readAtMillis, clock.millis())
+        : Elapsed.atLeast(RETRY_MILLIS, standby.failedAtMillis, clock.millis()) && reserve(standby);
   }
 
   /** Whether every range is assigned to a live shard, and this one serves its own. */
@@ -230,11 +242,6 @@ final class Standbys {
     }
   }
 
-  /** A range without a snapshot needs no standby, because its whole journal is short. */
-  private static boolean isPending(Standby standby) {
-    return !standby.ready && !standby.snapshot.equals(SnapshotReference.getDefaultInstance());
-  }
-
   private boolean reserve(Standby standby) {
     OwnedRange range = newRange.apply(standby.rangeId);
     Runnable evicted = () -> scheduler.execute(() -> fail(standby, range));
@@ -244,39 +251,49 @@ final class Standbys {
     return standby.range != null;
   }
 
-  private void load(Standby standby) {
+  /** Loads a standby, or replays the new entries of its journal. */
+  private void read(Standby standby) {
     busy = true;
     wanted.remove(standby.rangeId);
     wanted.put(standby.rangeId, standby);
     OwnedRange range = Objects.requireNonNull(standby.range);
     List<Long> files = standby.snapshot.getHistoryLedgerIdsList();
     long startedAtMillis = clock.millis();
+    standby.readAtMillis = startedAtMillis;
+    CompletableFuture<Void> read =
+        standby.ready
+            ? range.term().advance().thenAcceptAsync(entries -> polled(standby, entries), scheduler)
+            : range
+                .term()
+                .standBy(journals)
+                .thenAcceptAsync(filters -> loaded(standby, range, filters), scheduler);
     var unused =
-        range
-            .term()
-            .standBy(journals)
-            .whenCompleteAsync(
-                (filters, failure) -> {
-                  if (failure == null) {
-                    loaded(standby, range, filters);
-                  } else if (fail(standby, range)) {
-                    log.warn(
-                        "range {}: cannot load its standby; retrying later: {}",
-                        standby.rangeId,
-                        Errors.unwrap(failure).toString());
-                  }
-                  // The load may have cached files that a view has outdated meanwhile.
-                  evictUnneeded(standby, files);
-                  long pause = PAUSE_FACTOR * (clock.millis() - startedAtMillis);
-                  scheduler.schedule(
-                      this::resume, Math.min(pause, MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
-                },
-                scheduler);
+        read.whenCompleteAsync(
+            (done, failure) -> {
+              if (failure != null && fail(standby, range)) {
+                log.info(
+                    "range {}: cannot update its standby; retrying later: {}",
+                    standby.rangeId,
+                    Errors.unwrap(failure).toString());
+              }
+              // The read may have cached files that a view has outdated meanwhile.
+              evictUnneeded(standby, files);
+              long pause = PAUSE_FACTOR * (clock.millis() - startedAtMillis);
+              scheduler.schedule(
+                  this::resume, Math.min(pause, MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
+            },
+            scheduler);
+  }
+
+  private synchronized void polled(Standby standby, long entries) {
+    standby.pollMillis =
+        entries > 0 ? MIN_POLL_MILLIS : Math.min(2 * standby.pollMillis, MAX_POLL_MILLIS);
   }
 
   private synchronized void loaded(
       Standby standby, OwnedRange range, Map<Long, ByteBuffer> filters) {
     standby.filters.putAll(filters);
+    standby.pollMillis = MIN_POLL_MILLIS;
     standby.ready = standby.range == range;
   }
 
@@ -310,6 +327,6 @@ final class Standbys {
   }
 
   private synchronized long count(boolean ready) {
-    return wanted.values().stream().filter(each -> ready ? each.ready : isPending(each)).count();
+    return wanted.values().stream().filter(each -> each.ready == ready).count();
   }
 }

@@ -47,8 +47,14 @@ final class ShardGauges {
         "tallyring.unserved.ranges",
         "Ranges in the cluster that accept no writes, as seen by this shard",
         ShardServer::unservedRanges);
-    gauge(registry, shard, server, "tallyring.suspected.shards", "Shards that have a ZooKeeper session but count as failed, as seen by this shard", ShardServer::suspectedShards);
-TimeGauge.builder(
+    gauge(
+        registry,
+        shard,
+        server,
+        "tallyring.suspected.shards",
+        "Shards that have a ZooKeeper session but count as failed, as seen by this shard",
+        ShardServer::suspectedShards);
+    TimeGauge.builder(
             "tallyring.clock.error",
             clocks,
             TimeUnit.MILLISECONDS,

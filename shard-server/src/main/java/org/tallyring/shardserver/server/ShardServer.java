@@ -409,10 +409,10 @@ public final class ShardServer implements AutoCloseable {
   }
 
   long suspectedShards() {
-return coordination.watch().view().suspected().size();
-}
+    return coordination.watch().view().suspected().size();
+  }
 
-/** Serves the CollectTopK RPC directly to an aggregator in this process. */
+  /** Serves the CollectTopK RPC directly to an aggregator in this process. */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return endpoint.collectTopK(request);
   }

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.ownership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
 
+import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import java.time.Instant;
 import java.util.HashSet;
@@ -15,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
@@ -57,12 +59,30 @@ final class StandbysTest {
   private final class ObservedJournals implements RangeJournals, HistoryStore {
     final Set<Long> cached = new HashSet<>();
     int loads;
+    int polls;
+    int replayed;
+    CompletableFuture<Void> pollGate = CompletableFuture.completedFuture(null);
 
     @Override
     public JournalFollower follow(
         int rangeId, String shard, JournalReplay replay, Executor executor) {
       loads++;
-      return harness.journals.follow(rangeId, shard, replay, executor);
+      JournalFollower follower = harness.journals.follow(rangeId, shard, replay, executor);
+      return Reflection.newProxy(
+          JournalFollower.class,
+          (proxy, method, arguments) -> {
+            if (!method.getName().equals("advance")) {
+              return method.invoke(follower, arguments);
+            }
+            polls++;
+            return pollGate
+                .thenCompose(open -> follower.advance())
+                .whenComplete((entries, failure) -> count(entries));
+          });
+    }
+
+    private void count(@Nullable Long entries) {
+      replayed += entries == null ? 0 : Math.toIntExact(entries);
     }
 
     @Override
@@ -203,6 +223,9 @@ final class StandbysTest {
       }
       // The views of this work never arrive, so the standby can fall behind by many snapshots.
       work(random, 1 << random.nextInt(6));
+      if (random.nextBoolean()) {
+        retry();
+      }
       outcomes.add(failOver(seen));
     }
 
@@ -255,7 +278,7 @@ final class StandbysTest {
   @Test
   void loadsOncePerSnapshotAndCachesOnlyItsFiles() throws InterruptedException {
     reconcile();
-    assertThat(journals.loads).as("without a snapshot").isZero();
+    assertThat(journals.loads).as("without a snapshot").isOne();
 
     for (int round = 1; round <= 3; round++) {
       writeIds(round * 100, round * 100 + 60);
@@ -263,7 +286,7 @@ final class StandbysTest {
       retry();
       reconcile();
 
-      assertThat(journals.loads).isEqualTo(round);
+      assertThat(journals.loads).isEqualTo(1 + round);
       assertThat(gauge("ready")).isOne();
       assertThat(journals.cached)
           .isNotEmpty()
@@ -274,6 +297,48 @@ final class StandbysTest {
     settle();
     assertThat(journals.cached).isEmpty();
     assertThat(memory.standbyBytes()).isZero();
+  }
+
+  @Test
+  void tailsTheJournalAndPollsRarelyWhileItIsIdle() throws InterruptedException {
+    reconcile();
+    int replayed = journals.replayed;
+    write(0, 1);
+    pass(Standbys.MIN_POLL_MILLIS);
+    assertThat(journals.replayed).isGreaterThan(replayed);
+    assertThat(journals.loads).isOne();
+
+    pass(2 * Standbys.MAX_POLL_MILLIS);
+    int polls = journals.polls;
+    pass(3 * Standbys.MAX_POLL_MILLIS);
+    assertThat(journals.polls - polls).isEqualTo(3);
+  }
+
+  @Test
+  void aTakeoverWaitsForAPollInProgress() throws InterruptedException {
+    reconcile();
+    write(0, 1);
+    journals.pollGate = new CompletableFuture<>();
+    pass(Standbys.MIN_POLL_MILLIS);
+    long epoch = record().getEpoch();
+
+    OwnedRange standby = standbys.take(RANGE, record()).orElseThrow();
+    var unused = standby.term().take(Optional.empty());
+    settle();
+    assertThat(record().getEpoch()).isEqualTo(epoch);
+
+    journals.pollGate.complete(null);
+    settle();
+    assertThat(standby.state()).isEqualTo(RangeState.SERVING);
+    assertThat(harness.<Long>ask(standby, engine -> engine.stats().increments())).isOne();
+  }
+
+  private void pass(long millis) throws InterruptedException {
+    for (long end = harness.now + millis; harness.now < end; ) {
+      harness.now += Standbys.MIN_POLL_MILLIS;
+      standbys.maintain();
+      settle();
+    }
   }
 
   @Test

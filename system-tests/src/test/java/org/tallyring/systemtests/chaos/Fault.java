@@ -19,6 +19,8 @@ public enum Fault {
   /** Kills a shard and restarts it immediately. */
   BOUNCE_SHARD(6, stage -> stage.kill(stage.anyShard())),
   KILL_SHARDS_BUT_ONE(3, stage -> stage.killUntilEvicted(stage.allShardsButOne())),
+  /** Kills a shard, and then another one whose ranges have just lost their standbys. */
+  KILL_STANDBY_AND_OWNER(4, Stage::killStandbyAndOwner),
   KILL_AGGREGATOR(2, stage -> stage.kill("aggregator")),
   KILL_BOOKIE(
       6,

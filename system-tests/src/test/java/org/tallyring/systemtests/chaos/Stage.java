@@ -199,6 +199,20 @@ final class Stage {
   /** Kills shards and waits until others serve all their ranges. */
   void killUntilEvicted(List<String> victims) {
     victims.forEach(this::kill);
+    awaitEviction(victims);
+  }
+
+  /** Each shard keeps standbys for all others. In a cluster of two, only the standby is killed. */
+  void killStandbyAndOwner() {
+    List<String> victims = allShardsButOne().stream().limit(2).toList();
+    for (String victim : victims) {
+      kill(victim);
+      hold(randomDuration(Duration.ofMillis(100), Duration.ofSeconds(2)));
+    }
+    awaitEviction(victims);
+  }
+
+  private void awaitEviction(List<String> victims) {
     await("ranges of " + victims + " to be served by others")
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(100))

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.OutputStreamAppender;
+import com.google.common.base.Throwables;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -72,8 +73,12 @@ public final class InProcessCommands {
     thread.start();
     try {
       return (Integer) command.get(atMost.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new AssertionError(arguments + " crashed or exceeded " + atMost + ": " + err, e);
+    } catch (ExecutionException e) {
+      throw new AssertionError(
+          arguments + " crashed with " + Throwables.getRootCause(e) + ": " + err, e);
+    } catch (TimeoutException e) {
+      List<StackTraceElement> stack = List.of(thread.getStackTrace());
+      throw new AssertionError(arguments + " exceeded " + atMost + " at " + stack + ": " + err, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("interrupted while waiting for " + arguments, e);

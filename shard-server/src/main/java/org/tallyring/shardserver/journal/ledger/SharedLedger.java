@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SharedEntries;
@@ -24,6 +25,8 @@ import org.tallyring.shardserver.loop.Loop;
  *
  * <p>Entries are acknowledged in arrival order. After one fails, all later ones fail, and a failed
  * entry is in doubt. A stall counts as a failure; see {@link AppendQueue}.
+ *
+ * <p>Every bundle names the last checkpoint, where a recovery can start to read.
  */
 final class SharedLedger {
 
@@ -46,6 +49,12 @@ final class SharedLedger {
   private final StallDetector stallDetector = new StallDetector();
 
   private long bytes;
+
+  /** The number of acknowledged bundles. Their entry ids count from 0. */
+  private long acknowledged;
+
+  private long checkpointBegunAt;
+  private long firstNeeded;
   private @Nullable Throwable failure;
 
   /**
@@ -81,6 +90,33 @@ final class SharedLedger {
   /** Bytes sent so far. */
   synchronized long bytes() {
     return bytes;
+  }
+
+  /** The number of bundles acknowledged since the last checkpoint began. */
+  synchronized long bundlesSinceCheckpoint() {
+    return acknowledged - checkpointBegunAt;
+  }
+
+  /**
+   * Lets a recovery skip the bundles that are acknowledged by now, once a flush succeeds.
+   *
+   * @param flush copies all entries that were appended before its call to the ranges' segments
+   */
+  void checkpoint(Supplier<CompletableFuture<?>> flush) {
+    long end;
+    synchronized (this) {
+      end = acknowledged;
+      checkpointBegunAt = end;
+    }
+    var unused = flush.get().thenRun(() -> onCheckpoint(end));
+  }
+
+  private synchronized void onCheckpoint(long end) {
+    firstNeeded = Math.max(firstNeeded, end);
+  }
+
+  private synchronized SharedEntries.Builder newBundle() {
+    return SharedEntries.newBuilder().setFirstNeededEntry(firstNeeded);
   }
 
   synchronized boolean hasFailed() {
@@ -120,7 +156,7 @@ final class SharedLedger {
       noteSent(bundle);
     }
     ledger
-        .appendAsync(SharedEntries.getDefaultInstance().toByteArray())
+        .appendAsync(newBundle().build().toByteArray())
         .whenCompleteAsync((entryId, failed) -> onBundleComplete(bundle, failed), callbackExecutor);
     return probe.written();
   }
@@ -174,8 +210,8 @@ final class SharedLedger {
     }
   }
 
-  private static ByteBuf written(List<Waiting> bundle) {
-    SharedEntries.Builder entries = SharedEntries.newBuilder();
+  private ByteBuf written(List<Waiting> bundle) {
+    SharedEntries.Builder entries = newBundle();
     bundle.forEach(each -> entries.addEntries(each.entry()));
     SharedEntries message = entries.build();
     int size = message.getSerializedSize();
@@ -204,7 +240,9 @@ final class SharedLedger {
         failure = failed;
       }
       cause = failure;
-      if (cause != null) {
+      if (cause == null) {
+        acknowledged++;
+      } else {
         rejected = waiting;
         waiting = new ArrayList<>();
         waitingBytes = 0;

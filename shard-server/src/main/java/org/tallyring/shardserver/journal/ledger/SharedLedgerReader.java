@@ -76,32 +76,50 @@ final class SharedLedgerReader {
         .recover(ledgerId)
         .thenCompose(
             ledger ->
-                ChunkedReader.read(
-                        List.of(allEntries(ledger)),
-                        chunkBytes,
-                        executor,
-                        (position, entry) -> groupByRange(entry, entries))
+                neededEntries(ledger)
+                    .thenCompose(
+                        needed ->
+                            ChunkedReader.read(
+                                List.of(needed),
+                                chunkBytes,
+                                executor,
+                                (position, entry) -> groupByRange(entry, entries)))
                     .whenComplete((read, failure) -> ledger.closeAsync()))
         .thenApply(read -> entries);
   }
 
-  private static ChunkedReader.Stretch allEntries(ReadHandle ledger) {
-    if (ledger.getLastAddConfirmed() < 0) {
-      throw new IllegalStateException(
-          "Shared ledger %d has no entries, but a range record refers to one"
-              .formatted(ledger.getId()));
+  /** The entries from the checkpoint that the last one names. */
+  private static CompletableFuture<ChunkedReader.Stretch> neededEntries(ReadHandle ledger) {
+    long last = ledger.getLastAddConfirmed();
+    if (last < 0) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(
+              "Shared ledger %d has no entries, but a range record refers to one"
+                  .formatted(ledger.getId())));
     }
-    return new ChunkedReader.Stretch(0, ledger, 0, ledger.getLastAddConfirmed());
+    return ledger
+        .readAsync(last, last)
+        .thenApply(
+            read -> {
+              try (read) {
+                long first = parse(read.getEntry(last).getEntryBytes()).getFirstNeededEntry();
+                return new ChunkedReader.Stretch(0, ledger, first, last);
+              }
+            });
   }
 
   private static void groupByRange(byte[] entry, Map<RangeEpoch, List<SharedEntry>> entries) {
+    for (SharedEntry each : parse(entry).getEntriesList()) {
+      entries
+          .computeIfAbsent(
+              new RangeEpoch(each.getRangeId(), each.getEpoch()), none -> new ArrayList<>())
+          .add(each);
+    }
+  }
+
+  private static SharedEntries parse(byte[] entry) {
     try {
-      for (SharedEntry each : SharedEntries.parseFrom(entry).getEntriesList()) {
-        entries
-            .computeIfAbsent(
-                new RangeEpoch(each.getRangeId(), each.getEpoch()), none -> new ArrayList<>())
-            .add(each);
-      }
+      return SharedEntries.parseFrom(entry);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("A shared ledger has a malformed entry", e);
     }

@@ -44,6 +44,14 @@ final class SharedLedgers implements AutoCloseable {
    */
   static final long MAX_AGE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
+  /**
+   * A failover reads the bundles since the last checkpoint, with one request each. A checkpoint
+   * costs one append per range, so the second limit keeps it to 1/16 of the appends.
+   */
+  static final int MIN_BUNDLES_PER_CHECKPOINT = 256;
+
+  private static final int BUNDLES_PER_CHECKPOINT_AND_USER = 16;
+
   private final Ledgers ledgers;
   private final AvailableBookies bookies;
   private final RangeStore store;
@@ -122,7 +130,7 @@ final class SharedLedgers implements AutoCloseable {
 
   private synchronized SharedLedger register(WriteHandle ledger, Quorum quorum) {
     SharedLedger created =
-        new SharedLedger(ledger, quorum, ledgers.threadOf(ledger), this::retireIfFullOrFailed);
+        new SharedLedger(ledger, quorum, ledgers.threadOf(ledger), this::onBundleComplete);
     users.put(created, new HashSet<>());
     return created;
   }
@@ -138,10 +146,33 @@ final class SharedLedgers implements AutoCloseable {
         : current.join();
   }
 
-  private void retireIfFullOrFailed(SharedLedger ledger) {
+  private void onBundleComplete(SharedLedger ledger) {
     if (ledger.hasFailed() || ledger.bytes() >= fullBytes) {
       retire(ledger);
+      return;
     }
+    long bundles = ledger.bundlesSinceCheckpoint();
+    if (bundles >= MIN_BUNDLES_PER_CHECKPOINT
+        && bundles >= (long) BUNDLES_PER_CHECKPOINT_AND_USER * userCount(ledger)) {
+      ledger.checkpoint(() -> flushTails(ledger));
+    }
+  }
+
+  private synchronized int userCount(SharedLedger ledger) {
+    return users.getOrDefault(ledger, Set.of()).size();
+  }
+
+  /** Fails if a journal was lost, because the ledger may hold the only copy of its tail. */
+  private CompletableFuture<?> flushTails(SharedLedger ledger) {
+    List<SmallEntryWriter> writers;
+    synchronized (this) {
+      if (leftToOthers.contains(ledger) || !users.containsKey(ledger)) {
+        return CompletableFuture.failedFuture(new IllegalStateException("a tail may be unflushed"));
+      }
+      writers = List.copyOf(users.get(ledger));
+    }
+    return CompletableFuture.allOf(
+        writers.stream().map(SmallEntryWriter::join).toArray(CompletableFuture[]::new));
   }
 
   /** Fails the ledgers whose appends have stalled. */

@@ -71,6 +71,6 @@ final class SharedLedgerTest {
         .allMatch(CompletableFuture::isCompletedExceptionally);
     int told = answers.size();
     unanswered.forEach(late -> late.complete(0L));
-    assertThat(answers).as("late answers are no news").hasSize(told);
+    assertThat(answers).as("late acknowledgements are ignored").hasSize(told);
   }
 }

@@ -132,6 +132,49 @@ final class SharedLedgersTest {
   }
 
   @Test
+  void aTakeoverReadsOnlyFromTheLastCheckpoint() throws Exception {
+    int busy = newRange();
+    int idle = newRange();
+    List<String> ofBusy = new ArrayList<>();
+    List<String> ofIdle = new ArrayList<>();
+    try (BookKeeperJournals process = process();
+        BookKeeper client = BookKeeperClient.connect(cluster.settings())) {
+      RangeJournal journal = sharing(process, busy, ofBusy);
+      appendTo(sharing(process, idle, ofIdle), ofIdle, "before the checkpoints");
+      appendPastCheckpoints(journal, ofBusy);
+
+      SharedLedgerReader reader = new SharedLedgerReader(new Ledgers(client, "test"), 1 << 20);
+      assertThat(get(reader.begin(busy, store.record(busy), executor)))
+          .hasSizeBetween(1, SharedLedgers.MIN_BUNDLES_PER_CHECKPOINT);
+      assertThat(taken(heir, busy)).isEqualTo(ofBusy);
+      assertThat(taken(heir, idle)).isEqualTo(ofIdle);
+    }
+  }
+
+  @Test
+  void noCheckpointPassesTheTailOfALostJournal() throws Exception {
+    int busy = newRange();
+    int lost = newRange();
+    List<String> ofLost = new ArrayList<>();
+    try (BookKeeperJournals process = process();
+        BookKeeper client = BookKeeperClient.connect(cluster.settings())) {
+      RangeJournal journal = sharing(process, busy, new ArrayList<>());
+      appendTo(sharing(process, lost, ofLost), ofLost, "only in the shared ledger");
+      // Fences the segment but not the shared ledger, like a takeover that crashed halfway.
+      get(new Ledgers(client, "test").recover(store.record(lost).getSegments(0).getLedgerId()));
+      appendPastCheckpoints(journal, new ArrayList<>());
+
+      assertThat(taken(heir, lost)).isEqualTo(ofLost);
+    }
+  }
+
+  private static void appendPastCheckpoints(RangeJournal journal, List<String> entries) {
+    for (int i = 0; i < SharedLedgers.MIN_BUNDLES_PER_CHECKPOINT * 5 / 2; i++) {
+      appendTo(journal, entries, "entry-" + i);
+    }
+  }
+
+  @Test
   void closingOneRangeLeavesTheLedgerToTheOthers() {
     int leaving = newRange();
     int staying = newRange();

@@ -125,7 +125,7 @@ final class Deduplicator {
       return false;
     }
     if (id != null && slotlessChecksSlots && rows.slots[i] == KeyTable.NO_SLOT) {
-      
+
       int slot = slotOfEventIds(rows, i);
       if (slot != KeyTable.NO_SLOT && isRetry(rows, i, id, slot, payload)) {
         return false;
