@@ -8,11 +8,14 @@ import java.time.Duration;
  *
  * <p>Silence is counted in checks, not in time: after a pause of this process, the responses have
  * arrived but are still unread. The timeout grows with recent delays, so that an overloaded machine
- * fails over less readily than an idle one.
+ * fails over less readily than an idle one. A peer that refuses connections has exited, and gets no
+ * timeout.
  */
 final class FailureDetector {
 
   static final int CHECKS_PER_TIMEOUT = 4;
+
+  private static final long MAX_TIMEOUT_NANOS = Duration.ofSeconds(6).toNanos();
 
   /** A longer delay is an outage, and says nothing about the load. */
   private static final long MAX_DELAY_NANOS = Duration.ofSeconds(3).toNanos();
@@ -25,7 +28,7 @@ final class FailureDetector {
   private static final double HALF_LIFE_NANOS = (double) Duration.ofSeconds(20).toNanos();
 
   /** The timeout as a multiple of the longest recent delay. */
-  private static final int DELAY_FACTOR = 2;
+  private static final int DELAY_FACTOR = 3;
 
   private final long minTimeoutNanos;
   private final long intervalNanos;
@@ -33,6 +36,8 @@ final class FailureDetector {
   private long respondedAt;
   private long warmAt;
   private int silentChecks;
+  private boolean hasResponded;
+  private boolean exited;
 
   /** The longest recent delay, decayed to {@link #respondedAt}. */
   private double delayNanos;
@@ -55,13 +60,23 @@ final class FailureDetector {
     }
     respondedAt = now;
     silentChecks = 0;
+    hasResponded = true;
+    exited = false;
+  }
+
+  /** Records a failed connection attempt. Before its first response, the peer may be starting. */
+  void refused() {
+    exited = hasResponded;
   }
 
   /** Whether the peer is suspected. Call {@value #CHECKS_PER_TIMEOUT} times per minimum timeout. */
   boolean check() {
-    double delay = isWarm() ? delayNanos : (double) MAX_DELAY_NANOS;
+    long timeout =
+        isWarm()
+            ? Math.min(MAX_TIMEOUT_NANOS, (long) (DELAY_FACTOR * delayNanos))
+            : MAX_TIMEOUT_NANOS;
     silentChecks++;
-    return silentChecks * intervalNanos > Math.max(minTimeoutNanos, (long) (DELAY_FACTOR * delay));
+    return exited || silentChecks * intervalNanos > Math.max(minTimeoutNanos, timeout);
   }
 
   private boolean isWarm() {

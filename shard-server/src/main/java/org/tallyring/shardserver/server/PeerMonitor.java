@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.server;
 
+import com.google.common.base.Throwables;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -9,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
@@ -118,13 +121,15 @@ final class PeerMonitor implements AutoCloseable {
                 .withDeadlineAfter(HEARTBEAT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .tellTime(TellTimeRequest.getDefaultInstance()));
     peer.awaited = true;
-    var unused = response.whenComplete((time, failure) -> completed(peer, failure == null));
+    var unused = response.whenComplete((time, failure) -> completed(peer, failure));
   }
 
-  private synchronized void completed(Peer peer, boolean responded) {
+  private synchronized void completed(Peer peer, @Nullable Throwable failure) {
     peer.awaited = false;
-    if (responded) {
+    if (failure == null) {
       peer.detector.responded(System.nanoTime());
+    } else if (Throwables.getRootCause(failure) instanceof ConnectException) {
+      peer.detector.refused();
     }
   }
 

@@ -42,13 +42,26 @@ final class FailureDetectorTest {
   }
 
   @Test
+  void suspectsAtOnceAPeerThatStopsAcceptingConnections() {
+    detector.refused();
+    assertThat(detector.check()).as("it has not started yet").isFalse();
+
+    respondAfter(INTERVAL_MILLIS);
+    detector.refused();
+    assertThat(detector.check()).isTrue();
+
+    respondAfter(INTERVAL_MILLIS);
+    assertThat(detector.check()).isFalse();
+  }
+
+  @Test
   void aDelayExtendsTheTimeoutForAWhile() {
     respondPromptlyFor(11);
     respondAfter(INTERVAL_MILLIS + 1_000);
-    assertThat(millisUntilSuspected()).isEqualTo(2_100);
+    assertThat(millisUntilSuspected()).isEqualTo(3_150);
 
     respondAfter(INTERVAL_MILLIS);
-    respondPromptlyFor(40);
+    respondPromptlyFor(50);
     assertThat(millisUntilSuspected()).isEqualTo(750);
   }
 
