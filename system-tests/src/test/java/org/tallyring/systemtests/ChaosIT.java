@@ -37,10 +37,10 @@ final class ChaosIT {
   private static final String NAMESPACE = "shop";
   private static final int PER_SECOND = 1_000;
 
-  @RegisterExtension static final Processes processes = new Processes();
+  @RegisterExtension static final Processes processes = Processes.alone();
 
   @Test
-  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void everyIncrementCountsOnceDespiteFaults() {
     long seed = ChaosRun.seed(DEFAULT_SEED);
     try (ProcessCluster cluster = ProcessCluster.startWithLinks(processes, Map.of());

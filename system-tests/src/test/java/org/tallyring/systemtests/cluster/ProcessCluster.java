@@ -241,8 +241,10 @@ public final class ProcessCluster implements AutoCloseable {
     if (links != null) {
       // A range gets a few KiB/s. Small limits make faults overlap snapshots and segment rolls.
       settings.put("journal.snapshot-bytes", 32 << 10);
-      // Flushes and merges happen all the time, and the cache is too small to hide the bookies.
-      settings.put("history.head-bytes", 16 << 10);
+      // A snapshot flushes a head of a quarter of this size, which takes seconds to fill. With
+      // smaller heads, writes would wait for flushes for longer than for any fault.
+      settings.put("history.head-bytes", 256 << 10);
+      // The cache is too small to hide the bookies.
       settings.put("history.cache-bytes", 1 << 20);
       settings.put("history.cache-dir", dataOf(CACHES));
       settings.put("journal.roll-bytes", 48 << 10);

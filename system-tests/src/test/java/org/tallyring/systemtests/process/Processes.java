@@ -37,20 +37,29 @@ public final class Processes
   private final AtomicInteger count = new AtomicInteger();
   private final Thread onExit = new Thread(this::killAll, "end-processes");
   private final boolean withShared;
+  private final boolean alone;
   private @Nullable Path directory;
 
   /** For a class that does not use the shared processes, which are then killed. */
   public Processes() {
-    this(false);
+    this(/* withShared= */ false, /* alone= */ false);
   }
 
-  private Processes(boolean withShared) {
+  private Processes(boolean withShared, boolean alone) {
     this.withShared = withShared;
+    this.alone = alone;
+  }
+
+  /**
+   * For a class that saturates the cores. No class with processes runs in another JVM meanwhile.
+   */
+  public static Processes alone() {
+    return new Processes(/* withShared= */ false, /* alone= */ true);
   }
 
   /** For a class that also uses the shared processes. */
   public static Processes withShared() {
-    return new Processes(true);
+    return new Processes(/* withShared= */ true, /* alone= */ false);
   }
 
   /** Creates a new set of processes for the following classes to share, and kills the previous. */
@@ -78,6 +87,7 @@ public final class Processes
     if (!withShared) {
       endShared();
     }
+    MachineLock.acquire(alone);
     begin(context.getRequiredTestClass().getSimpleName());
   }
 
@@ -90,7 +100,11 @@ public final class Processes
 
   @Override
   public void afterAll(ExtensionContext context) {
-    end();
+    try {
+      end();
+    } finally {
+      MachineLock.release();
+    }
   }
 
   private void end() {
