@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -32,6 +33,9 @@ final class RangeOpening {
    * @param applied the last entry whose effect is in the engine
    */
   record Opened(RangeEngine engine, RangeJournal journal, Position applied) {}
+
+  /** BookKeeper's client can lose a response. The range is then opened without its standby. */
+  private static final long LAST_READ_TIMEOUT_SECONDS = 5;
 
   private final int rangeId;
   private final String shardId;
@@ -104,9 +108,13 @@ final class RangeOpening {
         () -> CompletableFuture.supplyAsync(() -> engine.history().loadFilters(), replayer));
   }
 
-  /** Fails if the last read did, because the state is then unknown. */
+  /** Fails if the last read fails or does not end in time, because the state is then unknown. */
   private synchronized <T> CompletableFuture<T> afterLastRead(Supplier<CompletableFuture<T>> read) {
-    CompletableFuture<T> result = lastRead.thenCompose(done -> read.get());
+    CompletableFuture<T> result =
+        lastRead
+            .copy()
+            .orTimeout(LAST_READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .thenCompose(done -> read.get());
     lastRead = result;
     return result;
   }

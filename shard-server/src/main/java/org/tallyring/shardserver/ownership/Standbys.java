@@ -56,6 +56,9 @@ final class Standbys {
   /** The retry delay for a standby that failed to load or was evicted. */
   static final long RETRY_MILLIS = 60_000;
 
+  /** BookKeeper's client can lose a response, which must not stop all other standbys. */
+  private static final long READ_TIMEOUT_MINUTES = 5;
+
   /** The delay between reads of a journal. It doubles while they find nothing. */
   static final long MIN_POLL_MILLIS = 5_000;
 
@@ -268,21 +271,22 @@ final class Standbys {
                 .standBy(journals)
                 .thenAcceptAsync(filters -> loaded(standby, range, filters), scheduler);
     var unused =
-        read.whenCompleteAsync(
-            (done, failure) -> {
-              if (failure != null && fail(standby, range)) {
-                log.info(
-                    "range {}: cannot update its standby; retrying later: {}",
-                    standby.rangeId,
-                    Errors.unwrap(failure).toString());
-              }
-              // The read may have cached files that a view has outdated meanwhile.
-              evictUnneeded(standby, files);
-              long pause = PAUSE_FACTOR * (clock.millis() - startedAtMillis);
-              scheduler.schedule(
-                  this::resume, Math.min(pause, MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
-            },
-            scheduler);
+        read.orTimeout(READ_TIMEOUT_MINUTES, TimeUnit.MINUTES)
+            .whenCompleteAsync(
+                (done, failure) -> {
+                  if (failure != null && fail(standby, range)) {
+                    log.info(
+                        "range {}: cannot update its standby; retrying later: {}",
+                        standby.rangeId,
+                        Errors.unwrap(failure).toString());
+                  }
+                  // The read may have cached files that a view has outdated meanwhile.
+                  evictUnneeded(standby, files);
+                  long pause = PAUSE_FACTOR * (clock.millis() - startedAtMillis);
+                  scheduler.schedule(
+                      this::resume, Math.min(pause, MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
+                },
+                scheduler);
   }
 
   private synchronized void polled(Standby standby, long entries) {

@@ -1,10 +1,12 @@
 package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
 
 import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -331,6 +333,25 @@ final class StandbysTest {
     settle();
     assertThat(standby.state()).isEqualTo(RangeState.SERVING);
     assertThat(harness.<Long>ask(standby, engine -> engine.stats().increments())).isOne();
+  }
+
+  @Test
+  void aTakeoverFailsIfAPollNeverEnds() throws InterruptedException {
+    reconcile();
+    journals.pollGate = new CompletableFuture<>();
+    pass(Standbys.MIN_POLL_MILLIS);
+
+    OwnedRange standby = standbys.take(RANGE, record()).orElseThrow();
+    var unused = standby.term().take(Optional.empty());
+
+    await()
+        .pollInSameThread()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> {
+              settle();
+              return standby.state() == RangeState.LOST;
+            });
   }
 
   private void pass(long millis) throws InterruptedException {

@@ -57,9 +57,19 @@ final class BookieLossTest {
       return get(journals.open(1, "shard-1", into, Runnable::run));
     }
 
+    /**
+     * Retries as a shard does. A recovery fails if a dead replica without a spare rejects its write
+     * before the ack quorum has responded.
+     */
     List<String> reopen() {
-      replay = new RecordingReplay();
-      journal = open(replay);
+      await()
+          .pollDelay(Duration.ZERO)
+          .atMost(Duration.ofSeconds(60))
+          .untilAsserted(
+              () -> {
+                replay = new RecordingReplay();
+                journal = open(replay);
+              });
       return replay.state;
     }
 
