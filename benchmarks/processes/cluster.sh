@@ -1,10 +1,9 @@
 # shellcheck shell=bash
-# Starts ZooKeeper, three bookies, three shards and an aggregator as processes of their own, for the script
-# that reads this one in. All on loopback, in a directory that is deleted when that script ends.
+# Sourced by the scripts beside it. Starts ZooKeeper, three bookies, three shards and an aggregator as
+# separate processes on loopback, in a directory that is deleted when the script ends.
 #
-#   TALLYRING_BENCH_DATA    where that directory is made, for the disk is measured too; otherwise that for
-#                           temporary files
-#   TALLYRING_BENCH_PORT    the first of eleven ports in a row; 17600 otherwise
+#   TALLYRING_BENCH_DATA    the parent of that directory, which selects the disk; default: $TMPDIR
+#   TALLYRING_BENCH_PORT    the first of eleven consecutive ports; default: 17600
 #   TALLYRING_BENCH_TALLY   the `tally` of another build
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 tally=${TALLYRING_BENCH_TALLY:-$root/deploy/bin/tally}
@@ -16,16 +15,16 @@ data=$(mktemp -d "${TALLYRING_BENCH_DATA:-${TMPDIR:-/tmp}}/tallyring-processes.X
 pids=() # by port
 
 finish() {
-  # Not asked to stop: each shard would hand its ranges on first.
+  # SIGKILL, because after SIGTERM each shard would first hand off its ranges.
   for pid in "${pids[@]}"; do kill -9 "$pid" || true; done
   wait || true
   rm -rf "$data"
-} 2>/dev/null # bash would tell of each that it was killed
+} 2>/dev/null # hides bash's "Killed" messages
 trap finish EXIT
 
 listens() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
-# start NAME VERB PORT: its configuration is standard input, and it listens on the port before this returns
+# start NAME ROLE PORT: reads the configuration from standard input, and returns once the process listens
 start() {
   cat >"$data/$1.conf"
   start_again "$@"
@@ -62,7 +61,7 @@ bookie.data-dir = $data/bookie-$i
 zookeeper.connect = $zookeeper
 CONF
 done
-pages=()
+metrics_urls=()
 for i in 1 2 3; do
   port=$((base + 2 + 2 * i))
   start "shard-$i" shard-server "$port" <<CONF
@@ -72,7 +71,7 @@ metrics.port = $((port + 1))
 controller.expected-members = 3
 zookeeper.connect = $zookeeper
 CONF
-  pages+=(--metrics-url "http://127.0.0.1:$((port + 1))/metrics")
+  metrics_urls+=(--metrics-url "http://127.0.0.1:$((port + 1))/metrics")
 done
 port=$((base + 10))
 start aggregator aggregator "$port" <<CONF

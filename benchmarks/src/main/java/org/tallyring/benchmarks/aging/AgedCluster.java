@@ -1,6 +1,9 @@
 package org.tallyring.benchmarks.aging;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
@@ -27,11 +30,11 @@ final class AgedCluster implements AutoCloseable {
 
   static final int SHARDS = 3;
 
-  /** The default of {@code zookeeper.session-timeout}. */
-  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(6);
-
   private static final Duration LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 50;
+  private static final long STANDBY_POLL_MILLIS = 1_000;
+  private static final Pattern PENDING_STANDBYS =
+      Pattern.compile("tallyring_standby_ranges\\{.*state=\"pending\".*} [1-9]");
   private static final int PROBES = 1_000;
   private static final Pattern PAUSE =
       Pattern.compile("handed off by .*, unavailable for (\\d+) ms");
@@ -66,16 +69,19 @@ final class AgedCluster implements AutoCloseable {
   }
 
   /**
-   * Kills a shard, and returns the seconds beyond the session timeout until every range has
+   * Kills a shard once the standbys are loaded, and returns the seconds until every range has
    * acknowledged a write.
    */
-  double failOver(TallyringClient client, boolean withEventIds) throws InterruptedException {
+  double failOver(TallyringClient client, boolean withEventIds)
+      throws IOException, InterruptedException {
     writeToAllRanges(client, withEventIds);
+    awaitBalanced();
+    awaitStandbys();
     // The first shard has ranges even if the others were late.
     shards[1].destroyForcibly().waitFor();
     long killed = System.nanoTime();
     writeToAllRanges(client, withEventIds);
-    return (System.nanoTime() - killed - SESSION_TIMEOUT.toNanos()) / 1e9;
+    return (System.nanoTime() - killed) / 1e9;
   }
 
   /** Stops a shard with SIGTERM, starts it again, and waits until it has its ranges back. */
@@ -97,6 +103,27 @@ final class AgedCluster implements AutoCloseable {
               "shard-" + shard + " did not get its ranges; see the logs in " + directory);
         }
       }
+    }
+  }
+
+  /** Gives up at the limit, because standbys may not fit in the heap. */
+  private void awaitStandbys() throws IOException, InterruptedException {
+    long started = System.nanoTime();
+    for (int shard = 1; shard <= SHARDS; shard++) {
+      do {
+        Thread.sleep(STANDBY_POLL_MILLIS);
+        if (System.nanoTime() - started > LIMIT.toNanos()) {
+          System.err.println("shard-" + shard + " has not loaded all its standbys");
+          return;
+        }
+      } while (hasPendingStandbys(shard));
+    }
+  }
+
+  private boolean hasPendingStandbys(int shard) throws IOException {
+    try (InputStream page =
+        URI.create("http://127.0.0.1:" + metricsPort(shard) + "/metrics").toURL().openStream()) {
+      return PENDING_STANDBYS.matcher(new String(page.readAllBytes(), UTF_8)).find();
     }
   }
 

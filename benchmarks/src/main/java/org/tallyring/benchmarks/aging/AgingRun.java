@@ -143,9 +143,7 @@ public final class AgingRun implements Callable<Integer> {
       server.kill();
       try (AgedCluster cluster = new AgedCluster(launcher, directory);
           TallyringClient client = cluster.start()) {
-        report(
-            "failover beyond the session timeout: %.1f s",
-            cluster.failOver(client, /* withEventIds= */ true));
+        report("failover: %.1f s", cluster.failOver(client, /* withEventIds= */ true));
       }
     }
     report("rejected: %d, differences: %d", rejected.get(), differences.size());

@@ -68,8 +68,7 @@ public final class PausesRun implements Callable<Integer> {
           pauses.get(pauses.size() * 9 / 10),
           pauses.get(pauses.size() - 1));
       AgingRun.report(
-          "write gap beyond the session timeout: %.1f s",
-          cluster.failOver(client, /* withEventIds= */ false));
+          "write gap of a failover: %.1f s", cluster.failOver(client, /* withEventIds= */ false));
       // A periodic task ends only by failing.
       boolean loadFailed = writes.isDone();
       load.shutdown();
