@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.LocatorAssertions.IsEmptyOptions;
 import io.grpc.StatusRuntimeException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -46,6 +47,7 @@ final class ShardLifecycleIT {
 
   private static final Duration TOPOLOGY_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration HAND_OFF_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @RegisterExtension static final Processes processes = new Processes();
@@ -284,7 +286,9 @@ final class ShardLifecycleIT {
       assertThat(page.locator("#warning")).containsText("64 of 64 ranges are unavailable");
 
       cluster.startAll();
-      assertThat(page.locator("#warning")).isEmpty();
+      // That returns at once, because the aggregator still has the last topology.
+      assertThat(page.locator("#warning"))
+          .isEmpty(new IsEmptyOptions().setTimeout((double) RESTART_TIMEOUT.toMillis()));
       assertThat(page.locator("#freshness")).containsText("64 of 64 ranges");
     }
   }
