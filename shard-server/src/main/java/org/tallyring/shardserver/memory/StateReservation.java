@@ -2,6 +2,7 @@ package org.tallyring.shardserver.memory;
 
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * Reports the size of one term's state to the process's memory budget. Thread-safe.
@@ -20,7 +21,7 @@ public final class StateReservation {
   private final String shardId;
   private final int rangeId;
   private long keys;
-  private long measuredAtMillis = Long.MIN_VALUE;
+  private long measuredAtMillis = Elapsed.LONG_AGO;
   private boolean ended;
   private volatile boolean standby;
   private long standbyBytes;
@@ -87,8 +88,7 @@ public final class StateReservation {
 
   private boolean isDue(RangeEngine engine, long nowMillis) {
     return engine.stats().keys() - keys > Math.max(FEW_KEYS, keys / 32)
-        || nowMillis - measuredAtMillis >= MEASURE_EVERY_MILLIS
-        || nowMillis < measuredAtMillis;
+        || Elapsed.atLeast(MEASURE_EVERY_MILLIS, measuredAtMillis, nowMillis);
   }
 
   /** Measures the state now. */

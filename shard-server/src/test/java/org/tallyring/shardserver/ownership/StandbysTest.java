@@ -309,6 +309,7 @@ final class StandbysTest {
     pass(Standbys.MIN_POLL_MILLIS);
     assertThat(journals.replayed).isGreaterThan(replayed);
     assertThat(journals.loads).isOne();
+    assertThat(memory.standbyBytes()).as("measured without a snapshot").isPositive();
 
     pass(2 * Standbys.MAX_POLL_MILLIS);
     int polls = journals.polls;
