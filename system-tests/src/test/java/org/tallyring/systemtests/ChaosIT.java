@@ -23,7 +23,7 @@ import org.tallyring.systemtests.process.Processes;
  */
 final class ChaosIT {
 
-  /** Hits all three shards, and keeps both partitions longer than the ZooKeeper session timeout. */
+  /** Hits all three shards. */
   private static final long DEFAULT_SEED = 1;
 
   /** Faults that end within a few seconds. */

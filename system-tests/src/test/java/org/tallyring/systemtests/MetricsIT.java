@@ -12,7 +12,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -55,18 +54,14 @@ final class MetricsIT {
 
   /** Records clicks (a third of them twice), a few old clicks, and views in a Morris metric. */
   static void record(ClusterApi api) {
-    api.admin()
-        .createNamespace(
-            CreateNamespaceRequest.newBuilder()
-                .setNamespace(
-                    NamespaceDefinition.newBuilder()
-                        .setName(NAMESPACE)
-                        .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
-                        .addMetrics(
-                            MetricDefinition.newBuilder()
-                                .setName("views")
-                                .setMorris(Morris.getDefaultInstance())))
-                .build());
+    api.createNamespace(
+        NamespaceDefinition.newBuilder()
+            .setName(NAMESPACE)
+            .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
+            .addMetrics(
+                MetricDefinition.newBuilder()
+                    .setName("views")
+                    .setMorris(Morris.getDefaultInstance())));
     for (int round = 0; round < 3; round++) {
       List<Increment> increments = new ArrayList<>();
       for (int i = 0; i < KEYS; i++) {

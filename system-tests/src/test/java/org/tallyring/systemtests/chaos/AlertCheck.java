@@ -16,7 +16,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.core.ConditionTimeoutException;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetWebhookRequest;
@@ -42,30 +41,22 @@ final class AlertCheck implements AutoCloseable {
   AlertCheck(ProcessCluster cluster) {
     cluster
         .api()
-        .admin()
         .createNamespace(
-            CreateNamespaceRequest.newBuilder()
-                .setNamespace(
-                    NamespaceDefinition.newBuilder()
-                        .setName(NAMESPACE)
-                        .addMetrics(MetricDefinition.newBuilder().setName(METRIC))
-                        .addRules(
-                            ThresholdRule.newBuilder()
-                                .setName("first")
-                                .setMetric(METRIC)
-                                .setWindow(Window.WINDOW_ALL)
-                                .setLimit(1)))
-                .build());
-    receiver.expectSecret(
-        cluster
-            .api()
-            .admin()
-            .setWebhook(
-                SetWebhookRequest.newBuilder()
-                    .setNamespace(NAMESPACE)
-                    .setWebhook(Webhook.newBuilder().setName("pager").setUrl(receiver.url()))
-                    .build())
-            .getSecret());
+            NamespaceDefinition.newBuilder()
+                .setName(NAMESPACE)
+                .addMetrics(MetricDefinition.newBuilder().setName(METRIC))
+                .addRules(
+                    ThresholdRule.newBuilder()
+                        .setName("first")
+                        .setMetric(METRIC)
+                        .setWindow(Window.WINDOW_ALL)
+                        .setLimit(1)));
+    SetWebhookRequest webhook =
+        SetWebhookRequest.newBuilder()
+            .setNamespace(NAMESPACE)
+            .setWebhook(Webhook.newBuilder().setName("pager").setUrl(receiver.url()))
+            .build();
+    receiver.expectSecret(cluster.api().retrying(admin -> admin.setWebhook(webhook)).getSecret());
     client = Workload.client(Target.of(cluster), NAMESPACE, Duration.ofMinutes(5));
     AtomicLong next = new AtomicLong();
     var unused =

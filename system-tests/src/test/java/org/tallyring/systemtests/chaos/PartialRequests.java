@@ -17,7 +17,6 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
@@ -55,8 +54,7 @@ public final class PartialRequests implements AutoCloseable {
         NamespaceDefinition.newBuilder()
             .setName(NAMESPACE)
             .addMetrics(MetricDefinition.newBuilder().setName(METRIC).setMinimum(0));
-    api.admin()
-        .createNamespace(CreateNamespaceRequest.newBuilder().setNamespace(namespace).build());
+    api.createNamespace(namespace);
     running = thread.scheduleWithFixedDelay(this::attempt, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
   }
 

@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
-import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.systemtests.cluster.ProcessCluster;
@@ -133,10 +132,7 @@ public final class Workload implements AutoCloseable {
     traffic
         .metrics()
         .forEach(metric -> definition.addMetrics(MetricDefinition.newBuilder().setName(metric)));
-    cluster
-        .api()
-        .admin()
-        .createNamespace(CreateNamespaceRequest.newBuilder().setNamespace(definition).build());
+    cluster.api().createNamespace(definition);
   }
 
   static TallyringClient client(Target target, String namespace, Duration deadline) {

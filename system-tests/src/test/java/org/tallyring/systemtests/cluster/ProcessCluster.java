@@ -34,8 +34,11 @@ import org.tallyring.systemtests.process.TallyProcess;
  */
 public final class ProcessCluster implements AutoCloseable {
 
-  /** The ZooKeeper session timeout of the shards. */
-  public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(2);
+  /**
+   * The shards' session timeout with an ensemble: below the default, so that more faults expire a
+   * session, but above the stalls of a saturated machine.
+   */
+  private static final String ENSEMBLE_SESSION_TIMEOUT = "4s";
 
   /** The initial number of shards. */
   public static final int SHARDS = 3;
@@ -238,6 +241,9 @@ public final class ProcessCluster implements AutoCloseable {
     }
     Map<String, Object> settings = new LinkedHashMap<>();
     settings.put("cluster.ranges", ranges);
+    if (zookeepers.servers() > 1) {
+      settings.put("zookeeper.session-timeout", ENSEMBLE_SESSION_TIMEOUT);
+    }
     if (links != null) {
       // A range gets a few KiB/s. Small limits make faults overlap snapshots and segment rolls.
       settings.put("journal.snapshot-bytes", 32 << 10);
@@ -257,8 +263,6 @@ public final class ProcessCluster implements AutoCloseable {
             port + number,
             "zookeeper.connect",
             zookeeper,
-            "zookeeper.session-timeout",
-            SESSION_TIMEOUT.toSeconds() + "s",
             "controller.expected-members",
             SHARDS,
             "metrics.port",

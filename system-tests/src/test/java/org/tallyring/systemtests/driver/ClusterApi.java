@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -19,14 +20,18 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.ListRangesRequest;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.Topology;
@@ -42,6 +47,10 @@ public final class ClusterApi implements AutoCloseable {
 
   /** How long {@link #awaitFreshRankings} waits. */
   private static final Duration FRESHNESS_TIMEOUT = Duration.ofSeconds(20);
+
+  private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(2);
+  private static final Set<Status.Code> RETRYABLE =
+      Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
 
   private final String address;
   private final ManagedChannel channel;
@@ -116,6 +125,33 @@ public final class ClusterApi implements AutoCloseable {
   public AdminServiceGrpc.AdminServiceBlockingStub admin() {
     return AdminServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /**
+   * Makes an idempotent admin call, and retries it while the cluster is unavailable. A newly
+   * started cluster can be, if it saturates the machine.
+   */
+  public <T> T retrying(Function<AdminServiceGrpc.AdminServiceBlockingStub, T> call) {
+    return await("an admin call to succeed")
+        .pollDelay(Duration.ZERO)
+        .pollInSameThread()
+        .atMost(RETRY_TIMEOUT)
+        .ignoreExceptionsMatching(
+            failure -> RETRYABLE.contains(Status.fromThrowable(failure).getCode()))
+        .until(() -> call.apply(admin()), response -> true);
+  }
+
+  /** Creates a namespace, with retries. An existing one may stem from an earlier attempt. */
+  public void createNamespace(NamespaceDefinition.Builder definition) {
+    CreateNamespaceRequest request =
+        CreateNamespaceRequest.newBuilder().setNamespace(definition).build();
+    try {
+      retrying(admin -> admin.createNamespace(request));
+    } catch (StatusRuntimeException failure) {
+      if (failure.getStatus().getCode() != Status.Code.ALREADY_EXISTS) {
+        throw failure;
+      }
+    }
   }
 
   /** An asynchronous stub without a deadline, for watches. */
