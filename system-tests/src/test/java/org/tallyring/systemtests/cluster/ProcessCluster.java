@@ -246,14 +246,16 @@ public final class ProcessCluster implements AutoCloseable {
     }
     if (links != null) {
       // A range gets a few KiB/s. Small limits make faults overlap snapshots and segment rolls.
-      settings.put("journal.snapshot-bytes", 32 << 10);
+      settings.put("journal.snapshot-bytes", 64 << 10);
       // A snapshot flushes a head of a quarter of this size, which takes seconds to fill. With
       // smaller heads, writes would wait for flushes for longer than for any fault.
       settings.put("history.head-bytes", 256 << 10);
       // The cache is too small to hide the bookies.
       settings.put("history.cache-bytes", 1 << 20);
       settings.put("history.cache-dir", dataOf(CACHES));
-      settings.put("journal.roll-bytes", 48 << 10);
+      // A shared ledger then rolls every few seconds. Each roll rewrites all of the shard's range
+      // records, so a smaller size would saturate ZooKeeper before any fault.
+      settings.put("journal.roll-bytes", 256 << 10);
     }
     settings.putAll(
         Map.of(
