@@ -149,10 +149,13 @@ final class RangeRankings {
     return RangeFanOut.fromEach(
         ranges.all(),
         range -> range.published(floors),
-        (range, rankings) ->
+        (range, published) ->
             response.addRanges(
                 RankingMessages.collected(
-                    range.rangeId(), range.readEpoch(), rankings, known.get(range.rangeId()))),
+                    range.rangeId(),
+                    published.epoch(),
+                    published.rankings(),
+                    known.get(range.rangeId()))),
         response::build);
   }
 }

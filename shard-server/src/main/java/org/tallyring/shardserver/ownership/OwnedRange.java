@@ -114,8 +114,8 @@ public final class OwnedRange implements EventSource {
   }
 
   /**
-   * The epoch that query responses report: the previous term's until this one serves. After queries
-   * have ended it is this term's, because a response may be in flight; 0 if there was none.
+   * The epoch of the state that queries read: the previous term's until this one serves, and this
+   * term's after queries have ended; 0 if there was none. To label a result, read it in the query.
    */
   public long readEpoch() {
     RangeQueries open = dispatcher.target();
@@ -285,12 +285,21 @@ public final class OwnedRange implements EventSource {
   }
 
   /**
+   * Rankings with the epoch of the state that they came from. Their version is valid only in that
+   * epoch, and the range may have been reopened by the time that they are sent.
+   */
+  public record Publication(long epoch, PublishedRankings rankings) {}
+
+  /**
    * The rankings of the open windows, recomputed if they are stale or too short.
    *
    * @param floors the counts below which keys may be omitted
    */
-  public CompletableFuture<@Nullable PublishedRankings> published(RankingFloors floors) {
-    return dispatcher.dispatch(open -> CompletableFuture.completedFuture(open.published(floors)));
+  public CompletableFuture<@Nullable Publication> published(RankingFloors floors) {
+    return dispatcher.dispatch(
+        open ->
+            CompletableFuture.completedFuture(
+                new Publication(open.epoch(), open.published(floors))));
   }
 
   @Override

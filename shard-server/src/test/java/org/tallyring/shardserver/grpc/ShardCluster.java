@@ -95,6 +95,7 @@ final class ShardCluster {
   final InMemoryArchive archive = new InMemoryArchive();
   private final InProcessGrpc grpc;
   private final RangeSettings settings;
+  private final int loopsPerShard;
   private final Map<String, ShardRanges> ranges = new LinkedHashMap<>();
   private final Map<String, ShardServices> services = new LinkedHashMap<>();
   private final Map<String, ScheduledExecutorService> schedulers = new LinkedHashMap<>();
@@ -112,6 +113,11 @@ final class ShardCluster {
   }
 
   ShardCluster(InProcessGrpc grpc, RangeSettings settings) {
+    this(grpc, settings, 1);
+  }
+
+  ShardCluster(InProcessGrpc grpc, RangeSettings settings, int loopsPerShard) {
+    this.loopsPerShard = loopsPerShard;
     this.grpc = grpc;
     this.settings = settings;
     ExecutorService acks = Executors.newSingleThreadExecutor();
@@ -134,7 +140,7 @@ final class ShardCluster {
     coordination.namespaces().tamper(DEFAULT.getName(), before -> DEFAULT);
     connection.holdViews();
     connections.put(id, connection);
-    RangeLoops loops = new RangeLoops(id, 1);
+    RangeLoops loops = new RangeLoops(id, loopsPerShard);
     grpc.closeAtEnd(loops);
     ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     grpc.closeAtEnd(scheduler::shutdownNow);

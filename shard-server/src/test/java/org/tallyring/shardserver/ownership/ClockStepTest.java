@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -108,8 +107,8 @@ final class ClockStepTest {
   }
 
   private long publishedVersion() {
-    CompletableFuture<PublishedRankings> published = range.published(RankingFloors.NO_FLOORS);
+    CompletableFuture<OwnedRange.Publication> published = range.published(RankingFloors.NO_FLOORS);
     harness.loop.runAll();
-    return published.join().version();
+    return published.join().rankings().version();
   }
 }

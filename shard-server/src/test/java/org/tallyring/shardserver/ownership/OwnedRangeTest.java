@@ -283,18 +283,6 @@ final class OwnedRangeTest {
     }
   }
 
-  /** Responses of several ranges are merged only when the last one arrives. */
-  @Test
-  void aResponseInFlightDuringAReleaseKeepsItsEpoch() {
-    OwnedRange range = harness.open();
-    long epoch = range.readEpoch();
-    range.term().release();
-    harness.settle();
-
-    assertThat(epoch).isPositive();
-    assertThat(range.readEpoch()).isEqualTo(epoch);
-  }
-
   @Test
   void aRangeReleasedWhileBeingOpenedClosesItsJournal() {
     ShownJournals journals = new ShownJournals();
@@ -449,9 +437,9 @@ final class OwnedRangeTest {
   }
 
   private PublishedRankings published(OwnedRange range) {
-    CompletableFuture<PublishedRankings> published = range.published(RankingFloors.NO_FLOORS);
+    CompletableFuture<OwnedRange.Publication> published = range.published(RankingFloors.NO_FLOORS);
     harness.loop.runAll();
-    return published.join();
+    return published.join().rankings();
   }
 
   @Test
