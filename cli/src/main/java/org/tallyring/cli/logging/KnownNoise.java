@@ -43,6 +43,8 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           // Several shards may delete the same unused ledger.
           new Noise(
               "org.apache.bookkeeper.meta.AbstractZkLedgerManager", "Ledger node does not exist"),
+          // A follower closes a ledger whose watch has already fired.
+          new Noise("org.apache.bookkeeper.meta.AbstractZkLedgerManager", "NoWatcherException"),
           // When a bookie stops, a second shutdown races the first, after the storage has closed.
           new Noise("org.apache.bookkeeper.bookie", "RejectedExecutionException"));
 
