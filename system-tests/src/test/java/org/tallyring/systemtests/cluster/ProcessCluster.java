@@ -66,6 +66,9 @@ public final class ProcessCluster implements AutoCloseable {
   private static final int ENSEMBLE_OFFSET = 40;
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
+  /** On a saturated machine, a hand-off takes seconds, and a shard takes one range at a time. */
+  private static final Duration BALANCE_TIMEOUT = Duration.ofMinutes(6);
+
   /** Long enough to hand off all ranges on a busy machine. */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
@@ -441,7 +444,7 @@ public final class ProcessCluster implements AutoCloseable {
     await("all ranges to be served by " + shards())
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(100))
-        .atMost(START_TIMEOUT)
+        .atMost(BALANCE_TIMEOUT)
         .failFast("a process ended", this::hasProcessEnded)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(() -> isComplete(api.topology()));
