@@ -423,11 +423,11 @@ final class CommandsTest {
     assertThat(run("ranges").outLines())
         .containsExactly(
             "RANGE  OWNER    EPOCH  STATE        KEYS  INCREMENTS  JOURNAL BYTES  COPIES  DEGRADED"
-                + "  INCREMENTS PER SECOND  BYTES",
+                + "  INCREMENTS PER SECOND  BYTES  STORED REPLICAS",
             "    0  shard-1      1  SERVING         3           5             70       1  -       "
-                + "                     12    340",
+                + "                     12    340  -",
             "    1  shard-1      1  UNAVAILABLE     0           0              0       0  -       "
-                + "                      0      0");
+                + "                      0      0  -");
   }
 
   @Test

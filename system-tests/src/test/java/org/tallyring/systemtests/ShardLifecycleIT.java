@@ -292,4 +292,38 @@ final class ShardLifecycleIT {
       assertThat(page.locator("#freshness")).containsText("64 of 64 ranges");
     }
   }
+
+  @Test
+  @Order(6)
+  void theMissingReplicasOfAStoppedBookieAreReported() {
+    awaitReplicas("2", "serving");
+
+    cluster.stop("bookie-2");
+    awaitReplicas("1", "degraded");
+    assertThat(cluster.api().get("/healthz").body().path("under_replicated_ledgers").asInt())
+        .isPositive();
+    String metrics = cluster.metricsAddresses().get(0);
+    await("the metric")
+        .atMost(TIMEOUT)
+        .until(() -> Scrape.of(metrics).sum("tallyring_under_replicated_ledgers") > 0);
+
+    cluster.startAll();
+    awaitReplicas("2", "serving");
+  }
+
+  /** Waits for a health status, and for the lowest value of the last column of tally ranges. */
+  private static void awaitReplicas(String fewest, String status) {
+    await("health to be " + status)
+        .atMost(RESTART_TIMEOUT)
+        .untilAsserted(
+            () -> {
+              assertThat(cluster.api().get("/healthz").body().path("status").asText())
+                  .isEqualTo(status);
+              assertThat(
+                      cluster.tally().run("ranges", "--output", "tsv").lines().stream()
+                          .map(line -> line.substring(line.lastIndexOf('\t') + 1))
+                          .min(String::compareTo))
+                  .hasValue(fewest);
+            });
+  }
 }

@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.collect;
 
+import java.util.List;
+import java.lang.module.ModuleDescriptor.Version;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +69,30 @@ public record TopologySnapshot(
     return rangeId < topology.getRangesCount()
         ? addresses.get(topology.getRanges(rangeId).getOwner())
         : null;
+  }
+
+  /** Returns the fewest replicas of a range's stored data, or null if they are not known. */
+  public @Nullable Integer storedReplicas(int rangeId) {
+    return rangeId < topology.getRangesCount() && topology.getRanges(rangeId).hasStoredReplicas()
+        ? topology.getRanges(rangeId).getStoredReplicas()
+        : null;
+  }
+
+  /**
+   * Returns the ids of the live shards that run an earlier release.
+   *
+   * @param version such as {@code 0.4.0}; no shard is older than an empty one
+   */
+  public List<String> shardsOlderThan(String version) {
+    return topology.getShardsList().stream()
+        .filter(shard -> isOlder(shard.getVersion(), version))
+        .map(ShardMember::getId)
+        .toList();
+  }
+
+  private static boolean isOlder(String one, String other) {
+    return !other.isEmpty()
+        && (one.isEmpty() || Version.parse(one).compareTo(Version.parse(other)) < 0);
   }
 
   /** Returns the epoch of a range's latest owner, or 0 if it has had none. */

@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.web;
 
+import java.util.Objects;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
@@ -25,6 +26,10 @@ import org.tallyring.proto.v1.Topology;
 
 /** The routes for the topology, range statistics and health probes. */
 final class ClusterResource {
+
+  /** From the jar's manifest; empty if the class is not in a jar. */
+  private static final String VERSION =
+      Objects.requireNonNullElse(ClusterResource.class.getPackage().getImplementationVersion(), "");
 
   private final Cluster cluster;
   private final CollectedRankings rankings;
@@ -52,6 +57,7 @@ final class ClusterResource {
     document.put("hash_name", topology.getHashName());
     document.put("controller", topology.getController());
     document.put("out_of_touch", topology.getOutOfTouch());
+    document.put("under_replicated_ledgers", topology.getUnderReplicatedLedgers());
     ArrayNode shards = document.putArray("shards");
     for (ShardMember shard : topology.getShardsList()) {
       shards
@@ -72,7 +78,8 @@ final class ClusterResource {
           .put("epoch", range.getEpoch())
           .put("assigned", range.getAssigned())
           .put("serving", range.getServing())
-          .put("unwritable", range.getUnwritable());
+          .put("unwritable", range.getUnwritable())
+          .put("stored_replicas", snapshot.storedReplicas(range.getRangeId()));
     }
     return parameters.reply().with(document);
   }
@@ -87,7 +94,8 @@ final class ClusterResource {
         .thenApply(response -> parameters.reply().with(document(response)));
   }
 
-  private static ObjectNode document(ListRangesResponse response) {
+  private ObjectNode document(ListRangesResponse response) {
+    TopologySnapshot topology = cluster.topology();
     ObjectNode document = Json.object();
     ArrayNode ranges = document.putArray("ranges");
     for (RangeStatus range : response.getRangesList()) {
@@ -103,7 +111,8 @@ final class ClusterResource {
           .put("copies", range.getCopies())
           .put("degraded", range.getDegraded())
           .put("increments_per_second", range.getIncrementsPerSecond())
-          .put("bytes", range.getBytes());
+          .put("bytes", range.getBytes())
+          .put("stored_replicas", topology.storedReplicas(range.getRangeId()));
     }
     return document;
   }
@@ -116,11 +125,23 @@ final class ClusterResource {
     return Json.response(HttpStatus.OK, Json.object().put("status", "alive"));
   }
 
-  /** The readiness probe, which for an aggregator equals {@link #health}. */
+  /**
+   * The readiness probe: {@link #health}, but failing next to older shards, which would ignore parts
+   * of this aggregator's requests. An orchestrator then keeps the old aggregators in service until
+   * the shards are upgraded.
+   */
   @Get("/readyz")
   @Permission(Scope.ANONYMOUS)
   public HttpResponse readiness(ServiceRequestContext context) {
-    return health(context);
+    List<String> older = cluster.topology().shardsOlderThan(VERSION);
+    if (older.isEmpty()) {
+      return health(context);
+    }
+    return Json.response(
+        HttpStatus.SERVICE_UNAVAILABLE,
+        Json.object()
+            .put("status", "not_serving")
+            .put("cause", "shards " + older + " run a release before " + VERSION + "; upgrade them"));
   }
 
   /**
@@ -137,17 +158,33 @@ final class ClusterResource {
     ObjectNode document = Json.object();
     TopologySnapshot topology = cluster.topology();
     long unwritable = topology.unwritableRanges();
+    int underReplicated = topology.topology().getUnderReplicatedLedgers();
     // Without ZooKeeper, shards cannot report an outage.
+    boolean disconnected = topology.topology().getOutOfTouch();
     boolean degraded =
         unwritable > 0
-            || topology.topology().getOutOfTouch()
+            || underReplicated > 0
+            || disconnected
             || coverage.rangesIncluded() < coverage.rangesTotal();
     document.put("status", !serving ? "not_serving" : degraded ? "degraded" : "serving");
+    if (!serving) {
+      document.put(
+          "cause",
+          topology.isKnown()
+              ? "no shard returns a range; check tally shards and tally ranges"
+              : "no shard has responded yet; check aggregator.seeds");
+    }
     document.put("shards", topology.addresses().size());
     document.put("ranges_total", coverage.rangesTotal());
     document.put("ranges_included", coverage.rangesIncluded());
     if (unwritable > 0) {
       document.put("ranges_unwritable", unwritable);
+    }
+    if (underReplicated > 0) {
+      document.put("under_replicated_ledgers", underReplicated);
+    }
+    if (disconnected) {
+      document.put("out_of_touch", true);
     }
     if (coverage.rangesOutdated() > 0) {
       document.put("ranges_outdated", coverage.rangesOutdated());

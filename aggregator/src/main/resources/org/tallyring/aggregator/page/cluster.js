@@ -38,7 +38,7 @@ function rangeRow(range) {
     element("th", { scope: "row" }, String(range.range_id)),
     element("td", {}, range.owner || "–"),
     element("td", { class: state !== "serving" && "down" }, state, isMoving(range) && `, moving to ${range.assigned}`),
-    [range.epoch, keys, rate, copies].map(figure));
+    [range.epoch, keys, rate, copies, range.stored_replicas ?? undefined].map(figure));
 }
 
 function render() {

@@ -465,7 +465,8 @@ final class RestTest {
         .isEqualTo(
             """
             {"range":1,"owner":"%s","epoch":%d,"state":"SERVING","keys":17,"increments":0,\
-            "journal_bytes":0,"copies":0,"degraded":false,"increments_per_second":4,"bytes":0}\
+            "journal_bytes":0,"copies":0,"degraded":false,"increments_per_second":4,"bytes":0,\
+            "stored_replicas":null}\
             """
                 .formatted(
                     ranges.path(1).path("owner").textValue(),

@@ -71,7 +71,8 @@ public final class RangesCommand implements Callable<Integer> {
             "copies",
             "degraded",
             "increments_per_second",
-            "bytes");
+            "bytes",
+"stored_replicas");
     for (RangeOwnership ownership : topology.getRangesList()) {
       RangeStatus range =
           reported.getOrDefault(
@@ -93,7 +94,8 @@ public final class RangesCommand implements Callable<Integer> {
           range.getCopies(),
           range.getDegraded(),
           range.getIncrementsPerSecond(),
-          range.getBytes());
+          range.getBytes(),
+ownership.hasStoredReplicas() ? ownership.getStoredReplicas() : Listing.UNKNOWN);
     }
     listing.print(output.format(), console.out());
   }

@@ -11,6 +11,15 @@ import java.util.Locale;
 /** Rows that can be printed in any {@link OutputFormat}. A value is a string, number or boolean. */
 public final class Listing {
 
+  /** A value that is not known: null in JSON, and otherwise empty. */
+  public static final Object UNKNOWN =
+      new Object() {
+        @Override
+        public String toString() {
+          return "";
+        }
+      };
+
   private static final String EMPTY_CELL = "-";
 
   private final String name;
@@ -71,7 +80,9 @@ public final class Listing {
   }
 
   private static void write(JsonGenerator json, Object value) throws IOException {
-    if (value instanceof Boolean bool) {
+    if (value.equals(UNKNOWN)) {
+      json.writeNull();
+    } else if (value instanceof Boolean bool) {
       json.writeBoolean(bool);
     } else if (value instanceof BigDecimal decimal) {
       json.writeNumber(decimal);

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination;
 
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -78,6 +79,11 @@ public record ClusterView(
   /** Returns a copy with a separately read assignment. */
   public ClusterView withAssignment(Versioned<AssignmentTarget> read) {
     return new ClusterView(config, members, controller, read, ranges, namespaces, registered);
+  }
+
+  /** The replicas of the stored data; the default instance until the controller has counted them. */
+  public StoredReplicas storedReplicas() {
+    return members.getOrDefault(controller, Member.getDefaultInstance()).getStoredReplicas();
   }
 
   /** The shard that should own a range; empty for none. */

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -29,6 +30,7 @@ final class TopologyMessages {
    */
   static Topology of(
       String cluster, ClusterView view, SessionState session, Set<String> neighbours) {
+    StoredReplicas replicas = view.storedReplicas();
     Topology.Builder topology =
         Topology.newBuilder()
             .setCluster(cluster)
@@ -37,6 +39,7 @@ final class TopologyMessages {
             .setController(view.controller())
             .setOutOfTouch(session != SessionState.CONNECTED)
             .setOneProcess(!neighbours.isEmpty() && neighbours.equals(view.members().keySet()))
+            .setUnderReplicatedLedgers(replicas.getUnderReplicatedLedgers())
             .setReadsCompactBatches(true);
     Set<String> draining = view.draining();
     List<String> outdated = view.outdated();
@@ -56,14 +59,18 @@ final class TopologyMessages {
     for (int rangeId = 0; rangeId < view.config().getRangeCount(); rangeId++) {
       RangeRecord record = view.ranges().get(rangeId);
       Member owner = view.members().get(record.getOwner());
-      topology.addRanges(
+      RangeOwnership.Builder range =
           RangeOwnership.newBuilder()
               .setRangeId(rangeId)
               .setOwner(record.getOwner())
               .setEpoch(record.getEpoch())
               .setAssigned(view.assigned(rangeId))
               .setServing(record.getServing() && owner != null)
-              .setUnwritable(owner != null && owner.getUnwritableRangesList().contains(rangeId)));
+              .setUnwritable(owner != null && owner.getUnwritableRangesList().contains(rangeId));
+      if (replicas.containsByRange(rangeId)) {
+        range.setStoredReplicas(replicas.getByRangeOrThrow(rangeId));
+      }
+      topology.addRanges(range);
     }
     return topology.build();
   }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal;
 
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import io.grpc.Status.Code;
 import java.util.Collection;
 import java.util.List;
@@ -26,6 +27,16 @@ public interface RegisteredBookies {
         public CompletableFuture<Integer> remove(String id) {
           return CompletableFuture.failedFuture(unknown(id, List.of()));
         }
+
+        @Override
+        public long changes() {
+          return 0;
+        }
+
+        @Override
+        public StoredReplicas countReplicas() {
+          return StoredReplicas.getDefaultInstance();
+        }
       };
 
   /** Lists them by id. */
@@ -39,6 +50,12 @@ public interface RegisteredBookies {
    * running.
    */
   CompletableFuture<Integer> remove(String id);
+
+  /** A number that rises when a bookie becomes writable, stops being so, or is removed. */
+  long changes();
+
+  /** Counts the replicas of all stored ledgers. Blocks while it reads the metadata of each. */
+  StoredReplicas countReplicas() throws InterruptedException;
 
   /** The error for an unregistered bookie. */
   static RuntimeException unknown(String id, Collection<String> known) {

@@ -7,8 +7,7 @@ import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.engine.MetricSummary;
 
 /**
- * Measures a range's increment rate over about the last minute of this term, and the memory of its
- * counts. Confined to the range's loop.
+ * Measures a range's increment rate over about the last minute of this term, and the memory of its state. Confined to the range's loop.
  */
 final class RangeUsage {
 
@@ -26,9 +25,9 @@ final class RangeUsage {
     samples.add(new Sample(nowMillis, increments));
   }
 
-  /** Samples the total number of increments and the size of the metrics. */
-  void measure(long increments, List<MetricSummary> metrics, long nowMillis) {
-    bytes = metrics.stream().mapToLong(metric -> metric.stats().bytes()).sum();
+  /** Samples the total number of increments and the size of the state. */
+  void measure(long increments, long stateBytes, long nowMillis) {
+    bytes = stateBytes;
     Sample newest = samples.getLast();
     if (nowMillis < newest.atMillis()) {
       // The clock stepped back, so earlier samples are invalid.

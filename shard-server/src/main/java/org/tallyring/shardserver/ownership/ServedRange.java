@@ -62,7 +62,7 @@ final class ServedRange {
   /** Updates the counters and measures the range. */
   RangeAccounts.Balance balance() {
     RangeAccounts.Balance balance = accounts.balance();
-    usage.measure(engine.stats().increments(), balance.metrics(), clock.millis());
+    usage.measure(engine.stats().increments(), engine.stats().size().bytes(), clock.millis());
     return balance;
   }
 

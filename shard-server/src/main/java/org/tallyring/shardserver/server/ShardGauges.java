@@ -44,6 +44,13 @@ final class ShardGauges {
         registry,
         shard,
         server,
+        "tallyring.under.replicated.ledgers",
+        "Stored ledgers in the cluster that have too few replicas on running bookies",
+        ShardServer::underReplicatedLedgers);
+    gauge(
+        registry,
+        shard,
+        server,
         "tallyring.unserved.ranges",
         "Ranges in the cluster that accept no writes, as seen by this shard",
         ShardServer::unservedRanges);

@@ -6,6 +6,8 @@ public enum ShardHealth implements Health {
   SERVING("serving"),
   /** Serves every range, but new entries are under-replicated. */
   UNDER_REPLICATED("degraded: new entries are under-replicated, because bookies are missing"),
+  /** Serves every range, but stored data of the cluster is under-replicated. */
+  REPLICAS_MISSING("degraded: stored data is under-replicated; see tally bookies and tally ranges"),
   /** Disconnected from ZooKeeper, so ranges cannot move. */
   DISCONNECTED("degraded: no ZooKeeper session; increments are accepted, ranges cannot move"),
   /** Serves reads, but has been rejecting writes for several seconds. */
@@ -17,8 +19,12 @@ public enum ShardHealth implements Health {
   UNREACHABLE(
       "not serving: the other shards cannot reach this shard; check shard.host and the network"),
 
-  /** Some assigned range is not served, or no range is assigned. */
-  NOT_SERVING("not serving");
+  /** The cluster has no assignment. */
+  UNASSIGNED("not serving: the controller has not assigned the ranges yet"),
+  /** Some assigned range is not served. */
+  NOT_SERVING(
+      "not serving: an assigned range is still recovering or moving; if this lasts, check the"
+          + " bookies and the shard's log");
 
   private final String sentence;
 
@@ -37,6 +43,6 @@ public enum ShardHealth implements Health {
    */
   @Override
   public boolean isServing() {
-    return this != NOT_SERVING && this != UNREACHABLE;
+    return this != NOT_SERVING && this != UNASSIGNED && this != UNREACHABLE;
   }
 }

@@ -79,6 +79,7 @@ public final class ShardServer implements AutoCloseable {
   private final ClockSkewMonitor clocks;
   private final PeerMonitor monitor;
   private final WriteOutages outages;
+  private final ReplicaMonitor replicas;
   private final ShardDrain drain;
 
   /** Null before the start. */
@@ -127,6 +128,12 @@ public final class ShardServer implements AutoCloseable {
         new WriteOutages(
             settings.shardId(),
             rangeId -> ranges.find(rangeId).map(OwnedRange::isWritable).orElse(false));
+    this.replicas =
+        new ReplicaMonitor(
+            journals.bookies(),
+            coordination.watch().view().config().getRangeCount(),
+            () -> coordination.watch().view().controller().equals(settings.shardId()),
+            System::nanoTime);
     this.usageSampler = new UsageSampler(ranges, meters, scheduler);
     RangeListing listing =
         new RangeListing(settings.shardId(), coordination.watch(), ranges, peers);
@@ -263,11 +270,7 @@ public final class ShardServer implements AutoCloseable {
                         .setReadsCompactBatches(true)
                         .setWarning(settings.security().warning(settings.host()).orElse(""))
                         .build()),
-            member ->
-                withCertificate(member).toBuilder()
-                    .addAllUnwritableRanges(outages.unwritable())
-                    .addAllSuspectedIncarnations(monitor.suspected())
-                    .build());
+            this::withCurrentState);
     lifecycle = starting;
     coordination.watch().listen(this::changed);
     coordination.listenToSession(starting::onSession);
@@ -276,6 +279,7 @@ public final class ShardServer implements AutoCloseable {
     if (ranges.usesReadLeases()) {
       monitor.start(() -> starting.follow(coordination.watch().view()));
     }
+    replicas.start(() -> starting.follow(coordination.watch().view()));
     usageSampler.start();
     clocks.start(scheduler);
     var unused =
@@ -286,12 +290,17 @@ public final class ShardServer implements AutoCloseable {
     log.info("{} is listening on {}:{}", settings.shardId(), settings.host(), port);
   }
 
-  private Member withCertificate(Member member) {
-    return settings
+  private Member withCurrentState(Member fixed) {
+    Member.Builder member =
+        fixed.toBuilder()
+            .addAllUnwritableRanges(outages.unwritable())
+            .addAllSuspectedIncarnations(monitor.suspected());
+    settings
         .security()
         .certificateExpiry()
-        .map(end -> member.toBuilder().setCertificateEndMillis(end.toEpochMilli()).build())
-        .orElse(member);
+        .ifPresent(end -> member.setCertificateEndMillis(end.toEpochMilli()));
+    replicas.latest().ifPresent(member::setStoredReplicas);
+    return member.build();
   }
 
   /**
@@ -370,7 +379,9 @@ public final class ShardServer implements AutoCloseable {
       return ShardHealth.UNREACHABLE;
     }
     if (!servesItsShare(coordination.watch().view())) {
-      return ShardHealth.NOT_SERVING;
+      return coordination.watch().view().assignment().value().getOwnersCount() == 0
+          ? ShardHealth.UNASSIGNED
+          : ShardHealth.NOT_SERVING;
     }
     if (!outages.unwritable().isEmpty()) {
       return ShardHealth.REJECTS_WRITES;
@@ -381,7 +392,10 @@ public final class ShardServer implements AutoCloseable {
     if (clocks.isSkewed()) {
       return ShardHealth.CLOCK_SKEW;
     }
-    return degradedRanges() > 0 ? ShardHealth.UNDER_REPLICATED : ShardHealth.SERVING;
+    if (degradedRanges() > 0) {
+      return ShardHealth.UNDER_REPLICATED;
+    }
+    return underReplicatedLedgers() > 0 ? ShardHealth.REPLICAS_MISSING : ShardHealth.SERVING;
   }
 
   /**
@@ -406,6 +420,11 @@ public final class ShardServer implements AutoCloseable {
   /** The number of unwritable ranges in the cluster, as far as this shard knows. */
   long unservedRanges() {
     return outages.inCluster(coordination.watch().view());
+  }
+
+  /** The number of stored ledgers in the cluster that have too few replicas. */
+  long underReplicatedLedgers() {
+    return coordination.watch().view().storedReplicas().getUnderReplicatedLedgers();
   }
 
   long suspectedShards() {
@@ -444,6 +463,7 @@ public final class ShardServer implements AutoCloseable {
     resign();
     endpoint.healthy(false);
     alerts.close();
+    replicas.close();
     try {
       ranges.close().get(RELEASE_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {

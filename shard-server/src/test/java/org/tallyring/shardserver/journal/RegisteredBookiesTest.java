@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal;
 
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -39,6 +40,12 @@ final class RegisteredBookiesTest {
             failure -> assertThat(Errors.reasonOf(Errors.unwrap(failure))).isEqualTo(reason));
   }
 
+  private static void assertFullyReplicated(RegisteredBookies bookies) throws InterruptedException {
+    StoredReplicas counted = bookies.countReplicas();
+    assertThat(counted.getUnderReplicatedLedgers()).isZero();
+    assertThat(counted.getByRangeMap().values()).hasSize(6).containsOnly(2);
+  }
+
   @Test
   void lostBookieStaysRegisteredUntilReplicatedAndRemoved() throws Exception {
     InMemoryRangeStore store = new InMemoryRangeStore();
@@ -66,6 +73,8 @@ final class RegisteredBookiesTest {
         assertRefused(
             ErrorReason.ERROR_REASON_BOOKIE_NOT_FOUND, () -> get(bookies.remove("bookie-9")));
 
+        assertFullyReplicated(bookies);
+
         cluster.bookies.get(1).close();
         await()
             .atMost(Duration.ofSeconds(20))
@@ -75,10 +84,12 @@ final class RegisteredBookiesTest {
                         .containsExactly(
                             "bookie-1 WRITABLE", "bookie-2 GONE", "bookie-3 WRITABLE"));
         assertThat(get(bookies.remove("bookie-2"))).isPositive();
+        assertThat(bookies.countReplicas().getUnderReplicatedLedgers()).isPositive();
         // Start re-replication now instead of after a minute.
         admin.setLostBookieRecoveryDelay(0);
         await().atMost(Duration.ofMinutes(1)).until(() -> get(bookies.remove("bookie-2")) == 0);
         assertThat(states(bookies)).containsExactly("bookie-1 WRITABLE", "bookie-3 WRITABLE");
+        assertFullyReplicated(bookies);
 
         MoreFiles.deleteRecursively(
             directory.resolve("bookie-2"), RecursiveDeleteOption.ALLOW_INSECURE);

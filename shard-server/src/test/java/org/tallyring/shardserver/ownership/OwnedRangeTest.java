@@ -133,6 +133,21 @@ final class OwnedRangeTest {
   }
 
   @Test
+  void theReportedSizeIncludesTheKeys() {
+    OwnedRange range = harness.open();
+    int keys = 500;
+    int keyBytes = 400;
+    for (int key = 1; key <= keys; key++) {
+      record(range, key, key + "x".repeat(keyBytes));
+    }
+    var unused = range.account();
+    CompletableFuture<RangeStatus> status = range.status();
+    harness.loop.runAll();
+
+    assertThat(status.join().getBytes()).isGreaterThan((long) keys * keyBytes);
+  }
+
+  @Test
   void journalSizeTriggersASnapshot() {
     harness.settings = new RangeSettings(1000, Long.MAX_VALUE, Long.MAX_VALUE);
     OwnedRange range = harness.open();

@@ -30,7 +30,7 @@ final class RangeUsageTest {
   void theRateIsThatOfTheLastMinute() {
     for (int second = 10; second <= 300; second += 10) {
       // 1,000/s at first, and none in the last two minutes.
-      usage.measure(5_000 + 1_000L * Math.min(second, 180), List.of(), BEGIN + second * 1_000L);
+      usage.measure(5_000 + 1_000L * Math.min(second, 180), 0, BEGIN + second * 1_000L);
     }
     RangeStatus now = told(185_000, BEGIN + 305_000);
     assertThat(now.getIncrementsPerSecond()).isZero();
@@ -39,8 +39,8 @@ final class RangeUsageTest {
 
   @Test
   void aBackwardClockStepResetsTheMeasurement() {
-    usage.measure(6_000, List.of(), BEGIN + 10_000);
-    usage.measure(7_000, List.of(), BEGIN - 3_600_000);
+    usage.measure(6_000, 0, BEGIN + 10_000);
+    usage.measure(7_000, 0, BEGIN - 3_600_000);
     assertThat(told(8_000, BEGIN - 3_599_000).getIncrementsPerSecond()).isEqualTo(1_000);
     assertThat(told(9_000, BEGIN - 3_700_000).getMeasuredMillis()).isZero();
   }

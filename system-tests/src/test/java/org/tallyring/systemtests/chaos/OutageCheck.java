@@ -1,5 +1,6 @@
 package org.tallyring.systemtests.chaos;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.NavigableSet;
@@ -15,7 +16,7 @@ final class OutageCheck implements AutoCloseable {
 
   private static final long POLL_MILLIS = 500;
 
-  /** The times at which health was not {@code serving}, on the load's clock. */
+  /** The times at which health reported an outage, on the load's clock. */
   private final NavigableSet<Long> reports = new ConcurrentSkipListSet<>();
 
   private final ScheduledExecutorService polls = Executors.newSingleThreadScheduledExecutor();
@@ -35,7 +36,12 @@ final class OutageCheck implements AutoCloseable {
 
   private static boolean isServing(ClusterApi aggregator) {
     try {
-      return aggregator.get("/healthz").body().path("status").asText().equals("serving");
+      // The status alone would not do: missing replicas also degrade it.
+      JsonNode health = aggregator.get("/healthz").body();
+      return !health.path("status").asText().equals("not_serving")
+          && !health.has("ranges_unwritable")
+          && !health.has("out_of_touch")
+          && health.path("ranges_included").equals(health.path("ranges_total"));
     } catch (UncheckedIOException unreachable) {
       return false;
     }

@@ -37,6 +37,22 @@ final class ClusterPageIT {
   }
 
   @Test
+  void warnsOfUnderReplicatedData() {
+    ObjectNode cluster = (ObjectNode) site.api().get("/v1/cluster").body();
+    cluster.put("under_replicated_ledgers", 64);
+    ((ObjectNode) cluster.path("ranges").path(2)).put("stored_replicas", 0);
+    tab.page()
+        .route(
+            "**/v1/cluster",
+            route -> route.fulfill(new Route.FulfillOptions().setBody(cluster.toString())));
+
+    tab.open(site.url("/cluster"));
+
+    assertThat(tab.find("#warning")).containsText("under-replicated, in 64 of its ledgers");
+    assertThat(tab.find("#range-rows td:last-child").nth(2)).hasText("0");
+  }
+
+  @Test
   void explainsAWriteOutage() {
     JsonNode cluster = site.api().get("/v1/cluster").body();
     ObjectNode range = (ObjectNode) cluster.path("ranges").path(2);

@@ -21,6 +21,8 @@ export function describeOutages(cluster, statistics) {
     unserved.length > 0 && `Outage: ${share(unserved)} have no serving shard, so their keys cannot be read or written.`,
     cluster.out_of_touch && "The shards are disconnected from ZooKeeper. Results may be stale, and ranges cannot fail over.",
     degraded.length > 0 && `${share(degraded)} write fewer replicas than configured. Check the bookies.`,
+    cluster.under_replicated_ledgers > 0 && `Stored data is under-replicated, in ${count(cluster.under_replicated_ledgers)} of its ledgers.`
+      + " Start the missing bookies, or wait until the others have copied their data.",
   ].filter(Boolean);
 }
 

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.bookkeeper.discover.RegistrationClient;
@@ -22,6 +23,7 @@ final class AvailableBookies implements AutoCloseable {
   private final Runnable changed;
   private final RegistrationListener listener;
   private final CompletableFuture<Void> counted = new CompletableFuture<>();
+  private final AtomicLong changes = new AtomicLong();
   private volatile BookieCounts counts = new BookieCounts(0, 0);
 
   /**
@@ -60,6 +62,10 @@ final class AvailableBookies implements AutoCloseable {
     return quorum.replicas() >= Quorum.targetReplicas(counts.registered());
   }
 
+  long changes() {
+    return changes.get();
+  }
+
   /** Summarizes bookie availability for log and error messages. */
   String describe() {
     BookieCounts now = counts;
@@ -84,6 +90,7 @@ final class AvailableBookies implements AutoCloseable {
 
   private synchronized void update(int registered, int writable) {
     counts = new BookieCounts(Math.max(registered, writable), writable);
+    changes.incrementAndGet();
     report();
     changed.run();
   }

@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import org.tallyring.proto.internal.v1.StoredReplicas;
+import java.io.IOException;
+import com.google.common.collect.Sets;
 import io.grpc.Status.Code;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -120,6 +123,24 @@ final class BookKeeperBookies implements RegisteredBookies {
       row.setAddress(endpoint.getHost() + ":" + endpoint.getPort());
     }
     return row.setZone(BookieZone.of(info));
+  }
+
+  @Override
+  public long changes() {
+    return availableBookies.changes();
+  }
+
+  @Override
+  public StoredReplicas countReplicas() throws InterruptedException {
+    try {
+      Ids ids = withTimeout(ids()).get();
+      ReplicaCount count =
+          new ReplicaCount(Sets.union(ids.writable(), ids.readOnly()), ids.all().size());
+      new Ledgers(client, settings.cluster()).forEach(count::add);
+      return count.result();
+    } catch (IOException | ExecutionException e) {
+      throw new CoordinationException("cannot read the ledger metadata", e);
+    }
   }
 
   /** Adds a timeout, because a request can hang while ZooKeeper is unreachable. */

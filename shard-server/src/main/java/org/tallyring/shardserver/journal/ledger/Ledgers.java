@@ -1,5 +1,14 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import java.io.IOException;
+import java.util.Deque;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.concurrent.ExecutionException;
+import org.apache.bookkeeper.client.api.LedgerMetadata;
+import org.apache.bookkeeper.client.api.ListLedgersResult;
+import org.apache.bookkeeper.client.api.LedgersIterator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.HashMap;
@@ -38,6 +47,8 @@ final class Ledgers {
 
   /** Access to the bookies protects ledgers; passwords are not used. */
   private static final byte[] NO_PASSWORD = {};
+
+  private static final int MAX_METADATA_READS = 16;
 
   private final BookKeeper client;
   private final String cluster;
@@ -115,6 +126,41 @@ final class Ledgers {
         .withDigestType(DigestType.CRC32C)
         .withPassword(NO_PASSWORD)
         .execute();
+  }
+
+  /** Passes the metadata of each of the cluster's ledgers to the action. Blocks. */
+  void forEach(Consumer<LedgerMetadata> action)
+      throws IOException, InterruptedException, ExecutionException {
+    Deque<CompletableFuture<LedgerMetadata>> reads = new ArrayDeque<>();
+    try (ListLedgersResult listing = client.newListLedgersOp().execute().get()) {
+      LedgersIterator ids = listing.iterator();
+      while (ids.hasNext() || !reads.isEmpty()) {
+        while (reads.size() < MAX_METADATA_READS && ids.hasNext()) {
+          reads.add(client.getLedgerMetadata(ids.next()));
+        }
+        try {
+          LedgerMetadata ledger = reads.remove().get();
+          if (label(ledger, "cluster").filter(cluster::equals).isPresent()) {
+            action.accept(ledger);
+          }
+        } catch (ExecutionException failure) {
+          // A ledger can be deleted after it was listed.
+          if (!isMissing(failure)) {
+            throw failure;
+          }
+        }
+      }
+    }
+  }
+
+  /** The range of a ledger; empty for a shared one. */
+  static Optional<Integer> rangeOf(LedgerMetadata ledger) {
+    return label(ledger, "range").map(Integer::valueOf);
+  }
+
+  private static Optional<String> label(LedgerMetadata ledger, String name) {
+    return Optional.ofNullable(ledger.getCustomMetadata().get(name))
+        .map(value -> new String(value, UTF_8));
   }
 
   /** Deletes a ledger. Idempotent. */
