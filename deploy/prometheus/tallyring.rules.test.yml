@@ -382,3 +382,151 @@ tests:
             exp_annotations:
               summary: "a cannot read or cache history files."
               runbook: docs/guides/runbooks.md#tallyringhistoryisfailing
+
+  - name: TallyringDataIsUnderReplicated
+    interval: 15s
+    input_series:
+      - series: 'tallyring_under_replicated_ledgers{cluster="c",shard="shard-1"}'
+        values: '64x100'
+      - series: 'tallyring_under_replicated_ledgers{cluster="c",shard="shard-2"}'
+        values: '64x100'
+      - series: 'tallyring_under_replicated_ledgers{cluster="repaired",shard="shard-1"}'
+        values: '64x60 0x40'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringDataIsUnderReplicated
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "64 ledgers of c have too few replicas."
+              runbook: docs/guides/runbooks.md#tallyringdataisunderreplicated
+
+  - name: TallyringWritesAreSlow
+    interval: 15s
+    input_series:
+      - series: 'tallyring_record_duration_seconds_bucket{cluster="c",shard="shard-1",outcome="applied",le="0.2"}'
+        values: '0+950x100'
+      - series: 'tallyring_record_duration_seconds_bucket{cluster="c",shard="shard-1",outcome="applied",le="0.5"}'
+        values: '0+1000x100'
+      - series: 'tallyring_record_duration_seconds_bucket{cluster="c",shard="shard-1",outcome="applied",le="+Inf"}'
+        values: '0+1000x100'
+      - series: 'tallyring_record_duration_seconds_bucket{cluster="c",shard="shard-2",outcome="applied",le="0.2"}'
+        values: '0+995x100'
+      - series: 'tallyring_record_duration_seconds_bucket{cluster="c",shard="shard-2",outcome="applied",le="0.5"}'
+        values: '0+1000x100'
+      - series: 'tallyring_record_duration_seconds_bucket{cluster="c",shard="shard-2",outcome="applied",le="+Inf"}'
+        values: '0+1000x100'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringWritesAreSlow
+        exp_alerts:
+          - exp_labels: {cluster: "c", shard: "shard-1", severity: "warning"}
+            exp_annotations:
+              summary: "The p99 write latency on shard-1 exceeds 200 ms."
+              runbook: docs/guides/runbooks.md#tallyringwritesareslow
+
+  - name: TallyringReadsAreSlow
+    interval: 15s
+    input_series:
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="c",outcome="ok",le="0.05"}'
+        values: '0+95x100'
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="c",outcome="ok",le="0.1"}'
+        values: '0+100x100'
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="c",outcome="ok",le="+Inf"}'
+        values: '0+100x100'
+      - series: 'tallyring_topk_request_duration_seconds_count{cluster="c",outcome="ok"}'
+        values: '0+100x100'
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="fast",outcome="ok",le="0.05"}'
+        values: '0+100x100'
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="fast",outcome="ok",le="0.1"}'
+        values: '0+100x100'
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="fast",outcome="ok",le="+Inf"}'
+        values: '0+100x100'
+      - series: 'tallyring_topk_request_duration_seconds_count{cluster="fast",outcome="ok"}'
+        values: '0+100x100'
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="idle",outcome="ok",le="0.05"}'
+        values: '0+0x100'
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="idle",outcome="ok",le="0.1"}'
+        values: '0+1x100'
+      - series: 'tallyring_topk_request_duration_seconds_bucket{cluster="idle",outcome="ok",le="+Inf"}'
+        values: '0+1x100'
+      - series: 'tallyring_topk_request_duration_seconds_count{cluster="idle",outcome="ok"}'
+        values: '0+1x100'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringReadsAreSlow
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "The p99 latency of rankings in c exceeds 50 ms."
+              runbook: docs/guides/runbooks.md#tallyringreadsareslow
+
+  - name: TallyringReadsFail
+    interval: 15s
+    input_series:
+      - series: 'tallyring_topk_request_duration_seconds_count{cluster="c",outcome="ok"}'
+        values: '0+980x100'
+      - series: 'tallyring_topk_request_duration_seconds_count{cluster="c",outcome="unavailable"}'
+        values: '0+20x100'
+      - series: 'tallyring_topk_request_duration_seconds_count{cluster="misused",outcome="ok"}'
+        values: '0+500x100'
+      - series: 'tallyring_topk_request_duration_seconds_count{cluster="misused",outcome="invalid_argument"}'
+        values: '0+499x100'
+      - series: 'tallyring_topk_request_duration_seconds_count{cluster="misused",outcome="unavailable"}'
+        values: '0+1x100'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringReadsFail
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "More than 1% of the rankings in c fail."
+              runbook: docs/guides/runbooks.md#tallyringreadsfail
+
+  - name: TallyringCacheMissesOften
+    interval: 15s
+    input_series:
+      - series: 'tallyring_answer_cache_requests_total{cluster="c",outcome="hit"}'
+        values: '0+2900x100'
+      - series: 'tallyring_answer_cache_requests_total{cluster="c",outcome="miss"}'
+        values: '0+100x100'
+      - series: 'tallyring_answer_cache_requests_total{cluster="cached",outcome="hit"}'
+        values: '0+2970x100'
+      - series: 'tallyring_answer_cache_requests_total{cluster="cached",outcome="miss"}'
+        values: '0+30x100'
+      - series: 'tallyring_answer_cache_requests_total{cluster="idle",outcome="hit"}'
+        values: '0+10x100'
+      - series: 'tallyring_answer_cache_requests_total{cluster="idle",outcome="miss"}'
+        values: '0+10x100'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringCacheMissesOften
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "The cache hit rate of c is below 98%."
+              runbook: docs/guides/runbooks.md#tallyringcachemissesoften
+
+  - name: TallyringWatermarkIsDelayed
+    interval: 15s
+    input_series:
+      - series: 'tallyring_watermark_timestamp_seconds{cluster="c",namespace="n"}'
+        values: '0+1x100'
+      - series: 'tallyring_metric_hits_total{cluster="c",namespace="n",metric="m"}'
+        values: '0+10x100'
+      - series: 'tallyring_watermark_timestamp_seconds{cluster="c",namespace="current"}'
+        values: '0+15x100'
+      - series: 'tallyring_metric_hits_total{cluster="c",namespace="current",metric="m"}'
+        values: '0+10x100'
+      - series: 'tallyring_watermark_timestamp_seconds{cluster="c",namespace="idle"}'
+        values: '0x100'
+      - series: 'tallyring_metric_hits_total{cluster="c",namespace="idle",metric="m"}'
+        values: '10x100'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringWatermarkIsDelayed
+        exp_alerts:
+          - exp_labels: {cluster: "c", namespace: "n", severity: "warning"}
+            exp_annotations:
+              summary: "The newest event time in n is more than 5 minutes old."
+              runbook: docs/guides/runbooks.md#tallyringwatermarkisdelayed

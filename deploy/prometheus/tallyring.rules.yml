@@ -181,3 +181,65 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read or cache history files."
           runbook: docs/guides/runbooks.md#tallyringhistoryisfailing
+
+      - alert: TallyringDataIsUnderReplicated
+        expr: max by (cluster) (tallyring_under_replicated_ledgers) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} ledgers of {{ $labels.cluster }} have too few replicas."
+          runbook: docs/guides/runbooks.md#tallyringdataisunderreplicated
+
+      - alert: TallyringWritesAreSlow
+        expr: |
+          histogram_quantile(0.99,
+            sum by (cluster, shard, le) (rate(tallyring_record_duration_seconds_bucket{outcome="applied"}[5m]))
+          ) > 0.2
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The p99 write latency on {{ $labels.shard }} exceeds 200 ms."
+          runbook: docs/guides/runbooks.md#tallyringwritesareslow
+
+      - alert: TallyringReadsAreSlow
+        expr: |
+          histogram_quantile(0.99,
+            sum by (cluster, le) (rate(tallyring_topk_request_duration_seconds_bucket{outcome="ok"}[5m]))
+          ) > 0.05
+          and sum by (cluster) (rate(tallyring_topk_request_duration_seconds_count[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The p99 latency of rankings in {{ $labels.cluster }} exceeds 50 ms."
+          runbook: docs/guides/runbooks.md#tallyringreadsareslow
+
+      - alert: TallyringReadsFail
+        expr: |
+          sum by (cluster) (
+            rate(tallyring_topk_request_duration_seconds_count{outcome=~"unavailable|deadline_exceeded|resource_exhausted|internal|unknown|data_loss"}[5m])
+          ) > 0.01 * sum by (cluster) (rate(tallyring_topk_request_duration_seconds_count[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1% of the rankings in {{ $labels.cluster }} fail."
+          runbook: docs/guides/runbooks.md#tallyringreadsfail
+
+      - alert: TallyringCacheMissesOften
+        expr: |
+          sum by (cluster) (rate(tallyring_answer_cache_requests_total{outcome="hit"}[5m]))
+            / (sum by (cluster) (rate(tallyring_answer_cache_requests_total[5m])) > 100) < 0.98
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cache hit rate of {{ $labels.cluster }} is below 98%."
+          runbook: docs/guides/runbooks.md#tallyringcachemissesoften
+
+      - alert: TallyringWatermarkIsDelayed
+        expr: |
+          time() - max by (cluster, namespace) (tallyring_watermark_timestamp_seconds) > 300
+          and sum by (cluster, namespace) (rate(tallyring_metric_hits_total[2m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest event time in {{ $labels.namespace }} is more than 5 minutes old."
+          runbook: docs/guides/runbooks.md#tallyringwatermarkisdelayed

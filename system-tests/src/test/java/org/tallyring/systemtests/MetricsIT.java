@@ -1,6 +1,7 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -118,6 +119,10 @@ final class MetricsIT {
     assertThat(exported.sum("tallyring_keys")).isEqualTo(KEYS);
     assertThat(exported.sum("tallyring_journal_append_duration_seconds_count")).isPositive();
     assertThat(exported.sum("tallyring_lost_ranges_total")).isZero();
+    // The old clicks came last, and must not have lowered it.
+    String watermark = "tallyring_watermark_timestamp_seconds";
+    assertThat(exported.sum(watermark, CLICKS[0]) / exported.count(watermark, CLICKS[0]))
+        .isCloseTo(System.currentTimeMillis() / 1e3, within(600.0));
     assertThat(exported.count("tallyring_metric_strategy", "strategy=\"morris\""))
         .isEqualTo(exported.count("tallyring_metric_strategy", VIEWS))
         .isPositive();

@@ -79,6 +79,7 @@ final class MetricMeters {
   private final Map<Statistic<MetricSummary>, MultiGauge> held = new LinkedHashMap<>();
   private final MultiGauge strategies;
   private final MultiGauge eventIds;
+  private final MultiGauge watermarks;
   private volatile long keys;
 
   MetricMeters(MeterRegistry registry, Tags shard) {
@@ -92,6 +93,10 @@ final class MetricMeters {
         multiGauge(
             "tallyring.event.ids.disk.bytes",
             "Size of the event ids in history files, per replica");
+    watermarks =
+        multiGauge(
+            "tallyring.watermark.timestamp.seconds",
+            "The highest event time on this shard, as Unix time");
     Gauge.builder("tallyring.keys", () -> keys)
         .description("Distinct keys across all namespaces")
         .tags(shard)
@@ -154,17 +159,13 @@ final class MetricMeters {
               true);
         });
     Map<String, Long> idBytes = new HashMap<>();
-    balances.forEach(
-        balance ->
-            balance
-                .eventIdDiskBytes()
-                .forEach((name, bytes) -> idBytes.merge(name, bytes, Long::sum)));
-    idBytes.keySet().retainAll(namespaces);
-    eventIds.register(
-        idBytes.entrySet().stream()
-            .<Row<?>>map(sum -> Row.of(Tags.of("namespace", sum.getKey()), sum.getValue()))
-            .toList(),
-        true);
+    Map<String, Double> highest = new HashMap<>();
+    for (Balance balance : balances) {
+      balance.eventIdDiskBytes().forEach((name, bytes) -> idBytes.merge(name, bytes, Long::sum));
+      balance.watermarks().forEach((name, millis) -> highest.merge(name, millis / 1e3, Math::max));
+    }
+    show(eventIds, idBytes, namespaces);
+    show(watermarks, highest, namespaces);
     strategies.register(
         accounts.stream()
             .map(account -> MetricId.of(account).tags().and("strategy", account.strategy()))
@@ -179,5 +180,15 @@ final class MetricMeters {
             counters.forEach(registry::remove);
           }
         });
+  }
+
+  private static void show(
+      MultiGauge gauge, Map<String, ? extends Number> byNamespace, Set<String> namespaces) {
+    gauge.register(
+        byNamespace.entrySet().stream()
+            .filter(value -> namespaces.contains(value.getKey()))
+            .<Row<?>>map(value -> Row.of(Tags.of("namespace", value.getKey()), value.getValue()))
+            .toList(),
+        true);
   }
 }

@@ -22,8 +22,9 @@ final class RangeAccounts {
    *
    * @param metrics all metrics ever counted in it
    * @param keys distinct keys, over all namespaces
+   * @param watermarks in epoch milliseconds, by namespace
    */
-  record Balance(List<MetricSummary> metrics, long keys, Map<String, Long> eventIdDiskBytes) {}
+  record Balance(List<MetricSummary> metrics, long keys, Map<String, Long> eventIdDiskBytes, Map<String, Long> watermarks) {}
 
   private record Counted(long namespaceUid, String metric) {
     static Counted of(MetricCounters tally) {
@@ -56,6 +57,6 @@ final class RangeAccounts {
   Balance balance() {
     raiseCounters();
     return new Balance(
-        engine.stats().summaries(), engine.stats().keys(), engine.history().eventIdDiskBytes());
+        engine.stats().summaries(), engine.stats().keys(), engine.history().eventIdDiskBytes(), engine.stats().watermarks());
   }
 }

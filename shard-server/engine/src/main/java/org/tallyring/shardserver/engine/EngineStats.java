@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine;
 
+import java.util.Map;
+import java.util.HashMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -56,6 +58,17 @@ public final class EngineStats {
       }
     }
     return summaries;
+  }
+
+  /** The watermark of each namespace that has one, in epoch milliseconds, by name. */
+  public Map<String, Long> watermarks() {
+    Map<String, Long> watermarks = new HashMap<>();
+    for (NamespaceCounts namespace : state.namespaces.values()) {
+      if (namespace.watermarkMillis() != Long.MIN_VALUE) {
+        watermarks.merge(namespace.name(), namespace.watermarkMillis(), Math::max);
+      }
+    }
+    return watermarks;
   }
 
   /** The lifetime counters of every metric counted in this range. */

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +62,15 @@ final class AvailableBookies implements AutoCloseable {
   /** Whether a quorum has the replica count expected for the registered bookies. */
   boolean suffices(Quorum quorum) {
     return quorum.replicas() >= Quorum.targetReplicas(counts.registered());
+  }
+
+  void register(MeterRegistry registry) {
+    Gauge.builder("tallyring.bookies.registered", () -> counts.registered())
+        .description("Bookies of the cluster, running or not")
+        .register(registry);
+    Gauge.builder("tallyring.bookies.writable", () -> counts.writable())
+        .description("Bookies that accept new entries")
+        .register(registry);
   }
 
   long changes() {

@@ -231,9 +231,10 @@ public final class BookKeeperJournals implements RangeJournals {
     return new BookKeeperArchive(ledgers, bookies, settings.replayChunkBytes());
   }
 
-  /** Registers the metrics of appends and of history files. */
+  /** Registers the metrics of appends, bookies and history files. */
   public void register(MeterRegistry registry) {
     history.register(registry);
+    bookies.register(registry);
     FunctionCounter.builder("tallyring.journal.appended.bytes", appendedBytes, LongAdder::sum)
         .description("Bytes appended to journals, before replication")
         .register(registry);
