@@ -1,5 +1,8 @@
 package org.tallyring.systemtests;
 
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryOneTime;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -56,7 +59,7 @@ final class ShardLifecycleIT {
 
   @BeforeAll
   static void start() {
-    cluster = ProcessCluster.start(processes);
+    cluster = ProcessCluster.startInChroot(processes, "/apps/shop");
   }
 
   @AfterAll
@@ -325,5 +328,18 @@ final class ShardLifecycleIT {
                           .min(String::compareTo))
                   .hasValue(fewest);
             });
+  }
+
+  @Test
+  @Order(7)
+  void shardsAndBookiesStoreNothingOutsideTheChroot() throws Exception {
+    try (CuratorFramework zooKeeper =
+        CuratorFrameworkFactory.newClient(cluster.zookeeperAddresses(), new RetryOneTime(100))) {
+      zooKeeper.start();
+
+      assertThat(zooKeeper.getChildren().forPath("/")).containsOnly("apps", "zookeeper");
+      assertThat(zooKeeper.getChildren().forPath("/apps/shop"))
+          .containsOnly("ledgers", "tallyring", "tallyring-bookies");
+    }
   }
 }

@@ -23,7 +23,7 @@ public record BookieConfig(
     int port,
     String zone,
     Path dataDir,
-    List<HostPort> zookeeper,
+    ConnectString zookeeper,
     Duration sessionTimeout,
     String metricsHost,
     int metricsPort,
@@ -35,8 +35,6 @@ public record BookieConfig(
   private static final Setting<String> ZONE = Setting.text("bookie.zone", "");
   private static final Setting<Path> DATA_DIR =
       Setting.directory("bookie.data-dir", "data/bookie-1");
-  private static final Setting<List<HostPort>> ZOOKEEPER =
-      Setting.addresses("zookeeper.connect", "127.0.0.1:7090");
   private static final Setting<Duration> SESSION_TIMEOUT =
       Setting.duration("zookeeper.session-timeout", Duration.ofSeconds(10), Duration.ofSeconds(1));
 
@@ -52,7 +50,7 @@ public record BookieConfig(
               PORT,
               ZONE,
               DATA_DIR,
-              ZOOKEEPER,
+              ConnectString.SETTING,
               SESSION_TIMEOUT,
               METRICS_HOST,
               METRICS_PORT));
@@ -73,7 +71,7 @@ public record BookieConfig(
         settings.get(PORT),
         settings.get(ZONE),
         settings.get(DATA_DIR),
-        settings.get(ZOOKEEPER),
+        settings.get(ConnectString.SETTING),
         settings.get(SESSION_TIMEOUT),
         settings.get(METRICS_HOST),
         settings.get(METRICS_PORT),

@@ -158,13 +158,13 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
 
   /** One or more addresses, separated by commas. */
   static Setting<List<HostPort>> addresses(String key, String defaultText) {
-    return new Setting<>(
-        key,
-        defaultText,
-        (name, value) ->
-            Arrays.stream(value.split(",", -1))
+    return new Setting<>(key, defaultText, Setting::parseAddresses);
+  }
+
+  static List<HostPort> parseAddresses(String name, String value) {
+    return Arrays.stream(value.split(",", -1))
                 .map(address -> HostPort.parse(name, address.strip()))
-                .toList());
+                .toList();
   }
 
   /** Any number of CORS origins, separated by commas. */

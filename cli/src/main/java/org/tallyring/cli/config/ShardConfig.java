@@ -45,7 +45,7 @@ public record ShardConfig(
     String zone,
     String clusterName,
     int ranges,
-    List<HostPort> zookeeper,
+    ConnectString zookeeper,
     Duration sessionTimeout,
     Duration failureTimeout,
     boolean standbys,
@@ -77,8 +77,6 @@ public record ShardConfig(
   private static final Setting<String> CLUSTER_NAME = Setting.name("cluster.name", "main");
   private static final Setting<Integer> RANGES =
       Setting.powerOfTwo("cluster.ranges", RangeTable.DEFAULT_RANGE_COUNT, 4_096);
-  private static final Setting<List<HostPort>> ZOOKEEPER =
-      Setting.addresses("zookeeper.connect", "127.0.0.1:7090");
   private static final Setting<Duration> SESSION_TIMEOUT =
       Setting.duration("zookeeper.session-timeout", Duration.ofSeconds(6), Duration.ofSeconds(1));
 
@@ -128,7 +126,7 @@ public record ShardConfig(
               STANDBYS,
               CLUSTER_NAME,
               RANGES,
-              ZOOKEEPER,
+              ConnectString.SETTING,
               SESSION_TIMEOUT,
               ROLL_BYTES,
               SNAPSHOT_BYTES,
@@ -166,7 +164,7 @@ public record ShardConfig(
         settings.get(ZONE),
         settings.get(CLUSTER_NAME),
         settings.get(RANGES),
-        settings.get(ZOOKEEPER),
+        settings.get(ConnectString.SETTING),
         settings.get(SESSION_TIMEOUT),
         settings.get(FAILURE_TIMEOUT),
         settings.get(STANDBYS),

@@ -1,5 +1,7 @@
 package org.tallyring.cli.server;
 
+import org.tallyring.cli.config.ConnectString;
+import org.tallyring.shardserver.coordination.ChrootCreation;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -199,12 +201,13 @@ public final class ServerRoles implements Roles {
   public void bookie(BookieConfig config) {
     try {
       StorageTlsSetup.ofClients(config.tls());
+      createChroot(config.zookeeper());
       JournalBookie bookie =
           JournalBookie.start(
               new BookieSettings(
                   config.id(),
                   config.dataDir(),
-                  connectString(config.zookeeper()),
+                  config.zookeeper().toString(),
                   config.sessionTimeout(),
                   Optional.of(new InetSocketAddress(config.host(), config.port())),
                   true,
@@ -258,10 +261,11 @@ public final class ServerRoles implements Roles {
     try {
       ServerSecurity security = SecuritySetup.of(config.security());
       StorageTlsSetup.ofClients(config.storageTls());
+      createChroot(config.zookeeper());
       CuratorCoordination coordination =
           CuratorCoordination.connect(
               new CoordinationSettings(
-                  connectString(config.zookeeper()),
+                  config.zookeeper().toString(),
                   config.clusterName(),
                   Math.toIntExact(config.sessionTimeout().toMillis()),
                   config.ranges(),
@@ -270,7 +274,7 @@ public final class ServerRoles implements Roles {
       failure = coordination.failure();
       BookKeeperJournals journals =
           BookKeeperJournals.connect(
-              JournalSettings.defaults(config.clusterName(), connectString(config.zookeeper()))
+              JournalSettings.defaults(config.clusterName(), config.zookeeper().toString())
                   .withZooKeeperSessionTimeout(config.sessionTimeout())
                   .withRollBytes(config.journalRollBytes())
                   .withRetention(config.journalRetention())
@@ -377,8 +381,10 @@ public final class ServerRoles implements Roles {
     console.out().flush();
   }
 
-  private static String connectString(List<HostPort> servers) {
-    return servers.stream().map(HostPort::toString).collect(Collectors.joining(","));
+  private static void createChroot(ConnectString zookeeper) {
+    if (!zookeeper.chroot().isEmpty()) {
+      ChrootCreation.ensure(zookeeper.addresses(), zookeeper.chroot());
+    }
   }
 
   private static CliException notStarted(String role, Exception cause, ListeningPort... ports) {

@@ -34,13 +34,29 @@ final class ConfigFileTest {
             """);
 
     assertThat(config.id()).isEqualTo("shard-7");
-    assertThat(config.zookeeper())
+    assertThat(config.zookeeper().servers())
         .containsExactly(new HostPort("zk1", 2181), new HostPort("::1", 2182));
     assertThat(config.sessionTimeout()).isEqualTo(Duration.ofMillis(1_500));
     assertThat(config.ranges()).isEqualTo(256);
     assertThat(config.port()).isEqualTo(7071);
     assertThat(config.zone()).isEmpty();
     assertThat(config.metricsPort()).as("no metrics unless asked for").isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "zk1:2181, [::1]:2182/apps/tallyring | zk1:2181,[::1]:2182 | /apps/tallyring",
+        "http://zk1:2181/ | zk1:2181 | ''",
+        "zk1:2181/, zk2:2181/ | zk1:2181,zk2:2181 | ''"
+      })
+  void aChrootFollowsTheLastZooKeeperServer(String text, String addresses, String chroot)
+      throws IOException {
+    ConnectString zookeeper = shard("zookeeper.connect = " + text).zookeeper();
+
+    assertThat(zookeeper.addresses()).isEqualTo(addresses);
+    assertThat(zookeeper.chroot()).isEqualTo(chroot);
   }
 
   @Test
@@ -83,6 +99,8 @@ final class ConfigFileTest {
     "cluster.ranges, 0",
     "zookeeper.connect, ''",
     "zookeeper.connect, zk1",
+    "zookeeper.connect, zk1:2181/apps/",
+    "zookeeper.connect, zk1:2181/../apps",
     "zookeeper.session-timeout, 10",
     "zookeeper.session-timeout, 10ms",
     "journal.roll-bytes, 5",

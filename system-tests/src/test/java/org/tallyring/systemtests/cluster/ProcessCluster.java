@@ -89,6 +89,9 @@ public final class ProcessCluster implements AutoCloseable {
   /** The jars of the processes that run an earlier release, by process name. */
   private final Map<String, Path> earlier = new HashMap<>();
 
+  /** Appended to {@code zookeeper.connect}. */
+  private String chroot = "";
+
   private ProcessCluster(
       Processes processes,
       int zookeeperServers,
@@ -123,6 +126,20 @@ public final class ProcessCluster implements AutoCloseable {
   /** Starts all processes, and waits until the aggregator reports every range as served. */
   public static ProcessCluster start(Processes processes) {
     return startOfRanges(processes, RANGES);
+  }
+
+  /** As {@link #start(Processes)}, with all ZooKeeper nodes below a path. */
+  public static ProcessCluster startInChroot(Processes processes, String chroot) {
+    ProcessCluster cluster = new ProcessCluster(processes, 1, false, Map.of(), RANGES);
+    cluster.chroot = chroot;
+    cluster.define();
+    cluster.startAll();
+    return cluster;
+  }
+
+  /** The ZooKeeper servers, without the chroot. */
+  public String zookeeperAddresses() {
+    return zookeepers.connectString();
   }
 
   /** As {@link #start(Processes)}, with the given number of ranges. */
@@ -201,7 +218,7 @@ public final class ProcessCluster implements AutoCloseable {
               "bookie.data-dir",
               dataOf(name),
               "zookeeper.connect",
-              zookeepers.connectString()));
+              zookeepers.connectString() + chroot));
     }
     for (int i = 1; i <= SHARDS; i++) {
       defineShard(i);
@@ -232,7 +249,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   private void defineShard(int number) {
     String name = "shard-" + number;
-    String zookeeper = zookeepers.connectString();
+    String zookeeper = zookeepers.connectString() + chroot;
     List<String> jvmOptions = new ArrayList<>();
     if (links != null) {
       links.add(name, number, port + number);
