@@ -13,9 +13,13 @@ image:
 # DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
+# Additional annotations of the server pods. They override those of the chart.
+podAnnotations: {}
+
 # TLS and authentication. See docs/guides/security.md.
 security:
   # true or false. Empty: enabled, except when upgrading a release that was installed without security.
+  # It cannot be disabled while the shards run.
   enabled: ""
   # Secret with the files from `tally init security`. Empty: a Job creates the secret RELEASE-security before
   # the first start, and renews a certificate that is about to expire when the release is upgraded.
@@ -38,8 +42,8 @@ security:
 separateNodes: true
 
 zookeeper:
-  # Number of servers: 1, 3, 5 or 7. Three servers tolerate the loss of one. Before changing it, read
-  # "From one server to three" in docs/guides/cluster.md.
+  # Number of servers: 1, 3, 5 or 7. Three servers tolerate the loss of one. It cannot be changed while they
+  # run: see "Helm upgrades" in docs/guides/containers.md.
   replicas: 3
   # Volume for cluster metadata, such as membership and range ownership, which is small.
   storage:
@@ -102,6 +106,12 @@ shard:
 aggregator:
   # Number of aggregators. They store no data.
   replicas: 2
+  # The Service of the web UI, REST and gRPC.
+  service:
+    # ClusterIP, NodePort or LoadBalancer. Add a load balancer's DNS name to security.hosts.
+    type: ClusterIP
+    # Annotations, for example for a cloud's load balancer.
+    annotations: {}
   # The heap is 65% of the memory limit.
   resources:
     requests: {cpu: 500m, memory: 1Gi}

@@ -14,12 +14,11 @@ The pod of a process. Called with a dict:
 metadata:
   labels:
     {{- include "tallyring.selector" . | nindent 4 }}
+  {{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" (include "tallyring.probed" .) }}
+  {{- if eq (include "tallyring.probedBy" .) "HTTPS" }}{{ $_ := set $annotations "prometheus.io/scheme" "https" }}{{ end }}
+  {{- range $name, $value := .root.Values.podAnnotations }}{{ $_ := set $annotations $name $value }}{{ end }}
   annotations:
-    prometheus.io/scrape: "true"
-    prometheus.io/port: {{ include "tallyring.probed" . | quote }}
-    {{- if eq (include "tallyring.probedBy" .) "HTTPS" }}
-    prometheus.io/scheme: https
-    {{- end }}
+    {{- toYaml $annotations | nindent 4 }}
 spec:
   # Service links could collide with settings: a Service named tally-shard would set TALLY_SHARD_PORT.
   enableServiceLinks: false

@@ -10,14 +10,21 @@
   "settings" (dict
     "aggregator.host" "0.0.0.0"
     "aggregator.seeds" (printf "%s:7071" (include "tallyring.seeds" .))) }}
-# Serves the web UI, REST and gRPC. Reachable only from inside the Kubernetes cluster.
+{{- /* Absent after helm upgrade --reuse-values from an earlier chart. */}}
+{{- $service := .Values.aggregator.service | default dict }}
+# Serves the web UI, REST and gRPC.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "tallyring.name" $aggregator }}
   labels:
     {{- include "tallyring.labels" $aggregator | nindent 4 }}
+  {{- with $service.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  type: {{ $service.type | default "ClusterIP" }}
   selector:
     {{- include "tallyring.selector" $aggregator | nindent 4 }}
   ports:
@@ -33,6 +40,9 @@ metadata:
     {{- include "tallyring.labels" $aggregator | nindent 4 }}
 spec:
   replicas: {{ .Values.aggregator.replicas }}
+  # A new aggregator is not ready before the shards are upgraded. All old ones serve until then.
+  strategy:
+    rollingUpdate: {maxUnavailable: 0}
   selector:
     matchLabels:
       {{- include "tallyring.selector" $aggregator | nindent 6 }}

@@ -1,5 +1,8 @@
 package org.tallyring.images;
 
+import java.util.Properties;
+import java.io.StringReader;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -71,10 +74,55 @@ final class ChartTest {
     "shard.replica=4, additional properties 'replica' not allowed",
     "zookeeper.replicas=2, 'value must be one of 1, 3, 5, 7'",
     "bookie.replicas=1, minimum",
+    "shard.settings.journal\\.retension=1d, journal.retension",
+    "bookie.settings.journal\\.retention=1d, journal.retention",
+    "aggregator.service.type=Ingress, LoadBalancer",
     "shard.replicas=65, 'shard.replicas: 65 (expected: at most the number of ranges, 64)'"
   })
   void rejectsInvalidValues(String value, String message) {
     assertThatThrownBy(() -> Chart.with(value)).hasMessageContaining(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "zookeeper, zookeeper",
+    "bookie, bookie",
+    "shard, shard-server",
+    "aggregator, aggregator"
+  })
+  void acceptsExactlyTheSettingsOfARole(String role, String sample) throws Exception {
+    Properties known = new Properties();
+    known.load(
+        new StringReader(Files.readString(BuildFiles.deploy().resolve("conf/" + sample + ".conf"))));
+    JsonNode schema = new JsonMapper().readTree(Chart.folder().resolve("values.schema.json").toFile());
+
+    assertThat(
+            ComposeFile.texts(
+                schema.at("/properties/" + role + "/properties/settings/propertyNames/enum")))
+        .containsExactlyInAnyOrderElementsOf(known.stringPropertyNames());
+  }
+
+  @Test
+  void addsAnnotationsAndSetsTheServiceType() {
+    Chart chart =
+        Chart.with(
+            "podAnnotations.team=shop",
+            "podAnnotations.prometheus\\.io/scrape=never",
+            "aggregator.service.type=LoadBalancer",
+            "aggregator.service.annotations.pool=internal");
+
+    assertThat(chart.pods())
+        .extracting(pod -> pod.at("/metadata/annotations"))
+        .hasSize(ROLES.size())
+        .allSatisfy(
+            annotations -> {
+              assertThat(annotations.path("team").asText()).isEqualTo("shop");
+              assertThat(annotations.path("prometheus.io/scrape").asText()).isEqualTo("never");
+              assertThat(annotations.path("prometheus.io/port").isTextual()).isTrue();
+            });
+    JsonNode service = chart.object("Service", "aggregator");
+    assertThat(service.at("/spec/type").asText()).isEqualTo("LoadBalancer");
+    assertThat(service.at("/metadata/annotations/pool").asText()).isEqualTo("internal");
   }
 
   @Test
