@@ -1,7 +1,7 @@
 package org.tallyring.aggregator.collect;
 
-import java.util.List;
 import java.lang.module.ModuleDescriptor.Version;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.web;
 
-import java.util.Objects;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
@@ -8,6 +7,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.Cluster;
@@ -126,9 +126,9 @@ final class ClusterResource {
   }
 
   /**
-   * The readiness probe: {@link #health}, but failing next to older shards, which would ignore parts
-   * of this aggregator's requests. An orchestrator then keeps the old aggregators in service until
-   * the shards are upgraded.
+   * The readiness probe: {@link #health}, but failing next to older shards, which would ignore
+   * parts of this aggregator's requests. An orchestrator then keeps the old aggregators in service
+   * until the shards are upgraded.
    */
   @Get("/readyz")
   @Permission(Scope.ANONYMOUS)
@@ -141,7 +141,9 @@ final class ClusterResource {
         HttpStatus.SERVICE_UNAVAILABLE,
         Json.object()
             .put("status", "not_serving")
-            .put("cause", "shards " + older + " run a release before " + VERSION + "; upgrade them"));
+            .put(
+                "cause",
+                "shards " + older + " run a release before " + VERSION + "; upgrade them"));
   }
 
   /**

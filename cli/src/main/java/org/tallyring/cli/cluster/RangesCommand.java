@@ -72,7 +72,7 @@ public final class RangesCommand implements Callable<Integer> {
             "degraded",
             "increments_per_second",
             "bytes",
-"stored_replicas");
+            "stored_replicas");
     for (RangeOwnership ownership : topology.getRangesList()) {
       RangeStatus range =
           reported.getOrDefault(
@@ -95,7 +95,7 @@ public final class RangesCommand implements Callable<Integer> {
           range.getDegraded(),
           range.getIncrementsPerSecond(),
           range.getBytes(),
-ownership.hasStoredReplicas() ? ownership.getStoredReplicas() : Listing.UNKNOWN);
+          ownership.hasStoredReplicas() ? ownership.getStoredReplicas() : Listing.UNKNOWN);
     }
     listing.print(output.format(), console.out());
   }

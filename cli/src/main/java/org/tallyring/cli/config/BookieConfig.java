@@ -4,7 +4,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.connection.HostPort;
 
 /**
  * The configuration of a bookie.

@@ -163,8 +163,8 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
 
   static List<HostPort> parseAddresses(String name, String value) {
     return Arrays.stream(value.split(",", -1))
-                .map(address -> HostPort.parse(name, address.strip()))
-                .toList();
+        .map(address -> HostPort.parse(name, address.strip()))
+        .toList();
   }
 
   /** Any number of CORS origins, separated by commas. */

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.ServerLimits;
-import org.tallyring.console.connection.HostPort;
 import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.topology.range.RangeTable;
 

@@ -1,18 +1,18 @@
 package org.tallyring.images;
 
-import java.util.Properties;
-import java.io.StringReader;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.marcnuri.helm.Helm;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Properties;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -93,8 +93,10 @@ final class ChartTest {
   void acceptsExactlyTheSettingsOfARole(String role, String sample) throws Exception {
     Properties known = new Properties();
     known.load(
-        new StringReader(Files.readString(BuildFiles.deploy().resolve("conf/" + sample + ".conf"))));
-    JsonNode schema = new JsonMapper().readTree(Chart.folder().resolve("values.schema.json").toFile());
+        new StringReader(
+            Files.readString(BuildFiles.deploy().resolve("conf/" + sample + ".conf"))));
+    JsonNode schema =
+        new JsonMapper().readTree(Chart.folder().resolve("values.schema.json").toFile());
 
     assertThat(
             ComposeFile.texts(

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.coordination;
 
-import org.tallyring.proto.internal.v1.StoredReplicas;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -13,6 +12,7 @@ import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.Drain;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -81,7 +81,9 @@ public record ClusterView(
     return new ClusterView(config, members, controller, read, ranges, namespaces, registered);
   }
 
-  /** The replicas of the stored data; the default instance until the controller has counted them. */
+  /**
+   * The replicas of the stored data; the default instance until the controller has counted them.
+   */
   public StoredReplicas storedReplicas() {
     return members.getOrDefault(controller, Member.getDefaultInstance()).getStoredReplicas();
   }

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.grpc;
 
-import org.tallyring.proto.internal.v1.StoredReplicas;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -8,6 +7,7 @@ import java.util.TreeMap;
 import org.tallyring.proto.internal.v1.Drain;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;

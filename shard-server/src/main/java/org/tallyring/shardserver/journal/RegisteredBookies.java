@@ -1,11 +1,11 @@
 package org.tallyring.shardserver.journal;
 
-import org.tallyring.proto.internal.v1.StoredReplicas;
 import io.grpc.Status.Code;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.ErrorReason;
 

@@ -24,7 +24,11 @@ final class RangeAccounts {
    * @param keys distinct keys, over all namespaces
    * @param watermarks in epoch milliseconds, by namespace
    */
-  record Balance(List<MetricSummary> metrics, long keys, Map<String, Long> eventIdDiskBytes, Map<String, Long> watermarks) {}
+  record Balance(
+      List<MetricSummary> metrics,
+      long keys,
+      Map<String, Long> eventIdDiskBytes,
+      Map<String, Long> watermarks) {}
 
   private record Counted(long namespaceUid, String metric) {
     static Counted of(MetricCounters tally) {
@@ -57,6 +61,9 @@ final class RangeAccounts {
   Balance balance() {
     raiseCounters();
     return new Balance(
-        engine.stats().summaries(), engine.stats().keys(), engine.history().eventIdDiskBytes(), engine.stats().watermarks());
+        engine.stats().summaries(),
+        engine.stats().keys(),
+        engine.history().eventIdDiskBytes(),
+        engine.stats().watermarks());
   }
 }

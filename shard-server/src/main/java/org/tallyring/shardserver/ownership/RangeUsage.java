@@ -2,12 +2,11 @@ package org.tallyring.shardserver.ownership;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import org.tallyring.proto.v1.RangeStatus;
-import org.tallyring.shardserver.engine.MetricSummary;
 
 /**
- * Measures a range's increment rate over about the last minute of this term, and the memory of its state. Confined to the range's loop.
+ * Measures a range's increment rate over about the last minute of this term, and the memory of its
+ * state. Confined to the range's loop.
  */
 final class RangeUsage {
 

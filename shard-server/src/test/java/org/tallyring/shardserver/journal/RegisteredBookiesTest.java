@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.journal;
 
-import org.tallyring.proto.internal.v1.StoredReplicas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +16,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;

@@ -2,7 +2,6 @@ package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RangeStatus;
 

@@ -1,7 +1,5 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import org.tallyring.proto.internal.v1.StoredReplicas;
-import java.io.IOException;
 import com.google.common.collect.Sets;
 import io.grpc.Status.Code;
 import java.util.ArrayList;
@@ -29,6 +27,7 @@ import org.apache.bookkeeper.versioning.Versioned;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.ErrorReason;
@@ -138,7 +137,9 @@ final class BookKeeperBookies implements RegisteredBookies {
           new ReplicaCount(Sets.union(ids.writable(), ids.readOnly()), ids.all().size());
       new Ledgers(client, settings.cluster()).forEach(count::add);
       return count.result();
-    } catch (IOException | ExecutionException e) {
+    } catch (InterruptedException e) {
+      throw e;
+    } catch (Exception e) {
       throw new CoordinationException("cannot read the ledger metadata", e);
     }
   }

@@ -1,24 +1,23 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import java.io.IOException;
-import java.util.Deque;
-import java.util.ArrayDeque;
-import java.util.Optional;
-import java.util.function.Consumer;
-import java.util.concurrent.ExecutionException;
-import org.apache.bookkeeper.client.api.LedgerMetadata;
-import org.apache.bookkeeper.client.api.ListLedgersResult;
-import org.apache.bookkeeper.client.api.LedgersIterator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.BookKeeper;
 import org.apache.bookkeeper.client.api.DigestType;
+import org.apache.bookkeeper.client.api.LedgerMetadata;
+import org.apache.bookkeeper.client.api.LedgersIterator;
+import org.apache.bookkeeper.client.api.ListLedgersResult;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.api.WriteHandle;
 
@@ -129,8 +128,7 @@ final class Ledgers {
   }
 
   /** Passes the metadata of each of the cluster's ledgers to the action. Blocks. */
-  void forEach(Consumer<LedgerMetadata> action)
-      throws IOException, InterruptedException, ExecutionException {
+  void forEach(Consumer<LedgerMetadata> action) throws Exception {
     Deque<CompletableFuture<LedgerMetadata>> reads = new ArrayDeque<>();
     try (ListLedgersResult listing = client.newListLedgersOp().execute().get()) {
       LedgersIterator ids = listing.iterator();
