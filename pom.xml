@@ -13,6 +13,7 @@
   <description>Exactly-once counting and exact top-K over a sharded cluster.</description>
 
   <modules>
+    <module>testkit</module>
     <module>proto</module>
     <module>proto/topology</module>
     <module>proto/access</module>
@@ -75,6 +76,8 @@
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <!-- Issues certificates, which the JDK cannot. -->
     <bouncycastle.version>1.87</bouncycastle.version>
+    <!-- Armeria and AssertJ ask for different versions. -->
+    <byte-buddy.version>1.18.3</byte-buddy.version>
     <caffeine.version>3.3.1</caffeine.version>
     <common-protos.version>2.81.0</common-protos.version>
     <!-- Unpacks zip, bzip2, xz and zstd; the next two do the work for xz and zstd. -->
@@ -156,6 +159,8 @@
     <jdeb.version>1.14</jdeb.version>
     <!-- Builds images without a container engine. -->
     <jib-maven-plugin.version>3.5.2</jib-maven-plugin.version>
+    <!-- Held at 2.7.1: newer ones need Maven 3.9. -->
+    <license-maven-plugin.version>2.7.1</license-maven-plugin.version>
     <maven-assembly-plugin.version>3.8.0</maven-assembly-plugin.version>
     <maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
     <maven-compiler-plugin.version>3.16.0</maven-compiler-plugin.version>
@@ -187,19 +192,29 @@
 
     <!--
       A test that hangs fails with a thread dump. Each test runs in its own thread, because a thread that waits for a
-      monitor cannot be interrupted.
+      monitor cannot be interrupted. The timeout exceeds every wait inside a test, whose message says more.
+      jqwik gets no database, from which it would replay earlier failures instead of the seed.
     -->
-    <test.timeouts>
-      junit.jupiter.execution.timeout.default = 5 m
+    <test.configuration>
+      junit.jupiter.execution.timeout.default = 10 m
       junit.jupiter.execution.timeout.thread.mode.default = SEPARATE_THREAD
       junit.jupiter.execution.timeout.threaddump.enabled = true
-    </test.timeouts>
-    <!-- Kills a test JVM that hangs outside a test. In seconds. -->
-    <test.process.timeout>1200</test.process.timeout>
+      jqwik.database =
+      jqwik.reporting.onlyfailures = true
+      jqwik.tries.default = ${test.tries}
+    </test.configuration>
+    <!-- Kills a test JVM that hangs outside a test. One JVM runs a module's whole tier. In seconds. -->
+    <test.process.timeout>3600</test.process.timeout>
+    <!-- For properties that set no number of tries. -->
+    <test.tries>1000</test.tries>
+    <!-- The same for the slow, model-based properties of the engine and the shard server. -->
+    <test.model.tries>30</test.model.tries>
 
-    <!-- The profile "long" overrides both. -->
-    <test.excludedGroups>long</test.excludedGroups>
-    <tally.long>false</tally.long>
+    <!-- The tier profiles override these: see CONTRIBUTING.md. -->
+    <tally.tier>default</tally.tier>
+    <tally.seed>1</tally.seed>
+    <test.tags>none()</test.tags>
+    <test.skipUnit>${skipTests}</test.skipUnit>
   </properties>
 
   <dependencyManagement>
@@ -276,6 +291,11 @@
       <!-- Our own modules -->
       <dependency>
         <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
         <artifactId>tallyring-proto</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -298,6 +318,11 @@
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-engine</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>net.bytebuddy</groupId>
+        <artifactId>byte-buddy</artifactId>
+        <version>${byte-buddy.version}</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
@@ -1015,6 +1040,11 @@
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>${license-maven-plugin.version}</version>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
           <version>${exec-maven-plugin.version}</version>
         </plugin>
@@ -1086,14 +1116,20 @@
             <argLine>${test.argLine}</argLine>
             <forkedProcessTimeoutInSeconds>${test.process.timeout}</forkedProcessTimeoutInSeconds>
             <properties>
-              <configurationParameters>${test.timeouts}</configurationParameters>
+              <configurationParameters>${test.configuration}</configurationParameters>
             </properties>
             <includes>
               <include>**/*Test.java</include>
             </includes>
-            <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <skipTests>${test.skipUnit}</skipTests>
+            <!-- Modules build one at a time, so each fork has a core. -->
+            <forkCount>2</forkCount>
+            <runOrder>alphabetical</runOrder>
+            <groups>${test.tags}</groups>
+            <reportsDirectory>${project.build.directory}/test-reports/${tally.tier}</reportsDirectory>
             <systemPropertyVariables>
-              <tally.long>${tally.long}</tally.long>
+              <tally.tier>${tally.tier}</tally.tier>
+              <tally.seed>${tally.seed}</tally.seed>
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -1106,14 +1142,16 @@
             <argLine>${test.argLine}</argLine>
             <forkedProcessTimeoutInSeconds>${test.process.timeout}</forkedProcessTimeoutInSeconds>
             <properties>
-              <configurationParameters>${test.timeouts}</configurationParameters>
+              <configurationParameters>${test.configuration}</configurationParameters>
             </properties>
             <includes>
               <include>**/*IT.java</include>
             </includes>
-            <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <groups>${test.tags}</groups>
+            <reportsDirectory>${project.build.directory}/test-reports/${tally.tier}</reportsDirectory>
             <systemPropertyVariables>
-              <tally.long>${tally.long}</tally.long>
+              <tally.tier>${tally.tier}</tally.tier>
+              <tally.seed>${tally.seed}</tally.seed>
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -1240,27 +1278,71 @@
       </build>
     </profile>
     <profile>
-      <!-- Adds the tests tagged "long", more property tries and all public data sets: see CONTRIBUTING.md. -->
-      <id>long</id>
+      <id>integrations</id>
       <properties>
-        <test.excludedGroups/>
-        <tally.long>true</tally.long>
-        <test.process.timeout>3600</test.process.timeout>
+        <tally.tier>integrations</tally.tier>
+        <test.tags>integrations</test.tags>
+        <test.skipUnit>true</test.skipUnit>
       </properties>
     </profile>
     <profile>
-      <!-- Runs only the tests tagged "long", on what `mvn verify` has built: see CONTRIBUTING.md. -->
-      <id>long-only</id>
+      <id>clusters</id>
       <properties>
-        <groups>long</groups>
-        <test.excludedGroups/>
-        <test.process.timeout>3600</test.process.timeout>
-
+        <tally.tier>clusters</tally.tier>
+        <test.tags>clusters</test.tags>
+        <test.skipUnit>true</test.skipUnit>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dtest=NAME runs nothing else. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <skipITs>true</skipITs>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dit.test=NAME runs nothing else, and finds the class in any tier. -->
+      <id>named-system-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.tags>any() | none()</test.tags>
+        <test.skipUnit>true</test.skipUnit>
+        <tally.tier>named</tally.tier>
+        <skipITs>false</skipITs>
+        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- All tiers at full size with a fresh seed, and the runs that are too long for CI. It overrides the profiles above. -->
+      <id>soak</id>
+      <properties>
+        <tally.tier>soak</tally.tier>
+        <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
+        <tally.seed>${maven.build.timestamp}</tally.seed>
+        <test.tags>any() | none()</test.tags>
+        <test.model.tries>150</test.model.tries>
+        <test.process.timeout>0</test.process.timeout>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Builds nothing, for running another tier on what `mvn verify` has built. -->
+      <id>prebuilt</id>
+      <properties>
         <!-- Jars are still packaged, if only to be found unchanged: other modules resolve them that way. -->
         <assembly.skipAssembly>true</assembly.skipAssembly>
         <enforcer.skip>true</enforcer.skip>
         <exec.skip>true</exec.skip>
-        <jib.skip>true</jib.skip>
+        <license.skipAddThirdParty>true</license.skipAddThirdParty>
         <maven.main.skip>true</maven.main.skip>
         <maven.resources.skip>true</maven.resources.skip>
         <maven.source.skip>true</maven.source.skip>
@@ -1276,66 +1358,6 @@
               <configuration>
                 <!-- The property maven.test.skip would also skip running the tests. -->
                 <skip>true</skip>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
-    </profile>
-    <profile>
-      <!-- The long run of faults and nothing else: see docs/internals/fault-testing.md. -->
-      <id>chaos</id>
-      <properties>
-        <test.process.timeout>0</test.process.timeout>
-      </properties>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-surefire-plugin</artifactId>
-              <configuration>
-                <skipTests>true</skipTests>
-              </configuration>
-            </plugin>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-failsafe-plugin</artifactId>
-              <configuration>
-                <!-- Only one module has the run that -Dit.test names. -->
-                <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-                <includes combine.self="override">
-                  <include>**/LongChaos.java</include>
-                </includes>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
-    </profile>
-    <profile>
-      <!-- An upgrade of a running cluster from an earlier release and nothing else: see docs/guides/upgrades.md. -->
-      <id>upgrade</id>
-      <properties>
-        <test.process.timeout>0</test.process.timeout>
-      </properties>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-surefire-plugin</artifactId>
-              <configuration>
-                <skipTests>true</skipTests>
-              </configuration>
-            </plugin>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-failsafe-plugin</artifactId>
-              <configuration>
-                <includes combine.self="override">
-                  <include>**/*UpgradeRun.java</include>
-                </includes>
               </configuration>
             </plugin>
           </plugins>

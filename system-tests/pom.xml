@@ -85,21 +85,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>com.microsoft.playwright</groupId>
       <artifactId>playwright</artifactId>
       <scope>test</scope>
@@ -107,6 +92,11 @@
     <dependency>
       <groupId>com.deque.html.axe-core</groupId>
       <artifactId>playwright</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -124,9 +114,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- The tests often wait for processes, so two JVMs are a third faster than one. -->
-          <forkCount>2</forkCount>
-          <!-- Runs the package sharedcluster consecutively. Any other class stops the shared cluster. -->
+          <!-- The same order on every file system, because classes share a cluster. -->
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <tally.root>${project.basedir}/..</tally.root>
@@ -138,7 +126,7 @@
             <tally.maven.repository>${settings.localRepository}</tally.maven.repository>
             <!-- So that a project elsewhere is built with plug-ins that are here already. -->
             <tally.maven.plugins>-Dresources.version=${maven-resources-plugin.version} -Dcompiler.version=${maven-compiler-plugin.version} -Dsurefire.version=${maven-surefire.version}</tally.maven.plugins>
-            <tally.work>${project.build.directory}/system-tests/${surefire.forkNumber}</tally.work>
+            <tally.work>${project.build.directory}/system-tests</tally.work>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -25,6 +25,8 @@
       "images" has the one for users.
     -->
     <image.base>scratch</image.base>
+    <!-- Only the profiles that use the image build it. -->
+    <image.phase>none</image.phase>
     <image.program>/usr/share/tallyring</image.program>
     <image.archive>${project.basedir}/../archive/target/tallyring-${project.version}/tallyring-${project.version}</image.archive>
   </properties>
@@ -79,18 +81,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -201,7 +193,7 @@
         <executions>
           <execution>
             <id>image</id>
-            <phase>pre-integration-test</phase>
+            <phase>${image.phase}</phase>
             <goals>
               <goal>buildTar</goal>
             </goals>
@@ -234,26 +226,30 @@
 
   <profiles>
     <profile>
+      <id>integrations</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <image.phase>pre-integration-test</image.phase>
+      </properties>
+    </profile>
+    <profile>
+      <id>soak</id>
+      <properties>
+        <image.phase>pre-integration-test</image.phase>
+      </properties>
+    </profile>
+    <profile>
       <!-- The image for users. It downloads its base image, so it runs only in this profile. -->
       <id>images</id>
       <properties>
         <!-- The newest update of Java 17 when it was chosen. The digest, so that it stays the same to the last byte. -->
         <image.base>eclipse-temurin:17.0.21.1_2-jre-noble@sha256:a9fc3bded7efe95fe0c06f3f5d7e5beea947925f729b71b61e39e0b9ddd4d7e3</image.base>
+        <image.phase>package</image.phase>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.google.cloud.tools</groupId>
-            <artifactId>jib-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>image</id>
-                <phase>package</phase>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

@@ -15,6 +15,10 @@
   <name>Tallyring: engine</name>
   <description>The state machine of a range: counts, deduplication, history files and snapshots. It does no I/O.</description>
 
+  <properties>
+    <test.tries>${test.model.tries}</test.tries>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
@@ -42,16 +46,6 @@
     </dependency>
 
     <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>net.jqwik</groupId>
       <artifactId>jqwik</artifactId>
       <scope>test</scope>
@@ -61,58 +55,37 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- Fixtures are test code that other modules compile too. A test jar would break builds that skip compiling tests. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
+            <!-- For the tests of the shard server. -->
             <id>fixtures</id>
             <goals>
-              <goal>add-test-source</goal>
+              <goal>test-jar</goal>
             </goals>
             <configuration>
-              <sources>
-                <source>src/fixtures/java</source>
-              </sources>
+              <!-- Maven resolves the jar even if maven.test.skip is set. -->
+              <skip>false</skip>
+              <includes>
+                <include>**/engine/Batches*</include>
+                <include>**/engine/Scans*</include>
+                <include>**/engine/TamperedSnapshot*</include>
+              </includes>
             </configuration>
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- The longest tests of the build, each on one core. -->
-          <forkCount>2</forkCount>
-          <systemPropertyVariables>
-            <jqwik.database>target/jqwik-database-${surefire.forkNumber}</jqwik.database>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>long</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <jqwik.tries.default>150</jqwik.tries.default>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -19,7 +19,6 @@
       <outputDirectory>/</outputDirectory>
       <includes>
         <include>org/tallyring/test/cluster/*.class</include>
-        <include>org/tallyring/shardserver/**/*.class</include>
       </includes>
     </fileSet>
     <fileSet>
@@ -48,6 +47,7 @@
       </unpackOptions>
       <excludes>
         <!-- Test dependencies. -->
+        <exclude>org.tallyring:tallyring-testkit</exclude>
         <exclude>org.junit.*</exclude>
         <exclude>org.opentest4j</exclude>
         <exclude>org.apiguardian</exclude>

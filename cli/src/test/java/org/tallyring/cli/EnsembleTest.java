@@ -18,7 +18,6 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.standalone.EnsembleZooKeeper;
 import org.tallyring.standalone.LocalZooKeeper;
@@ -27,7 +26,6 @@ import org.tallyring.standalone.ZooKeeperPeer;
 import org.tallyring.standalone.ZooKeeperPort;
 
 /** Tests the start of a ZooKeeper ensemble, and the migration from a single server. */
-@Timeout(value = 2, unit = TimeUnit.MINUTES)
 final class EnsembleTest {
 
   private static final String HOST = "127.0.0.1";

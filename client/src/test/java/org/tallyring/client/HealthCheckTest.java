@@ -14,6 +14,7 @@ import org.tallyring.client.ClusterHealth.State;
 import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
+import org.tallyring.testkit.Seed;
 
 final class HealthCheckTest {
 
@@ -102,6 +103,6 @@ final class HealthCheckTest {
   private TallyringClient connect() {
     return TallyringClient.builder()
         .servers(cluster.address(0))
-        .build(cluster.channels(), NetworkLoop.start("tallyring-client"), new Random());
+        .build(cluster.channels(), NetworkLoop.start("tallyring-client"), new Random(Seed.get()));
   }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -22,12 +21,10 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.fake.FakeLedger;
 import org.tallyring.client.fake.Fault;
@@ -35,6 +32,7 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.testkit.Seed;
 import org.tallyring.topology.name.EventIdRules;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -365,7 +363,7 @@ final class TallyringClientTest {
 
   @Test
   void manyThreadsAndFaultsStillCountEachIncrementOnceAndInOrder() {
-    long seed = ThreadLocalRandom.current().nextLong();
+    long seed = Seed.get();
     System.out.printf("TallyringClientTest: seed %d%n", seed);
     Random random = new Random(seed);
     Fault[] faults = {
@@ -430,7 +428,6 @@ final class TallyringClientTest {
   }
 
   @Test
-  @Timeout(value = 30, threadMode = SEPARATE_THREAD)
   void anAssertionErrorInTheListenerDoesNotBlockCallers() {
     cluster.start();
     Consumer<RecordFailure> listener = failure -> fail("thrown by the test");
@@ -443,7 +440,6 @@ final class TallyringClientTest {
   }
 
   @Test
-  @Timeout(value = 30, threadMode = SEPARATE_THREAD)
   void rejectsACallThatWouldDeadlockACallback() {
     cluster.start();
     ConcurrentLinkedQueue<Runnable> calls = new ConcurrentLinkedQueue<>();
@@ -636,7 +632,8 @@ final class TallyringClientTest {
   }
 
   private TallyringClient connect(TallyringClient.Builder builder) {
-    return builder.build(cluster.channels(), NetworkLoop.start("tallyring-client"), new Random());
+    return builder.build(
+        cluster.channels(), NetworkLoop.start("tallyring-client"), new Random(Seed.get()));
   }
 
   private static void assertRefused(Runnable call, ErrorReason reason) {

@@ -20,6 +20,7 @@ import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.fake.Fault;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
+import org.tallyring.testkit.Seed;
 
 final class TallyringMetricsTest {
 
@@ -174,6 +175,7 @@ final class TallyringMetricsTest {
   }
 
   private TallyringClient connect(TallyringClient.Builder builder) {
-    return builder.build(cluster.channels(), NetworkLoop.start("tallyring-client"), new Random());
+    return builder.build(
+        cluster.channels(), NetworkLoop.start("tallyring-client"), new Random(Seed.get()));
   }
 }

@@ -60,6 +60,16 @@ final class ArchitectureTest {
               "org.tallyring.shardserver.grpc..",
               "org.tallyring.shardserver.server..");
 
+  /** They lose their data with the process, and serve only tests and {@code tallyring-test}. */
+  @ArchTest
+  static final ArchRule serversDoNotUseTheInMemoryStores =
+      noClasses()
+          .that()
+          .haveNameNotMatching(".*\\.InMemory.*")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching("org\\.tallyring\\..*\\.InMemory.*");
+
   /** Admission decides from the engine's state alone; ownership does the I/O. */
   @ArchTest
   static final ArchRule admissionKnowsNoJournal =

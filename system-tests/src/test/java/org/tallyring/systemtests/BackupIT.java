@@ -18,9 +18,10 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.TruthChecks;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /** Takes snapshots during writes, and restores them in place, from a file and from a backup. */
-@Tag("long")
+@Tag(Tier.CLUSTERS)
 final class BackupIT {
 
   private static final DataSet SET =
@@ -36,15 +37,12 @@ final class BackupIT {
       TallyProcess replay = tally.startReplayOfStdin(SET, SET.namespace());
       LineFeed feed = new LineFeed(SET, replay.stdin());
       feed.allow(SET.validRows() / 2);
-      await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> cluster.api().increments() >= SET.validRows() / 4);
+      await().until(() -> cluster.api().increments() >= SET.validRows() / 4);
       TallyProcess snapshot =
           tally.begin("snapshot", "create", "during", "--namespace", SET.namespace());
       // Feeds lines for as long as the command runs, so that writes overlap with the snapshot.
       await("the snapshot command to end")
           .pollInterval(Duration.ofMillis(20))
-          .atMost(Duration.ofSeconds(60))
           .until(
               () -> {
                 feed.allow(SET.validRows() / 1_000);

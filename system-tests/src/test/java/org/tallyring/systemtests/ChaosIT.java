@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.DecidingWrites;
@@ -17,15 +16,15 @@ import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.Workload;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /**
  * A short chaos run: kills the controller, then injects four brief faults in an order that the seed
- * determines. {@link LongChaos} has the other faults.
+ * determines. {@link LongChaosIT} has the other faults.
  */
+@Tag(Tier.CLUSTERS)
 final class ChaosIT {
-
-  /** Hits all three shards. */
-  private static final long DEFAULT_SEED = 1;
 
   /** Faults that end within a few seconds. */
   private static final List<Fault> BRIEF_FAULTS =
@@ -38,12 +37,11 @@ final class ChaosIT {
   private static final String NAMESPACE = "shop";
   private static final int PER_SECOND = 1_000;
 
-  @RegisterExtension static final Processes processes = Processes.alone();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void everyIncrementCountsOnceDespiteFaults() {
-    long seed = ChaosRun.seed(DEFAULT_SEED);
+    long seed = Seed.get();
     try (ProcessCluster cluster = ProcessCluster.startWithLinks(processes, Map.of());
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load =

@@ -19,8 +19,10 @@ import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.LocalRepository;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /** Tests the published client, Spring Boot starter and test library from a user's project. */
+@Tag(Tier.INTEGRATIONS)
 final class ClientArtifactsIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
@@ -29,7 +31,6 @@ final class ClientArtifactsIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  @Tag("long")
   void anExternalProjectBuildsAgainstTheInstalledArtifacts(@TempDir Path elsewhere)
       throws IOException {
     Path project = elsewhere.resolve("shop");

@@ -18,6 +18,7 @@ import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.client.Increment;
@@ -36,9 +37,11 @@ import org.tallyring.systemtests.driver.ReplayTotals;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.WindowLevel;
 
 /** Corrections of flushed data, while ranges are handed off and while the cluster is killed. */
+@Tag(Tier.CLUSTERS)
 final class CorrectionsIT {
 
   private static final Instant FIRST = Instant.parse("2026-01-01T00:00:00Z");
@@ -80,7 +83,6 @@ final class CorrectionsIT {
           correct(client, callers, "test-", "second", "browser", 5);
       await()
           .atMost(TIMEOUT)
-          .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(1))
           .until(
               () -> !cluster.api().get("/v1/namespaces/shop").body().toString().contains("second"));

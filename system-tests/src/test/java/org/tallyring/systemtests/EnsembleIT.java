@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -12,9 +11,10 @@ import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.systemtests.cluster.CertifiedEnsemble;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /** Tests mutual TLS between ZooKeeper servers. */
-@Tag("long")
+@Tag(Tier.CLUSTERS)
 final class EnsembleIT {
 
   private static final String REQUIRED = "tls.servers=required";
@@ -34,7 +34,6 @@ final class EnsembleIT {
     ensemble.awaitReady(1);
     ensemble.awaitReady(2);
     await("server 1 to refuse server 3")
-        .atMost(Duration.ofMinutes(1))
         .failFast("server 3 got in", () -> untrusted.stdout().contains("is ready"))
         .until(() -> first.stderr().lines().anyMatch(EnsembleIT::isHandshakeFailure));
     assertThat(untrusted.stdout()).doesNotContain("is ready");

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -23,11 +23,12 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Tests that threshold events and resume tokens survive a crash of the whole cluster. */
+@Tag(Tier.CLUSTERS)
 final class EventsIT {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String NAMESPACE = "events";
 
   @RegisterExtension static final Processes processes = new Processes();
@@ -104,8 +105,8 @@ final class EventsIT {
           new Watcher(cluster.api().adminStream(), "", EventKind.EVENT_KIND_METRICS_UPDATED);
       Watcher before =
           new Watcher(cluster.api().adminStream(), "", EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
-      await().atMost(TIMEOUT).until(() -> !definitions.token().isEmpty());
-      await().atMost(TIMEOUT).until(() -> !before.token().isEmpty());
+      await().until(() -> !definitions.token().isEmpty());
+      await().until(() -> !before.token().isEmpty());
 
       Tally.Outcome set =
           cluster
@@ -121,15 +122,15 @@ final class EventsIT {
                   "--limit",
                   "10");
       assertThat(set.exitCode()).as(set.stderr()).isZero();
-      await().atMost(TIMEOUT).until(() -> !definitions.events().isEmpty());
+      await().until(() -> !definitions.events().isEmpty());
       record(cluster, "sku-1", 6);
       String token = before.token();
       record(cluster, "sku-1", 1);
-      await().atMost(TIMEOUT).until(() -> before.events().size() == 1);
+      await().until(() -> before.events().size() == 1);
       assertThat(before.token()).isNotEqualTo(token);
 
       cluster.process().kill9();
-      await().atMost(TIMEOUT).until(() -> before.end.isDone() && definitions.end.isDone());
+      await().until(() -> before.end.isDone() && definitions.end.isDone());
       cluster.restart();
 
       // One watcher resumes before the event, the other after it.
@@ -138,7 +139,7 @@ final class EventsIT {
       Watcher after =
           new Watcher(
               cluster.api().adminStream(), before.token(), EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
-      await().atMost(TIMEOUT).until(() -> again.events().size() == 1);
+      await().until(() -> again.events().size() == 1);
       assertThat(again.events()).isEqualTo(before.events());
       Event event = again.events().get(0);
       assertThat(event.getKey().toStringUtf8()).isEqualTo("sku-1");
@@ -148,8 +149,8 @@ final class EventsIT {
       // event.
       record(cluster, "sku-1", -4);
       record(cluster, "sku-1", 4);
-      await().atMost(TIMEOUT).until(() -> after.events().size() == 1);
-      await().atMost(TIMEOUT).until(() -> again.events().size() == 2);
+      await().until(() -> after.events().size() == 1);
+      await().until(() -> again.events().size() == 2);
       assertThat(after.events().get(0)).isEqualTo(again.events().get(1));
       assertThat(after.events().get(0).getNumber()).isGreaterThan(event.getNumber());
       assertThat(again.messages).allMatch(message -> message.getGapsCount() == 0);

@@ -2,7 +2,6 @@ package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
@@ -27,9 +26,11 @@ import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Tier;
 
 /** Runs a shard on Debian's ZooKeeper, under a chroot, and on BookKeeper's own bookie server. */
-@Tag("long")
+@Tag(Tier.INTEGRATIONS)
 final class ExistingInfrastructureIT {
 
   private static final Path ZOOKEEPER = Path.of("/usr/share/java/zookeeper.jar");
@@ -45,9 +46,7 @@ final class ExistingInfrastructureIT {
 
   @Test
   void countsSurviveAKilledShard() throws Exception {
-    assumeTrue(
-        System.getenv("CI") != null || Files.exists(ZOOKEEPER),
-        "Debian's zookeeper is not installed");
+    Prerequisites.require(Files.exists(ZOOKEEPER), "Debian's zookeeper is not installed");
     startZooKeeper();
     assertThat(
             java(

@@ -2,7 +2,7 @@ package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import java.io.File;
 import java.io.IOException;
@@ -23,12 +23,13 @@ import org.tallyring.systemtests.chaos.SmallDisk;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Tier;
 
 /** A standalone on a disk that fills up warns, recovers or exits, and keeps its counts. */
-@Tag("long")
+@Tag(Tier.CLUSTERS)
 final class FullDiskIT {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int CHUNK_BYTES = 4 << 10;
 
   @RegisterExtension static final Processes processes = new Processes();
@@ -39,7 +40,8 @@ final class FullDiskIT {
   @Test
   void aStandaloneNeverHangsOnAFullDisk() throws IOException {
     Optional<SmallDisk> mounted = SmallDisk.mount();
-    assumeTrue(mounted.isPresent(), "mounting a file system needs Linux and its superuser");
+    Prerequisites.require(
+        mounted.isPresent(), "mounting a file system needs Linux and its superuser");
     try (SmallDisk disk = mounted.get()) {
       Files.createSymbolicLink(processes.directory().resolve("data"), disk.directory());
       Path ballast = disk.directory().resolve("ballast");
@@ -81,7 +83,6 @@ final class FullDiskIT {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://" + cluster.address() + "/healthz")).build();
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> assertThat(http.send(request, BodyHandlers.ofString()).body()).contains(text));
   }

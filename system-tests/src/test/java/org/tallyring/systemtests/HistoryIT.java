@@ -9,13 +9,13 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.client.TallyringClient;
@@ -24,9 +24,11 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ReplayTotals;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.WindowLevel;
 
 /** A standalone with so little heap that it flushes event ids and counts several times. */
+@Tag(Tier.CLUSTERS)
 final class HistoryIT {
 
   private static final int EVENTS = 250_000;
@@ -57,7 +59,6 @@ final class HistoryIT {
       assertThat(replay(tally, events, "copy")).isEqualTo(new ReplayTotals(0, EVENTS, 0));
       assertCounts(cluster, "copy");
       await()
-          .atMost(Duration.ofSeconds(30))
           .untilAsserted(
               () ->
                   assertThat(metrics(cluster))

@@ -27,11 +27,12 @@ import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.InProcessCommands;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /**
  * Backs up a cluster with history files twice, and restores both backups with another range count.
  */
-@Tag("long")
+@Tag(Tier.CLUSTERS)
 final class IncrementalBackupIT {
 
   private static final long FIRST_MILLIS = 1_767_225_600_000L;

@@ -34,12 +34,13 @@ import org.tallyring.systemtests.driver.LineFeed;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /**
  * Checks breakdowns by country and region, and a comparison with the previous month, against the
  * input file. A hand-off and a crash interrupt the import, and a restore follows it.
  */
-@Tag("long")
+@Tag(Tier.CLUSTERS)
 final class LabelsIT {
 
   private static final DataSet SET =
@@ -235,7 +236,6 @@ final class LabelsIT {
     // Ranges may still be opening after a restart.
     RestResponse response =
         await()
-            .atMost(Duration.ofSeconds(30))
             .until(
                 () -> cluster.api().get(path + "&require_complete=true"),
                 each -> each.status() != 503);
@@ -274,7 +274,6 @@ final class LabelsIT {
   private static void awaitIncrements(Standalone cluster, long atLeast) {
     await(atLeast + " increments")
         .pollInterval(Duration.ofMillis(10))
-        .atMost(Duration.ofSeconds(60))
         .until(() -> cluster.api().increments() >= atLeast);
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
@@ -25,8 +26,10 @@ import org.tallyring.systemtests.docs.MonitoringFiles;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Checks that {@code /metrics} matches the recorded increments exactly. */
+@Tag(Tier.INTEGRATIONS)
 final class MetricsIT {
 
   private static final String NAMESPACE = "metered";
@@ -40,9 +43,6 @@ final class MetricsIT {
 
   /** Beyond the retention of minute and hour buckets. */
   private static final Duration AGE = Duration.ofDays(60);
-
-  /** Meters are refreshed periodically, so they lag. */
-  private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -102,7 +102,6 @@ final class MetricsIT {
   /** Waits for the meters to refresh, then compares them with the input and with the stats API. */
   static void assertExported(Supplier<Scrape> scrapes, ClusterApi api, int ranges) {
     await("a round of all ranges")
-        .atMost(REFRESH_TIMEOUT)
         .pollInterval(Duration.ofMillis(500))
         .until(
             () ->

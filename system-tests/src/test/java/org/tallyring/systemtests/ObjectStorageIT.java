@@ -33,9 +33,10 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.proxy.FaultyS3Proxy;
 import org.tallyring.systemtests.proxy.FaultyS3Proxy.Fault;
+import org.tallyring.testkit.Tier;
 
 /** Tests the S3 store, and the export to it, against a real server. */
-@Tag("long")
+@Tag(Tier.INTEGRATIONS)
 final class ObjectStorageIT {
 
   /** Long enough for a renewal on a saturated machine. */

@@ -1,13 +1,13 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -50,8 +50,8 @@ final class QuotaRush {
         if (customer == CUSTOMERS / 3) {
           started.complete(null);
         }
-        assertExact(calls.stream().map(CompletableFuture::join).toList());
-        assertThat(clients.get(0).count("calls", key)).isEqualTo(MAXIMUM);
+        long allowed = assertExact(calls.stream().map(CompletableFuture::join).toList());
+        assertThat(clients.get(0).count("calls", key)).isEqualTo(allowed);
       }
       ended.join();
     } finally {
@@ -60,11 +60,15 @@ final class QuotaRush {
     }
   }
 
-  private static void assertExact(List<QuotaResult> results) {
+  /** Returns the number of allowed calls: the maximum, unless a month ended among them. */
+  private static long assertExact(List<QuotaResult> results) {
     assertThat(results).allMatch(result -> result.failure().isEmpty());
-    assumeTrue(
-        results.stream().map(QuotaResult::resetTime).distinct().count() == 1, "the month ended");
-    assertThat(results.stream().filter(QuotaResult::allowed).map(QuotaResult::count))
-        .containsExactlyInAnyOrderElementsOf(LongStream.rangeClosed(1, MAXIMUM).boxed().toList());
+    var months = results.stream().collect(Collectors.groupingBy(QuotaResult::resetTime));
+    for (List<QuotaResult> month : months.values()) {
+      assertThat(month.stream().filter(QuotaResult::allowed).map(QuotaResult::count))
+          .containsExactlyInAnyOrderElementsOf(
+              LongStream.rangeClosed(1, Math.min(MAXIMUM, month.size())).boxed().toList());
+    }
+    return results.stream().filter(QuotaResult::allowed).count();
   }
 }

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.access.CallerFile;
@@ -34,8 +35,10 @@ import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /** Tests a cluster with TLS and authentication through the client, REST and the CLI. */
+@Tag(Tier.INTEGRATIONS)
 final class SecurityIT {
 
   private static final List<String> NAMES = List.of("localhost", "127.0.0.1");
@@ -125,7 +128,6 @@ final class SecurityIT {
                 .getSerialNumber()
                 .toString();
         await()
-            .atMost(Duration.ofSeconds(30))
             .until(
                 () -> {
                   HttpResponse<String> response = get("/v1/cluster", token);

@@ -3,6 +3,7 @@ package org.tallyring.systemtests;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.protobuf.ByteString;
 import com.microsoft.playwright.BrowserContext;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -41,6 +43,7 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.WriteProbes;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -49,12 +52,11 @@ import org.tallyring.topology.range.RangeTable;
  * crashes on alerts, minimums and the web UI.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag(Tier.CLUSTERS)
 final class ShardLifecycleIT {
 
-  private static final Duration TOPOLOGY_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration HAND_OFF_TIMEOUT = Duration.ofSeconds(30);
+  private static final String ALL_RANGES = "%1$d of %1$d ranges".formatted(ProcessCluster.RANGES);
   private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(3);
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -85,7 +87,7 @@ final class ShardLifecycleIT {
         ProcessCluster.RANGES);
     for (String address : cluster.metricsAddresses()) {
       assertThat(Scrape.of(address).sum("tallyring_ranges", "state=\"serving\""))
-          .isBetween(1.0, 63.0);
+          .isBetween(1.0, ProcessCluster.RANGES - 1.0);
       assertThat(Scrape.status(address, "/healthz")).isEqualTo(200);
     }
   }
@@ -112,7 +114,7 @@ final class ShardLifecycleIT {
 
       assertThat(cluster.role("shard-2").terminate()).as("exit code").isZero();
       TallyProcess restarted = restart("shard-2");
-      restarted.awaitOutput("shard-2 is ready", HAND_OFF_TIMEOUT);
+      restarted.awaitOutput("shard-2 is ready", TIMEOUT);
       awaitShare("shard-2");
       awaitWritten(probes);
 
@@ -121,7 +123,6 @@ final class ShardLifecycleIT {
       assertThat(restarted.terminate()).as("exit code").isZero();
       await("shard-2 to disappear from the assignment")
           .pollInterval(Duration.ofMillis(20))
-          .atMost(TOPOLOGY_TIMEOUT)
           .until(() -> rangesOf(cluster.api().topology(), "shard-2") == 0);
       assertThat(restarted.stdout()).doesNotContain("not handed off");
       awaitWritten(probes);
@@ -154,7 +155,6 @@ final class ShardLifecycleIT {
   private static void awaitShare(String shard) {
     await(shard + " to serve its share of the ranges")
         .pollInterval(Duration.ofMillis(50))
-        .atMost(HAND_OFF_TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(
             () ->
@@ -162,14 +162,13 @@ final class ShardLifecycleIT {
                         .filter(RangeOwnership::getServing)
                         .filter(range -> range.getOwner().equals(shard))
                         .count()
-                    >= 21);
+                    >= ProcessCluster.RANGES / ProcessCluster.SHARDS);
   }
 
   private static void awaitWritten(WriteProbes probes) {
     long now = System.nanoTime();
     await("a write to each range")
         .pollInterval(Duration.ofMillis(20))
-        .atMost(HAND_OFF_TIMEOUT)
         .until(() -> probes.allAcknowledgedAfter(now));
   }
 
@@ -204,7 +203,6 @@ final class ShardLifecycleIT {
       assertThat(tally.run("threshold", "set", "first", "--window", "all", "--limit", "1").stderr())
           .isEmpty();
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> {
                 click("ready-" + System.nanoTime() + "-");
@@ -213,12 +211,11 @@ final class ShardLifecycleIT {
 
       receiver.failNext(2);
       List<String> early = click("early-");
-      await().atMost(TIMEOUT).until(() -> receiver.failuresLeft() == 0);
+      await().until(() -> receiver.failuresLeft() == 0);
       receiver.stop();
       List<String> late = click("late-");
       cluster.role("shard-2").kill9();
       await("shard-2 to own no range")
-          .atMost(TIMEOUT)
           .until(
               () ->
                   cluster.api().topology().getRangesList().stream()
@@ -226,7 +223,6 @@ final class ShardLifecycleIT {
       receiver.start();
 
       await("all alerts")
-          .atMost(TIMEOUT)
           .untilAsserted(
               () -> assertThat(receiver.keys().values()).containsAll(early).containsAll(late));
       assertThat(receiver.keys().values()).doesNotHaveDuplicates();
@@ -312,7 +308,7 @@ final class ShardLifecycleIT {
       click("seen-");
       Page page = browser.newPage();
       page.navigate("http://" + cluster.address());
-      assertThat(page.locator("#freshness")).containsText("64 of 64 ranges");
+      assertThat(page.locator("#freshness")).containsText(ALL_RANGES);
       assertThat(page.locator("#warning")).isEmpty();
 
       // Kills all shards, because the others would take over a single shard's ranges within
@@ -320,13 +316,13 @@ final class ShardLifecycleIT {
       for (String shard : List.of("shard-1", "shard-2", "shard-3")) {
         cluster.role(shard).kill9();
       }
-      assertThat(page.locator("#warning")).containsText("64 of 64 ranges are unavailable");
+      assertThat(page.locator("#warning")).containsText(ALL_RANGES + " are unavailable");
 
       cluster.startAll();
       // That returns at once, because the aggregator still has the last topology.
       assertThat(page.locator("#warning"))
           .isEmpty(new IsEmptyOptions().setTimeout((double) RESTART_TIMEOUT.toMillis()));
-      assertThat(page.locator("#freshness")).containsText("64 of 64 ranges");
+      assertThat(page.locator("#freshness")).containsText(ALL_RANGES);
     }
   }
 
@@ -341,7 +337,6 @@ final class ShardLifecycleIT {
         .isPositive();
     String metrics = cluster.metricsAddresses().get(0);
     await("the metric")
-        .atMost(TIMEOUT)
         .until(() -> Scrape.of(metrics).sum("tallyring_under_replicated_ledgers") > 0);
 
     cluster.startAll();

@@ -19,6 +19,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
@@ -26,11 +27,14 @@ import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.driver.KafkaBroker;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /**
  * Checks that each record of a source counts once while readers, the cluster and the Kafka broker
  * are killed. {@code -Dsources.faults=N} sets the number of faults.
  */
+@Tag(Tier.INTEGRATIONS)
 final class SourcesIT extends TopicCases {
 
   private static final int FAULTS = Integer.getInteger("sources.faults", 6);
@@ -130,7 +134,7 @@ final class SourcesIT extends TopicCases {
 
   @Test
   void everyRecordOfATopicCountsOnce() throws IOException {
-    long seed = Long.getLong("sources.seed", new Random().nextLong());
+    long seed = Seed.get();
     Random random = new Random(seed);
     Figures.print("sources: %d faults, seed %d", FAULTS, seed);
     String group = "first";

@@ -17,9 +17,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Restores an outdated copy of ZooKeeper's data under a running multi-process cluster. */
-@Tag("long")
+@Tag(Tier.CLUSTERS)
 final class StaleZooKeeperIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

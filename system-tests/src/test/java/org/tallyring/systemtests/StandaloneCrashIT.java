@@ -71,9 +71,7 @@ final class StandaloneCrashIT {
 
   private static void awaitIncrements(Standalone cluster, long atLeast) {
     await(atLeast + " increments")
-        .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10))
-        .atMost(Duration.ofSeconds(60))
         .until(() -> cluster.api().increments() >= atLeast);
   }
 

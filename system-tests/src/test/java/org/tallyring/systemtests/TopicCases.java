@@ -25,7 +25,6 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.client.Increment;
@@ -77,7 +76,7 @@ abstract class TopicCases {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().pollDelay(Duration.ZERO).atMost(TIMEOUT).ignoreExceptions().until(condition);
+    await().atMost(TIMEOUT).ignoreExceptions().until(condition);
   }
 
   private void createTopic(String topic, int partitions) {
@@ -113,7 +112,6 @@ abstract class TopicCases {
 
   private void awaitTotal(String namespace, String metric, long expected) {
     await()
-        .pollDelay(Duration.ZERO)
         .atMost(TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(() -> assertThat(total(namespace, metric)).isEqualTo(expected));
@@ -187,7 +185,6 @@ abstract class TopicCases {
   }
 
   @Test
-  @Tag("long")
   void recordsAtTheOffsetsOfATruncatedLogAreCountedOnce() throws Exception {
     createTopic("cut", 1);
     send("cut", 0, 1_000);
@@ -256,7 +253,6 @@ abstract class TopicCases {
   }
 
   @Test
-  @Tag("long")
   void aReaderInTheFormerDefaultGroupIsResumed() {
     createTopic("upgraded", 1);
     send("upgraded", 0, 40, TopicCases::order);

@@ -14,12 +14,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /**
  * Runs {@code tally verify} before and after crash recovery. Verification reads the journal through
  * a separate code path, so it detects an entry that recovery lost, duplicated or skipped.
  */
-@Tag("long")
+@Tag(Tier.CLUSTERS)
 final class VerifyIT {
 
   private static final int KEYS = 500;

@@ -71,7 +71,7 @@ final class ClusterScansTest {
 
     shards.move(0, "shard-2");
     shards.move(1, "nobody");
-    loop.turn(SHORT_DELAY);
+    loop.advance(SHORT_DELAY);
 
     assertThat(result).isCompleted();
     assertThat(result.join().response().getRangesList()).hasSize(RANGES);
@@ -83,7 +83,7 @@ final class ClusterScansTest {
     shards.move(0, "nobody");
     CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
 
-    loop.turn(Duration.ofSeconds(1));
+    loop.advance(Duration.ofSeconds(1));
 
     assertThat(result).isCompleted();
     assertThat(result.join().response().getRangesList()).hasSize(RANGES - 1);
@@ -102,11 +102,11 @@ final class ClusterScansTest {
   void waitsForASlowScanWhileItsShardRespondsToProbes() {
     shards.holdsScans = true;
     CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
-    loop.turn(ClusterScans.PROBE_PERIOD.multipliedBy(3));
+    loop.advance(ClusterScans.PROBE_PERIOD.multipliedBy(3));
     assertThat(result).isNotDone();
 
     shards.holdsProbes = true;
-    loop.turn(ClusterScans.PROBE_PERIOD);
+    loop.advance(ClusterScans.PROBE_PERIOD);
 
     assertThat(result)
         .succeedsWithin(Duration.ofSeconds(30))
@@ -120,14 +120,14 @@ final class ClusterScansTest {
     CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
 
     cluster.drop("shard-2");
-    loop.turn(Duration.ofMillis(500));
+    loop.advance(Duration.ofMillis(500));
     for (int range = 0; range < RANGES; range++) {
       if (!shards.topology().getRanges(range).getOwner().equals("shard-1")) {
         shards.move(range, "shard-1");
       }
     }
     cluster.publish();
-    loop.turn(Duration.ofMillis(100));
+    loop.advance(Duration.ofMillis(100));
 
     assertThat(result).isCompleted();
     assertThat(result.join().response().getGroups(0).getRowsList()).hasSize(KEYS);
@@ -140,7 +140,7 @@ final class ClusterScansTest {
     shards.revert(0, "shard-1");
 
     CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
-    loop.turn(Duration.ofSeconds(1));
+    loop.advance(Duration.ofSeconds(1));
 
     assertThat(result.join().response().getRangesList())
         .extracting(RangeVersion::getRangeId)
@@ -152,7 +152,7 @@ final class ClusterScansTest {
     cluster.stop("shard-2");
     CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
 
-    loop.turn(ClusterScans.RETRY_DELAY);
+    loop.advance(ClusterScans.RETRY_DELAY);
 
     assertThat(result).isCompleted();
     assertThat(result.join().response().getRangesList()).hasSize(RANGES / 2);

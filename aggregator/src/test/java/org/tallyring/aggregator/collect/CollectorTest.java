@@ -83,7 +83,7 @@ final class CollectorTest {
     shards.count(ALL, "key-19", 1000);
     assertThat(top(1)).containsExactly("key-0=100");
 
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(top(2)).containsExactly("key-19=1081", "key-0=100");
     assertThat(collected.coverage().asOfMillis())
@@ -93,7 +93,7 @@ final class CollectorTest {
   @Test
   void requestsOnlyChangedRankings() {
     collector.start();
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     List<RangeVersion> known = shards.collections("shard-1").get(1).getKnownList();
     assertThat(known).hasSize(2).allSatisfy(v -> assertThat(v.getVersion()).isPositive());
@@ -105,11 +105,11 @@ final class CollectorTest {
   @Test
   void longPollsAShardThatHadNoChanges() {
     collector.start();
-    loop.turn(Collector.PERIOD);
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
     shards.count(ALL, "key-19", 1000);
-    loop.turn(Collector.PERIOD);
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     int longPollMillis = Math.toIntExact(Collector.LONG_POLL_WAIT.toMillis());
     String busy = shards.rangeOf("key-19") % 2 == 0 ? "shard-1" : "shard-2";
@@ -122,20 +122,20 @@ final class CollectorTest {
   void servesOutdatedRankingsWhileShardsAreDisconnectedFromZooKeeper() {
     collector.start();
     shards.loseSession(true);
-    loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
+    loop.advance(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
 
     assertThat(collected.coverage()).isEqualTo(new Coverage(RANGES, 0, RANGES, NOW.toEpochMilli()));
     assertThat(top(2)).containsExactly("key-0=100", "key-1=99");
 
     shards.loseSession(false);
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
     assertThat(collected.coverage().isComplete()).isTrue();
   }
 
   @Test
   void refreshesEveryRangeInFullPeriodically() {
     collector.start();
-    loop.turn(CollectedRankings.REFRESH_PERIOD.plus(Collector.PERIOD));
+    loop.advance(CollectedRankings.REFRESH_PERIOD.plus(Collector.PERIOD));
 
     long fullRefreshes =
         shards.collections("shard-1").stream()
@@ -158,7 +158,7 @@ final class CollectorTest {
     assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(top(1)).containsExactly("key-0=100");
 
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(top(1)).containsExactly("key-0=101");
@@ -169,11 +169,11 @@ final class CollectorTest {
     collector.start();
     shards.move(shards.rangeOf("key-0"), "nobody");
 
-    loop.turn(CollectedRankings.MAX_AGE);
+    loop.advance(CollectedRankings.MAX_AGE);
     assertThat(top(1)).containsExactly("key-0=100");
     assertThat(collected.coverage().isComplete()).isTrue();
 
-    loop.turn(Duration.ofMillis(1));
+    loop.advance(Duration.ofMillis(1));
     assertThat(top(20)).doesNotContain("key-0=100");
     assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES - 1);
   }
@@ -185,7 +185,7 @@ final class CollectorTest {
     shards.move(range, range % 2 == 0 ? "shard-2" : "shard-1");
     shards.count(ALL, "key-0", 1);
 
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(top(1)).containsExactly("key-0=101");
@@ -198,10 +198,10 @@ final class CollectorTest {
     shards.leave("shard-2");
     cluster.publish();
 
-    loop.turn(CollectedRankings.MAX_AGE);
+    loop.advance(CollectedRankings.MAX_AGE);
     assertThat(collected.coverage().isComplete()).isTrue();
 
-    loop.turn(Duration.ofMillis(1));
+    loop.advance(Duration.ofMillis(1));
     assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
   }
 
@@ -210,10 +210,10 @@ final class CollectorTest {
     collector.start();
     cluster.stop("shard-2");
 
-    loop.turn(CollectedRankings.MAX_AGE);
+    loop.advance(CollectedRankings.MAX_AGE);
     assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES);
 
-    loop.turn(Duration.ofMillis(1));
+    loop.advance(Duration.ofMillis(1));
     assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
     assertThat(cluster.doubts()).isPositive();
     assertThat(registry.get("tallyring.collection.ranges.included").gauge().value())
@@ -224,11 +224,11 @@ final class CollectorTest {
   void countsOwnershipChanges() {
     collector.start();
     long before = collected.ownershipChanges();
-    loop.turn(Collector.PERIOD.multipliedBy(4));
+    loop.advance(Collector.PERIOD.multipliedBy(4));
     assertThat(collected.ownershipChanges()).isEqualTo(before);
 
     shards.move(0, "shard-2");
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(collected.ownershipChanges()).isGreaterThan(before);
   }
@@ -241,7 +241,7 @@ final class CollectorTest {
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-0", 1);
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-1", 1);
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-2", 1);
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(collected.lateCorrections(FakeShards.UID, "clicks")).isEqualTo(3);
   }
@@ -254,7 +254,7 @@ final class CollectorTest {
     collector.start();
     shards.count(ALL, "item-0", 10_000);
 
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     List<CollectTopKRequest> requests = shards.collections("shard-1");
     assertThat(requests.get(0).getFloorsList()).isEmpty();
@@ -272,13 +272,13 @@ final class CollectorTest {
     collectWithAFloor();
     countAllItems(-9);
 
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isFalse();
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K - 9)).isTrue();
 
     countInEveryRange();
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(shards.collections("shard-1").get(3).getFloors(0).getCount()).isEqualTo(FLOOR / 2);
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
@@ -293,7 +293,7 @@ final class CollectorTest {
     int halvings = 64 - Long.numberOfLeadingZeros(FLOOR);
     for (int i = 0; i < halvings + 2; i++) {
       countInEveryRange();
-      loop.turn(Collector.PERIOD);
+      loop.advance(Collector.PERIOD);
       rankings.read(ALL);
     }
 
@@ -308,7 +308,7 @@ final class CollectorTest {
     collectWithAFloor();
     countAllItems(5);
 
-    loop.turn(Collector.PERIOD.multipliedBy(OpenRankings.FLOOR_REFRESH_ROUNDS - 2));
+    loop.advance(Collector.PERIOD.multipliedBy(OpenRankings.FLOOR_REFRESH_ROUNDS - 2));
 
     assertThat(shards.collections("shard-1").stream().skip(1))
         .extracting(request -> request.getFloors(0).getCount())
@@ -324,7 +324,7 @@ final class CollectorTest {
     int halvings = 64 - Long.numberOfLeadingZeros(FLOOR);
     for (int i = 0; i < halvings + OpenRankings.FLOOR_REFRESH_ROUNDS; i++) {
       countInEveryRange();
-      loop.turn(Collector.PERIOD);
+      loop.advance(Collector.PERIOD);
     }
 
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
@@ -338,7 +338,7 @@ final class CollectorTest {
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
 
     countInEveryRange();
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(shards.collections("shard-1").get(2).getFloors(0).getCount()).isEqualTo(FLOOR);
     assertThat(collected.coverage().isComplete()).isTrue();
@@ -352,7 +352,7 @@ final class CollectorTest {
     }
     collector.start();
     countInEveryRange();
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
     assertThat(shards.collections("shard-1").get(1).getFloors(0).getCount()).isEqualTo(FLOOR);
   }
 
@@ -373,11 +373,11 @@ final class CollectorTest {
   void reusesAMergeUntilAPartChanges() {
     collector.start();
     MergedTopK first = rankings.read(ALL).topK();
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
     assertThat(rankings.read(ALL).topK()).isSameAs(first);
 
     shards.count(ALL, "key-0", 1);
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
 
     assertThat(rankings.read(ALL).topK()).isNotSameAs(first);
     assertThat(rankings.read(ALL).topK().ranking().count(0)).isEqualTo(101);
@@ -388,11 +388,11 @@ final class CollectorTest {
     collector.start();
     rankings.read(ALL);
     shards.count(ALL, "key-0", 1);
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
     assertThat(rankings.isCurrent(ALL)).as("queried in the round before").isTrue();
 
     shards.count(ALL, "key-0", 1);
-    loop.turn(Collector.PERIOD);
+    loop.advance(Collector.PERIOD);
     assertThat(rankings.isCurrent(ALL)).as("queried two rounds ago").isFalse();
     assertThat(rankings.read(ALL).topK().ranking().count(0)).isEqualTo(102);
   }
@@ -401,10 +401,10 @@ final class CollectorTest {
   void aCachedMergeExpiresWhenCollectionStops() {
     collector.start();
     collector.close();
-    loop.turn(CollectedRankings.MAX_AGE);
+    loop.advance(CollectedRankings.MAX_AGE);
     assertThat(rankings.read(ALL).coverage().isComplete()).isTrue();
 
-    loop.turn(Duration.ofMillis(1));
+    loop.advance(Duration.ofMillis(1));
 
     assertThat(rankings.read(ALL).coverage().rangesIncluded()).isZero();
   }
@@ -416,7 +416,7 @@ final class CollectorTest {
     cluster.stop("shard-2");
     countInEveryRange();
 
-    loop.turn(CollectedRankings.MAX_AGE.multipliedBy(2));
+    loop.advance(CollectedRankings.MAX_AGE.multipliedBy(2));
 
     assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(top(20))
@@ -427,11 +427,11 @@ final class CollectorTest {
   void pollsAnInProcessShardAgainAfterATimeout() {
     collector.start();
     addInProcessShard("shard-2", request -> new CompletableFuture<>());
-    loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
+    loop.advance(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
     assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
 
     addInProcessShard("shard-2", request -> completedFuture(shards.collect("shard-2", request)));
-    loop.turn(CollectedRankings.MAX_AGE);
+    loop.advance(CollectedRankings.MAX_AGE);
 
     assertThat(collected.coverage().isComplete()).isTrue();
   }
@@ -445,7 +445,7 @@ final class CollectorTest {
           throw Errors.of(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, "session: LOST");
         });
 
-    loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
+    loop.advance(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
 
     assertThat(collected.coverage().rangesOutdated()).isEqualTo(RANGES / 2);
   }
@@ -461,7 +461,7 @@ final class CollectorTest {
     collector.close();
     int before = shards.collections("shard-1").size();
 
-    loop.turn(Collector.PERIOD.multipliedBy(3));
+    loop.advance(Collector.PERIOD.multipliedBy(3));
 
     assertThat(shards.collections("shard-1")).hasSize(before);
   }

@@ -57,17 +57,17 @@ final class NamespaceDirectoryTest {
     defineShop(2);
     assertThat(uidOfShop()).isEqualTo(1);
 
-    loop.turn(PERIOD);
+    loop.advance(PERIOD);
 
     assertThat(uidOfShop()).isEqualTo(2);
   }
 
   @Test
   void doesNotRefreshWhileIdle() {
-    loop.turn(PERIOD.multipliedBy(2));
+    loop.advance(PERIOD.multipliedBy(2));
     long before = shards.namespacesListed.get();
 
-    loop.turn(PERIOD.multipliedBy(100));
+    loop.advance(PERIOD.multipliedBy(100));
 
     assertThat(shards.namespacesListed).hasValue(before);
   }
@@ -75,7 +75,7 @@ final class NamespaceDirectoryTest {
   @Test
   void reloadsOnTheFirstLookupAfterAnIdlePeriod() {
     assertThat(uidOfShop()).isEqualTo(1);
-    loop.turn(PERIOD.multipliedBy(10));
+    loop.advance(PERIOD.multipliedBy(10));
     defineShop(2);
 
     assertThat(uidOfShop()).isEqualTo(2);
@@ -83,12 +83,12 @@ final class NamespaceDirectoryTest {
 
   @Test
   void aHungShardDelaysLookupsOnlyUntilTheWaitLimit() {
-    loop.turn(PERIOD.multipliedBy(10));
+    loop.advance(PERIOD.multipliedBy(10));
     shards.silentOnNamespaces = true;
     CompletableFuture<NamespaceDefinition> first = namespaces.resolve("shop", "views");
     assertThat(first).isNotDone();
 
-    loop.turn(NamespaceDirectory.MAX_RELOAD_WAIT);
+    loop.advance(NamespaceDirectory.MAX_RELOAD_WAIT);
 
     assertThat(first).isCompleted();
     assertThat(namespaces.resolve("shop", "views")).isCompleted();

@@ -2,6 +2,7 @@ package org.tallyring.aggregator.collect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Server;
@@ -10,7 +11,6 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -33,8 +33,6 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 
 final class ShardCallsTest {
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   /** Shuts its server down on the first Record call, without responding. */
   private static final class CrashingCounterService
@@ -63,7 +61,7 @@ final class ShardCallsTest {
         EventLoop loop = NetworkLoop.start("shard-calls-test");
         SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
       shards.join("shard-2", address);
-      await().atMost(TIMEOUT).until(() -> cluster.topology().addresses().size() == 2);
+      await().until(() -> cluster.topology().addresses().size() == 2);
       counters.server.complete(server);
 
       assertThat(
@@ -116,7 +114,7 @@ final class ShardCallsTest {
         EventLoop loop = NetworkLoop.start("shard-calls-test");
         SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
       shards.join("shard-2", address);
-      await().atMost(TIMEOUT).until(() -> cluster.topology().addresses().size() == 2);
+      await().until(() -> cluster.topology().addresses().size() == 2);
       ShardCalls calls = new ShardCalls(cluster);
       CompletableFuture<RecordResponse> record =
           calls.toAny(
@@ -154,7 +152,7 @@ final class ShardCallsTest {
       servers.stop("shard-2");
       try (SeededCluster cluster =
           new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
-        await().atMost(TIMEOUT).until(() -> cluster.topology().addresses().size() == 2);
+        await().until(() -> cluster.topology().addresses().size() == 2);
         ShardCalls calls = new ShardCalls(cluster);
         RecordRequest click =
             RecordRequest.newBuilder()
@@ -190,7 +188,6 @@ final class ShardCallsTest {
         servers.stop("shard-1");
         // A call may still be sent until the client notices the closed connection.
         await()
-            .atMost(TIMEOUT)
             .untilAsserted(
                 () ->
                     assertThat(

@@ -3,10 +3,10 @@ package org.tallyring.aggregator.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import io.grpc.stub.StreamObserver;
 import java.net.http.HttpRequest;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,6 @@ import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 
 final class GracefulShutdownTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   @Test
   void readinessFailsAndStreamsEndWhileCallsInFlightFinish() throws Exception {

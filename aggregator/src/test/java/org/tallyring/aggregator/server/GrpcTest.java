@@ -3,6 +3,7 @@ package org.tallyring.aggregator.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
@@ -80,7 +81,6 @@ final class GrpcTest {
 
   private static final long LAST_HOUR = Instant.parse("2026-01-15T09:00:00Z").toEpochMilli();
   private static final WindowKey HOUR = FakeShards.window(WindowLevel.HOUR, LAST_HOUR);
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private RunningAggregator running;
 
@@ -217,7 +217,7 @@ final class GrpcTest {
 
     running.shards.correct(HOUR, "a", 2);
 
-    await().atMost(TIMEOUT).until(() -> top(hour()).getItems(0).getCount() == 5);
+    await().until(() -> top(hour()).getItems(0).getCount() == 5);
     assertThat(top(hour()).getLabel().getRevision()).isEqualTo(1);
   }
 
@@ -280,12 +280,12 @@ final class GrpcTest {
     assertThat(running.shards.queries()).isEqualTo(scansBefore);
     top(span("2h"));
     running.shards.count(minute, "a", 1);
-    await().atMost(TIMEOUT).until(() -> top(span("2h")).getItems(0).getCount() == 4);
+    await().until(() -> top(span("2h")).getItems(0).getCount() == 4);
     assertThat(top(sealed).getItems(0).getCount()).isEqualTo(3);
 
     running.shards.correct(minute, "a", 2);
 
-    await().atMost(TIMEOUT).until(() -> top(sealed).getItems(0).getCount() == 6);
+    await().until(() -> top(sealed).getItems(0).getCount() == 6);
     assertThat(top(sealed).getLabel().getRevision()).isEqualTo(1);
   }
 
@@ -300,7 +300,7 @@ final class GrpcTest {
     // Accepted in time but applied from the journal only now, so not a correction.
     running.shards.count(minute, "a", 1);
 
-    await().atMost(TIMEOUT).until(() -> top(sealed).getItems(0).getCount() == 4);
+    await().until(() -> top(sealed).getItems(0).getCount() == 4);
   }
 
   @Test
@@ -348,8 +348,8 @@ final class GrpcTest {
 
     running.servers.kill("shard-2");
 
-    await().atMost(TIMEOUT).until(() -> top(hour()).getLabel().getRangesIncluded() == 2);
-    await().atMost(TIMEOUT).until(() -> top(all()).getLabel().getRangesIncluded() == 2);
+    await().until(() -> top(hour()).getLabel().getRangesIncluded() == 2);
+    await().until(() -> top(all()).getLabel().getRangesIncluded() == 2);
     assertThat(top(all()).getLabel().getRangesTotal()).isEqualTo(4);
     for (GetTopKRequest request : List.of(hour(), all())) {
       assertThatThrownBy(() -> top(request.toBuilder().setRequireComplete(true).build()))
@@ -603,7 +603,6 @@ final class GrpcTest {
           // The fake sends without end, so backpressure from the watcher must stop it.
           await()
               .during(Duration.ofMillis(300))
-              .atMost(TIMEOUT)
               .until(running.shards.eventsSent::get, sent -> sent < 20_000);
           for (int i = 11; i <= 3_000; i++) {
             assertThat(events.next().getEvents(0).getNumber()).isEqualTo(i);
@@ -612,7 +611,7 @@ final class GrpcTest {
 
     watching.cancel(null);
 
-    await().atMost(TIMEOUT).until(() -> running.shards.watchesEnded.get() == 1);
+    await().until(() -> running.shards.watchesEnded.get() == 1);
   }
 
   @Test

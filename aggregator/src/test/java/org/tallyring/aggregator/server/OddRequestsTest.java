@@ -15,7 +15,6 @@ import java.net.URLEncoder;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
@@ -156,7 +155,6 @@ final class OddRequestsTest {
         socket.getOutputStream().flush();
       }
       await()
-          .atMost(Duration.ofSeconds(10))
           .until(
               () ->
                   logged.stream()

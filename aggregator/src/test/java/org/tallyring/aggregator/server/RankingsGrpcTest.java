@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +55,6 @@ final class RankingsGrpcTest {
   private static final WindowKey THIS_HOUR = FakeShards.window(WindowLevel.HOUR, HALF_PAST_TEN);
   private static final WindowKey LAST_HOUR =
       FakeShards.window(WindowLevel.HOUR, HALF_PAST_TEN - HOUR);
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private RunningAggregator running;
   private TopKServiceBlockingStub service;
@@ -212,7 +210,6 @@ final class RankingsGrpcTest {
     running.shards.correct(LAST_HOUR, "a", 6);
 
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(service.getTopK(withIncluded).getItems(0).getIncludedList())
@@ -224,7 +221,6 @@ final class RankingsGrpcTest {
     assertThat(service.getTopK(withIncluded).getLabel().getExact()).as("kept").isTrue();
     running.shards.define(definition().setRevision(2).build());
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> assertThat(service.getTopK(withIncluded).getLabel().getExact()).isFalse());
   }
@@ -261,7 +257,6 @@ final class RankingsGrpcTest {
               WindowLevel.HOUR, WindowLevel.HOUR.end(WindowLevel.HOUR.start(floor) + HOUR)));
     }
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertRejected(
@@ -507,7 +502,6 @@ final class RankingsGrpcTest {
     String keptKey = keyOfRange(0);
 
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(rank(r -> r.setKey(key(keptKey))).getLabel().getRangesIncluded())
@@ -630,7 +624,6 @@ final class RankingsGrpcTest {
     String token = tokenOfFirstPage();
     running.servers.kill("shard-2");
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertRejected(

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -40,9 +39,7 @@ final class RestTest {
     shards.count(FakeShards.window(WindowLevel.MINUTE, LAST_HOUR), "m", 3);
     shards.count(FakeShards.window(WindowLevel.MINUTE, LAST_HOUR + 60_000), "m", 4);
     shards.count(FakeShards.window(WindowLevel.ALL, 0), "ever/und;ä", 9_007_199_254_740_993L);
-    await()
-        .atMost(Duration.ofSeconds(10))
-        .until(() -> running.get("/top-k?window=all").body().contains("ever"));
+    await().until(() -> running.get("/top-k?window=all").body().contains("ever"));
   }
 
   @AfterAll

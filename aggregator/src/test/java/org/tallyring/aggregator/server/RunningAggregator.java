@@ -22,6 +22,7 @@ import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
+import org.tallyring.testkit.Waits;
 
 /** An aggregator in front of fake shards, on loopback ports, with a test clock at 10:30 UTC. */
 final class RunningAggregator implements AutoCloseable {
@@ -57,7 +58,7 @@ final class RunningAggregator implements AutoCloseable {
                 sites,
                 security,
                 ServerLimits.DEFAULT));
-    aggregator.complete().orTimeout(20, TimeUnit.SECONDS).join();
+    aggregator.complete().orTimeout(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     channel =
         Grpc.newChannelBuilder(
                 "127.0.0.1:" + aggregator.port(), InsecureChannelCredentials.create())

@@ -3,13 +3,13 @@ package org.tallyring.aggregator.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +39,6 @@ import org.tallyring.proto.v1.Webhook;
 /** Tests authorization and audit logging for callers with limited roles. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SecuredAggregatorTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String URL = "https://hooks.example/T0/secret";
 
   private SecuredAggregator secured;

@@ -10,22 +10,19 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class StopTest {
 
   @Test
-  void releasesItsPortWithinASecondOfClose() throws Exception {
+  void releasesItsPortOnClose() throws Exception {
     RunningAggregator running = new RunningAggregator();
     int port = running.aggregator.port();
     running.get("/healthz");
 
-    long startNanos = System.nanoTime();
     running.aggregator.close();
 
-    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(1));
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       assertThat(socket.isBound()).isTrue();

@@ -14,13 +14,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.topology.window.WindowLevel;
 
-@Timeout(60)
 final class TopKStreamTest {
 
   private static final String TOP_K = "/v1/namespaces/default/metrics/clicks/top-k";

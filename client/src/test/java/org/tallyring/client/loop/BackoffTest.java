@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.tallyring.testkit.Seed;
 
 final class BackoffTest {
 
@@ -31,9 +32,11 @@ final class BackoffTest {
 
   @Test
   void rejectsInvalidBounds() {
-    assertThatThrownBy(() -> new Backoff(Duration.ofMillis(10), Duration.ofMillis(9), new Random()))
+    assertThatThrownBy(
+            () -> new Backoff(Duration.ofMillis(10), Duration.ofMillis(9), new Random(Seed.get())))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> new Backoff(Duration.ZERO, Duration.ofMillis(9), new Random()))
+    assertThatThrownBy(
+            () -> new Backoff(Duration.ZERO, Duration.ofMillis(9), new Random(Seed.get())))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

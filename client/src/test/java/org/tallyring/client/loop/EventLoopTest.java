@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 final class EventLoopTest {
 
@@ -43,7 +42,6 @@ final class EventLoopTest {
   }
 
   @Test
-  @Timeout(30)
   void closeDropsTasksAndStopsTheThread() throws InterruptedException {
     EventLoop loop = NetworkLoop.start("a-name");
     CompletableFuture<Thread> thread = new CompletableFuture<>();

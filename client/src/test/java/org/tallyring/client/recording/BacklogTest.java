@@ -45,7 +45,7 @@ final class BacklogTest {
       assertThat(good).isCompletedWithValue(RecordResult.APPLIED);
     }
     CompletableFuture<?> flush = harness.recorder.flush();
-    harness.loop.run();
+    harness.loop.runAll();
     assertThat(flush).isNotDone();
     harness.advance(Duration.ofSeconds(5));
 
@@ -140,7 +140,7 @@ final class BacklogTest {
       harness.advance(Duration.ofSeconds(1));
     }
     slow.complete(namespace("likes", 0));
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(ages).containsExactly(2000, 1000);
   }

@@ -49,7 +49,7 @@ final class BatchingTest {
     long before = harness.loop.nanoTime();
     for (int call = 0; call < 10; call++) {
       CompletableFuture<RecordResult> result = harness.record("key-" + call, 1);
-      harness.loop.run();
+      harness.loop.runAll();
       assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
     }
     assertThat(harness.loop.nanoTime()).isEqualTo(before);
@@ -62,7 +62,7 @@ final class BatchingTest {
     List<CompletableFuture<RecordResult>> results = new ArrayList<>();
     for (int caller = 0; caller < 51; caller++) {
       results.add(harness.record(key(caller % 2 * 2, caller), 1));
-      harness.loop.run();
+      harness.loop.runAll();
     }
 
     harness.advance(ROUND_TRIP.multipliedBy(3));
@@ -77,13 +77,13 @@ final class BatchingTest {
     try (RecorderHarness slow =
         new RecorderHarness(1, 1, Duration.ofMinutes(1), 1 << 20, 7, callbacks::add)) {
       slow.record("first", 1);
-      slow.loop.run();
+      slow.loop.runAll();
       slow.record("second", 1);
-      slow.loop.run();
+      slow.loop.runAll();
       assertThat(slow.cluster.rows()).hasSize(1);
 
       callbacks.forEach(Runnable::run);
-      slow.loop.run();
+      slow.loop.runAll();
       assertThat(slow.cluster.rows()).hasSize(2);
     }
   }
@@ -92,11 +92,11 @@ final class BatchingTest {
   void aSlowShardDoesNotDelayTheCallersOfAnother() {
     harness.cluster.delays(() -> Duration.ofSeconds(1));
     CompletableFuture<RecordResult> slow = harness.record(key(0, 0), 1);
-    harness.loop.run();
+    harness.loop.runAll();
     harness.cluster.delays(() -> Duration.ZERO);
 
     CompletableFuture<RecordResult> fast = harness.record(key(1, 0), 1);
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(fast).isCompleted();
     assertThat(slow).isNotDone();
@@ -107,7 +107,7 @@ final class BatchingTest {
     harness.cluster.faults(
         request -> request.getBatch().getRangeId() == 0 ? Fault.ANSWER_LOST : Fault.NONE);
     harness.record(key(0, 0), 1);
-    harness.loop.run();
+    harness.loop.runAll();
 
     CompletableFuture<RecordResult> behind = harness.record(key(2, 0), 1);
     harness.advance(RecordingSettings.LINGER);
@@ -130,7 +130,7 @@ final class BatchingTest {
     recordWithoutResult(key(0, 0));
     recordWithoutResult(key(2, 0));
     harness.record(key(0, 1), 1);
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(batchRows).containsExactly(2);
   }
@@ -141,7 +141,7 @@ final class BatchingTest {
       byte[] key = key(0, 0).getBytes(StandardCharsets.UTF_8);
       harness.recorder.record(Row.of("clicks", key).withDelta(row + 1));
     }
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(batchRows).containsExactly(RecordingSettings.BATCH_ROWS);
   }

@@ -17,13 +17,14 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.client.fake.FakeLedger;
 import org.tallyring.client.fake.Fault;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.testkit.Seed;
 
 /**
  * Checks under random faults that each increment counts exactly once, and in order per key.
  *
  * <p>Every awaited increment has a unique delta, so the ledgers show which were applied, how often
  * and in which order. Some have an event id, and some of those are recorded twice. A run is
- * determined by its seed; reproduce a failure with {@code -Dtallyring.seed=N}.
+ * determined by its seed; reproduce a failure with {@code -Dtally.seed=N}.
  */
 final class ExactlyOnceTest {
 
@@ -47,11 +48,8 @@ final class ExactlyOnceTest {
   }
 
   private static void runAll(boolean expireSessions) {
-    Long chosen = Long.getLong("tallyring.seed");
-    long first = chosen == null ? new Random().nextLong() : chosen;
-    int runs = chosen == null ? RUNS : 1;
-    System.out.printf("ExactlyOnceTest: forgetful=%s, seeds from %d%n", expireSessions, first);
-    for (long seed = first; seed < first + runs; seed++) {
+    long first = Seed.get();
+    for (long seed = first; seed < first + RUNS; seed++) {
       new Run(seed, expireSessions).check();
     }
   }

@@ -68,7 +68,7 @@ final class RecorderHarness implements AutoCloseable {
     this.callbacks = callbacks;
     recorder = anotherRecorder(seed + 1);
     feed.start();
-    loop.run();
+    loop.runAll();
   }
 
   /** Creates an additional recorder, which stands for another process. */
@@ -121,7 +121,7 @@ final class RecorderHarness implements AutoCloseable {
   @Override
   public void close() {
     feed.close();
-    loop.run();
+    loop.runAll();
     channels.close();
     cluster.close();
     loop.close();

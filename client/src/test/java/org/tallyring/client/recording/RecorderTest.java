@@ -83,7 +83,7 @@ final class RecorderTest {
     for (boolean read : new boolean[] {false, true, false}) {
       harness.cluster.readsCompactBatches(read);
       harness.cluster.publish();
-      harness.loop.run();
+      harness.loop.runAll();
       harness.recorder.record(
           new Row(
               "clicks",
@@ -105,7 +105,7 @@ final class RecorderTest {
     try (RecorderHarness three = new RecorderHarness(8, 3)) {
       three.cluster.inOneProcess();
       three.cluster.publish();
-      three.loop.run();
+      three.loop.runAll();
 
       for (int key = 0; key < 100; key++) {
         three.record("key-" + key, 1);
@@ -174,11 +174,11 @@ final class RecorderTest {
           return ages.size() == 1 ? Fault.ANSWER_LOST : Fault.NONE;
         });
     harness.record("a", 1);
-    harness.loop.run();
+    harness.loop.runAll();
     harness.record("clicks", "b", 1, 5000);
     harness.advance(Duration.ofSeconds(3));
     harness.cluster.move(0, 1);
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(ages).containsExactly(0, 0, 3000);
   }
@@ -186,7 +186,7 @@ final class RecorderTest {
   @Test
   void incrementsThatWaitOutAnOutageKeepTheirTime() {
     harness.cluster.stop(0);
-    harness.loop.run();
+    harness.loop.runAll();
     List<Long> recordedAt = new ArrayList<>();
     List<Long> errors = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
@@ -215,7 +215,7 @@ final class RecorderTest {
   void anUnsentBatchFailsDefinitelyAtTheDeadline() {
     harness.cluster.stop(0);
     harness.cluster.stop(1);
-    harness.loop.run();
+    harness.loop.runAll();
     CompletableFuture<RecordResult> result = harness.record("a", 1);
 
     harness.advance(DEADLINE.minusMillis(1));
@@ -448,7 +448,7 @@ final class RecorderTest {
     assertThat(result).isNotDone();
 
     harness.cluster.publish();
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
   }
@@ -461,7 +461,7 @@ final class RecorderTest {
     harness.cluster.faults(request -> Fault.NONE);
 
     harness.cluster.move(0, 1);
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
     assertThat(harness.cluster.rows()).hasSize(1);
@@ -475,7 +475,7 @@ final class RecorderTest {
 
     harness.cluster.drop(0);
     harness.cluster.move(0, 1);
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
     assertThat(harness.cluster.rows()).hasSize(1);
@@ -520,7 +520,7 @@ final class RecorderTest {
       results.add(harness.record("a", i + 1));
       harness.recorder.sendNow();
     }
-    harness.loop.run();
+    harness.loop.runAll();
     int first = sequences.size();
 
     harness.advance(RecordingSettings.STALE_TOPOLOGY_AFTER.minusMillis(500));
@@ -531,7 +531,7 @@ final class RecorderTest {
 
     harness.cluster.faults(request -> Fault.NONE);
     harness.cluster.move(0, 1);
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(results).allSatisfy(each -> assertThat(each).isCompleted());
     assertThat(harness.cluster.rows())
@@ -551,7 +551,7 @@ final class RecorderTest {
       harness.record("a", i + 1);
       harness.recorder.sendNow();
     }
-    harness.loop.run();
+    harness.loop.runAll();
 
     assertThat(arrived).hasValue(RecordingSettings.BATCHES_IN_FLIGHT);
   }
@@ -564,7 +564,7 @@ final class RecorderTest {
     await()
         .until(
             () -> {
-              harness.loop.run();
+              harness.loop.runAll();
               return closing.isDone();
             });
 

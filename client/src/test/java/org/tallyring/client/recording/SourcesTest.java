@@ -15,6 +15,7 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.client.fake.FakeLedger;
 import org.tallyring.client.fake.Fault;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.testkit.Seed;
 
 /** Tests that increments from a log count exactly once, despite faults and concurrent readers. */
 final class SourcesTest {
@@ -53,8 +54,7 @@ final class SourcesTest {
 
   @Test
   void aLogCountsOnceDespiteFaultsAndConcurrentReaders() {
-    long first = new Random().nextLong();
-    System.out.printf("SourcesTest: seeds from %d%n", first);
+    long first = Seed.get();
     for (long seed = first; seed < first + RUNS; seed++) {
       Random random = new Random(seed);
       try (RecorderHarness harness =
@@ -78,7 +78,7 @@ final class SourcesTest {
           }
           if (random.nextInt(100) == 0) {
             readers.add(harness.anotherRecorder(seed + 10 + readers.size()));
-            harness.loop.run();
+            harness.loop.runAll();
             next = 0;
           }
           if (random.nextInt(100) == 0) {
@@ -124,7 +124,7 @@ final class SourcesTest {
               TallyringException.class,
               failure -> assertThat(failure.reason()).isEqualTo(ErrorReason.ERROR_REASON_DEADLINE));
       Recorder again = harness.anotherRecorder(8);
-      harness.loop.run();
+      harness.loop.runAll();
       read(again, unread(), 0);
       read(again, unread(), 1);
       harness.advance(Duration.ofSeconds(1));

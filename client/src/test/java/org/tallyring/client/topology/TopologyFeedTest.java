@@ -36,13 +36,13 @@ final class TopologyFeedTest {
   void startFeed() {
     feed.addListener(snapshots::add);
     feed.start();
-    loop.run();
+    loop.runAll();
   }
 
   @AfterEach
   void close() {
     feed.close();
-    loop.run();
+    loop.runAll();
     channels.close();
     cluster.close();
   }
@@ -51,7 +51,7 @@ final class TopologyFeedTest {
   void currentIsTheLatestSnapshot() {
     assertThat(feed.first()).isCompleted();
     cluster.move(2, 1);
-    loop.run();
+    loop.runAll();
 
     assertThat(snapshots).hasSize(2);
     assertThat(feed.current()).isSameAs(snapshots.get(1));
@@ -63,7 +63,7 @@ final class TopologyFeedTest {
   void aLateListenerReceivesTheCurrentSnapshot() {
     List<ClusterTopology> late = new ArrayList<>();
     feed.addListener(late::add);
-    loop.run();
+    loop.runAll();
 
     assertThat(late).hasSize(1);
   }
@@ -73,7 +73,7 @@ final class TopologyFeedTest {
     cluster.stop(0);
     loop.advance(Duration.ofSeconds(10));
     cluster.move(0, 1);
-    loop.run();
+    loop.runAll();
 
     assertThat(feed.current()).isNotNull();
     assertThat(snapshots.get(snapshots.size() - 1).range(0).getOwner()).isEqualTo("shard-1");
@@ -89,11 +89,11 @@ final class TopologyFeedTest {
     cluster.start(0);
     cluster.start(1);
     cluster.start(2);
-    loop.run();
+    loop.runAll();
     assertThat(snapshots).as("while it waits").hasSize(before);
 
     feed.tryNow();
-    loop.run();
+    loop.runAll();
     assertThat(snapshots).hasSize(before + 1);
 
     // The timer of the skipped backoff fires, but does not subscribe again.
@@ -149,7 +149,7 @@ final class TopologyFeedTest {
     cluster.publish(0, draining.build());
 
     cluster.drop(2);
-    loop.run();
+    loop.runAll();
 
     assertThat(latest().getShardsCount()).isEqualTo(2);
     assertThat(call).isNotDone();
@@ -161,11 +161,11 @@ final class TopologyFeedTest {
     try (TopologyFeed other = new TopologyFeed(seeds, channels, loop, new Random(1))) {
       other.start();
       other.watchShards();
-      loop.run();
+      loop.runAll();
 
       cluster.pause(0);
       cluster.drop(0);
-      loop.run();
+      loop.runAll();
 
       assertThat(other.seeds()).containsExactly(cluster.address(1), cluster.address(0));
     }
@@ -184,7 +184,7 @@ final class TopologyFeedTest {
     cluster.publish(0, old);
     loop.advance(Duration.ofSeconds(10));
     cluster.publish(0, recovering);
-    loop.run();
+    loop.runAll();
 
     assertThat(snapshots)
         .extracting(ClusterTopology::message)
@@ -210,7 +210,7 @@ final class TopologyFeedTest {
     Topology connected = cluster.message();
     Topology disconnected = connected.toBuilder().setOutOfTouch(true).build();
     cluster.publish(0, disconnected);
-    loop.run();
+    loop.runAll();
     assertThat(latest()).isEqualTo(connected);
 
     publishAtBackup(disconnected);
@@ -220,19 +220,19 @@ final class TopologyFeedTest {
     assertThat(snapshots).hasSize(before);
 
     cluster.publish(0, connected);
-    loop.run();
+    loop.runAll();
     assertThat(latest()).isEqualTo(connected);
   }
 
   private void watchShards() {
     feed.watchShards();
-    loop.run();
+    loop.runAll();
   }
 
   private void publishAtBackup(Topology topology) {
     cluster.publish(1, topology);
     cluster.publish(2, topology);
-    loop.run();
+    loop.runAll();
   }
 
   private Topology latest() {
@@ -260,7 +260,7 @@ final class TopologyFeedTest {
   @Test
   void deliversNothingAfterClose() {
     feed.close();
-    loop.run();
+    loop.runAll();
     cluster.move(2, 1);
     loop.advance(Duration.ofSeconds(10));
 

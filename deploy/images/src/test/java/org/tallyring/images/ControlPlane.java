@@ -2,7 +2,6 @@ package org.tallyring.images;
 
 import static org.awaitility.Awaitility.await;
 
-import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -25,9 +24,6 @@ import java.util.stream.Stream;
  */
 final class ControlPlane implements AutoCloseable {
 
-  static final List<String> PROGRAMS =
-      List.of("etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "helm");
-
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /** The exit code of a command, and its standard output and error. */
@@ -38,12 +34,6 @@ final class ControlPlane implements AutoCloseable {
 
   ControlPlane(Path directory) {
     this.directory = directory;
-  }
-
-  static boolean isInstalled() {
-    List<String> path = List.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator));
-    return PROGRAMS.stream()
-        .allMatch(name -> path.stream().anyMatch(each -> Files.isExecutable(Path.of(each, name))));
   }
 
   /** Starts the servers, and waits until pods can be created. */

@@ -2,7 +2,6 @@ package org.tallyring.images;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,14 +9,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.images.ControlPlane.Outcome;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Tier;
 
 /** Installs and upgrades the chart on a real API server. Each test has its own release. */
-@Tag("long")
-@Timeout(600)
+@Tag(Tier.INTEGRATIONS)
 final class KubernetesIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -25,12 +24,9 @@ final class KubernetesIT {
   private static ControlPlane kubernetes;
 
   @BeforeAll
-  @Timeout(600)
   static void start(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
     kubernetes = new ControlPlane(directory);
-    assumeTrue(
-        System.getenv("CI") != null || ControlPlane.isInstalled(),
-        "needs these programs on the PATH: " + ControlPlane.PROGRAMS);
+    Prerequisites.programs("etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "helm");
     kubernetes.start();
   }
 

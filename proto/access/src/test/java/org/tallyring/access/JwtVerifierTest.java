@@ -142,10 +142,7 @@ final class JwtVerifierTest {
 
   /** Retries UNAVAILABLE as a client does: on a busy machine a fetch can outlast the wait. */
   private static ConditionFactory retrying() {
-    return await()
-        .pollDelay(Duration.ZERO)
-        .pollInSameThread()
-        .ignoreExceptionsInstanceOf(StatusRuntimeException.class);
+    return await().pollInSameThread().ignoreExceptionsInstanceOf(StatusRuntimeException.class);
   }
 
   private JwtVerifier verifier() {

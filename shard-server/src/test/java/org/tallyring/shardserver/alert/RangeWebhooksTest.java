@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
-import org.tallyring.shardserver.controller.ManualTime;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.testkit.ManualScheduler;
 
 /**
  * Checks that a webhook receives every threshold crossing, across owner changes and failed
@@ -28,7 +28,7 @@ class RangeWebhooksTest {
   private static final Webhook PAGER =
       Webhook.newBuilder().setName("pager").setUrl("http://receiver").build();
 
-  private final ManualTime time = new ManualTime();
+  private final ManualScheduler time = new ManualScheduler();
   private final Crossings range = new Crossings(RANGE);
   private final DeliveryStore store = new InMemoryCluster().connect(8, Runnable::run).deliveries();
   private final List<String> delivered = new ArrayList<>();

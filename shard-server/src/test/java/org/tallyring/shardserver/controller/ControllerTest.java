@@ -28,6 +28,7 @@ import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.InjectedFault;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.testkit.ManualScheduler;
 import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.planning.RangeLoads;
 import org.tallyring.topology.planning.Reason;
@@ -40,7 +41,7 @@ final class ControllerTest {
   private static final Duration MOMENT = Duration.ofMillis(1);
   private static final Instant DECIDED_AT = Instant.ofEpochSecond(1_000_000_000);
 
-  private final ManualTime time = new ManualTime();
+  private final ManualScheduler time = new ManualScheduler();
   private final InMemoryCluster cluster = new InMemoryCluster();
   private long incarnations;
   private int movesAtOnce = RANGES;
@@ -149,7 +150,7 @@ final class ControllerTest {
     assertThat(version()).isEqualTo(Versioned.ABSENT);
 
     shard("shard-3");
-    time.settle();
+    time.runAll();
     assertThat(version()).isZero();
     assertThat(load()).hasSize(3).allSatisfy((shard, ranges) -> assertThat(ranges).isIn(21, 22));
     time.advance(GRACE.multipliedBy(2));
@@ -163,13 +164,13 @@ final class ControllerTest {
 
     shards.get(1).suspect(shards.get(0));
     shards.get(2).suspect(shards.get(0));
-    time.settle();
+    time.runAll();
     assertThat(load()).containsOnlyKeys("shard-2", "shard-3");
     assertThat(cluster.assignment().value().getDecidedBy()).isEqualTo("shard-2");
 
     shards.get(0).coordination.releaseViews();
     shards.get(1).suspect();
-    time.settle();
+    time.runAll();
     assertThat(load()).containsOnlyKeys("shard-1", "shard-2", "shard-3");
   }
 
@@ -187,7 +188,7 @@ final class ControllerTest {
   @Test
   void anAssignmentRecordsItsControllerAndReason() {
     shard("shard-1").control(1);
-    time.settle();
+    time.runAll();
 
     assertThat(cluster.assignment().value().getDecidedBy()).isEqualTo("shard-1");
     assertThat(cluster.assignment().value().getReason())
@@ -202,7 +203,7 @@ final class ControllerTest {
     assertThat(owners()).containsOnly("shard-2");
 
     shard("shard-2");
-    time.settle();
+    time.runAll();
     assertThat(load()).containsOnly(Map.entry("shard-1", 32), Map.entry("shard-2", 32));
   }
 
@@ -222,7 +223,7 @@ final class ControllerTest {
     List<Process> shards = threeStableShards();
     List<String> before = owners();
     shards.get(2).coordination.expire();
-    time.settle();
+    time.runAll();
 
     assertThat(version()).isEqualTo(1);
     assertThat(load()).containsOnly(Map.entry("shard-1", 32), Map.entry("shard-2", 32));
@@ -234,7 +235,7 @@ final class ControllerTest {
     List<Process> shards = threeStableShards();
     shards.get(1).coordination.expire();
     shards.get(2).coordination.expire();
-    time.settle();
+    time.runAll();
 
     assertThat(version()).isEqualTo(1);
     assertThat(owners()).containsOnly("shard-1");
@@ -255,7 +256,7 @@ final class ControllerTest {
     threeStableShards();
     List<String> before = owners();
     shard("shard-4");
-    time.settle();
+    time.runAll();
 
     assertThat(version()).isEqualTo(1);
     assertThat(moved(before)).hasSize(RANGES / 4).containsValue("shard-4");
@@ -267,7 +268,7 @@ final class ControllerTest {
     new Process("shard-1", 2).join().control(3);
     new Process("shard-2", 1).join();
     new Process("shard-3", 0).join();
-    time.settle();
+    time.runAll();
 
     assertThat(load())
         .containsOnly(Map.entry("shard-1", 32), Map.entry("shard-2", 16), Map.entry("shard-3", 16));
@@ -277,7 +278,7 @@ final class ControllerTest {
   void ignoresAMemberWithAnInvalidWeight() {
     shard("shard-1").control(1);
     new Process("shard-2", 101).join();
-    time.settle();
+    time.runAll();
 
     assertThat(owners()).containsOnly("shard-1");
   }
@@ -286,7 +287,7 @@ final class ControllerTest {
   void keepsTheAssignmentWhenNoShardIsLive() {
     Process shard = shard("shard-1");
     shard.control(1);
-    time.settle();
+    time.runAll();
     shard.coordination.membership().leave();
     time.advance(GRACE.multipliedBy(2));
 
@@ -298,7 +299,7 @@ final class ControllerTest {
   void rebuildsAnAssignmentWithTheWrongRangeCount() {
     cluster.assign(AssignmentTarget.newBuilder().addOwners("shard-1").addOwners("gone").build());
     shard("shard-1").control(1);
-    time.settle();
+    time.runAll();
 
     assertThat(owners()).hasSize(RANGES).containsOnly("shard-1");
   }
@@ -315,7 +316,7 @@ final class ControllerTest {
     assertThat(version()).isZero();
 
     leader.resume();
-    time.settle();
+    time.runAll();
     assertThat(version()).isEqualTo(1);
     assertThat(load()).containsOnlyKeys("shard-1", "shard-2");
   }
@@ -341,7 +342,7 @@ final class ControllerTest {
   void nothingMovesIfAllShardsRejoinWithinTheGracePeriod() {
     List<Process> shards = threeStableShards();
     shards.forEach(shard -> shard.coordination.expire());
-    time.settle();
+    time.runAll();
     for (Process shard : shards) {
       shard.coordination.resume();
       time.advance(GRACE.dividedBy(4));
@@ -355,7 +356,7 @@ final class ControllerTest {
   void aNewControllerEvictsItsDeadPredecessor() {
     List<Process> shards = threeStableShards();
     shards.get(0).coordination.expire();
-    time.settle();
+    time.runAll();
 
     assertThat(version()).isEqualTo(1);
     assertThat(cluster.assignment().value().getDecidedBy()).isEqualTo("shard-2");
@@ -368,7 +369,7 @@ final class ControllerTest {
     List<Process> shards = threeStableShards();
     List<String> before = owners();
     shards.get(2).coordination.expire();
-    time.settle();
+    time.runAll();
 
     assertThat(version()).isEqualTo(1);
     assertThat(load()).containsOnly(Map.entry("shard-1", 32), Map.entry("shard-2", 32));
@@ -386,14 +387,14 @@ final class ControllerTest {
           cluster.assign(allTo("shard-2"));
         });
     shards.get(2).coordination.expire();
-    time.settle();
+    time.runAll();
 
     // The concurrent version 1 gave all ranges to shard-2, and half of them moved back.
     assertThat(version()).isEqualTo(2);
     assertThat(cluster.assignment().value().getReason())
         .isEqualTo("32 of 64 ranges move: 32 (to even out the load)");
     leader.releaseViews();
-    time.settle();
+    time.runAll();
     assertThat(version()).isEqualTo(2);
   }
 
@@ -412,7 +413,7 @@ final class ControllerTest {
                   .build());
       controller("shard-1", coordination, 1).start();
       fresh.failNextAssignment(fault);
-      time.settle();
+      time.runAll();
 
       assertThat(fresh.assignment().version()).as(fault.name()).isZero();
       assertThat(fresh.assignment().value().getOwnersList())
@@ -457,7 +458,7 @@ final class ControllerTest {
     time.advance(GRACE.multipliedBy(2));
     assertThat(version()).as("its candidacy lives as long as its session").isEqualTo(before);
     shard.coordination.close();
-    time.settle();
+    time.runAll();
     assertThat(owners()).containsOnly("shard-3");
   }
 
@@ -508,7 +509,7 @@ final class ControllerTest {
         left--;
       }
     }
-    time.settle();
+    time.runAll();
   }
 
   /** Three shards that serve their ranges, with a limit on concurrent moves. */
@@ -521,7 +522,7 @@ final class ControllerTest {
 
   private void drain(Process via, String shard) {
     CompletableFuture<Integer> request = new Drains(via.coordination).add(shard);
-    time.settle();
+    time.runAll();
     assertThat(request).isCompleted();
   }
 
@@ -530,7 +531,7 @@ final class ControllerTest {
     threeShardsServing(4);
     List<String> before = owners();
     shard("shard-4");
-    time.settle();
+    time.runAll();
     assertThat(moved(before)).hasSize(4);
     assertThat(cluster.assignment().value().getReason())
         .isEqualTo("4 of 64 ranges move: 4 (to even out the load); 12 more will follow");
@@ -551,9 +552,9 @@ final class ControllerTest {
   void evictsADeadShardDespiteTheMoveLimit() {
     List<Process> shards = threeShardsServing(2);
     shard("shard-4");
-    time.settle();
+    time.runAll();
     shards.get(2).coordination.expire();
-    time.settle();
+    time.runAll();
 
     assertThat(owners()).doesNotContain("shard-3");
   }
@@ -573,7 +574,7 @@ final class ControllerTest {
     assertThat(moved(before).keySet()).allMatch(range -> before.get(range).equals("shard-2"));
     assertThat(view().rangesOwnedOrAssigned("shard-2")).isZero();
     shards.get(0).coordination.expire();
-    time.settle();
+    time.runAll();
     assertThat(owners()).as("not even those of a dead shard").containsOnly("shard-3");
   }
 
@@ -594,7 +595,7 @@ final class ControllerTest {
     completeMoves(3);
     List<String> before = owners();
     shards.get(0).coordination.expire();
-    time.settle();
+    time.runAll();
     assertThat(cluster.assignment().value().getDecidedBy()).isEqualTo("shard-2");
     while (load().containsKey("shard-2")) {
       completeMoves(4);
@@ -629,7 +630,7 @@ final class ControllerTest {
     List<Process> shards = threeShardsServing(8);
     drain(shards.get(0), "shard-2");
     shards.get(1).coordination.expire();
-    time.settle();
+    time.runAll();
     assertThat(load()).doesNotContainKey("shard-2");
     shards.get(1).coordination.resume();
     completeMoves(RANGES);
@@ -643,15 +644,15 @@ final class ControllerTest {
     threeShardsServing(RANGES);
     for (int i = 0; i < PlanningInput.MAX_DEPARTED_DRAINS + 8; i++) {
       Process visitor = shard("visitor-" + i);
-      time.settle();
+      time.runAll();
       completeMoves(RANGES);
       drain(visitor, visitor.id);
       completeMoves(RANGES);
       visitor.coordination.close();
-      time.settle();
+      time.runAll();
     }
     shard("shard-4");
-    time.settle();
+    time.runAll();
     assertThat(cluster.assignment().value().getDrainsList())
         .hasSize(PlanningInput.MAX_DEPARTED_DRAINS)
         .extracting(Drain::getShardId)
@@ -715,7 +716,7 @@ final class ControllerTest {
 
   private Rebalancing rebalance(Controller controller, boolean dryRun) {
     CompletableFuture<Rebalancing> result = controller.rebalance(dryRun);
-    time.settle();
+    time.runAll();
     return result.join();
   }
 
@@ -759,7 +760,7 @@ final class ControllerTest {
     Controller second = shard("shard-2").control(1);
     time.advance(GRACE);
     CompletableFuture<Rebalancing> result = second.rebalance(false);
-    time.settle();
+    time.runAll();
 
     assertThat(result).isCompletedExceptionally();
     assertThat(result.handle((done, failure) -> Errors.reasonOf(failure)))

@@ -64,10 +64,7 @@ abstract class CoordinationFixture {
   }
 
   static void until(Callable<Boolean> condition) {
-    Awaitility.await()
-        .pollInterval(Duration.ofMillis(5))
-        .atMost(Duration.ofSeconds(30))
-        .until(condition);
+    Awaitility.await().pollInterval(Duration.ofMillis(5)).until(condition);
   }
 
   static <T> T get(CompletableFuture<T> future) {

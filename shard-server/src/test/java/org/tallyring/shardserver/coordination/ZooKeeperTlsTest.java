@@ -10,11 +10,9 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -26,13 +24,11 @@ import org.apache.zookeeper.server.quorum.UnifiedServerSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.access.certificate.CertificateAuthority;
 import org.tallyring.proto.credential.CertificateFiles;
 
 /** Tests TLS between the servers of an ensemble, using ZooKeeper's quorum sockets. */
-@Timeout(value = 1, unit = TimeUnit.MINUTES)
 final class ZooKeeperTlsTest {
 
   @TempDir Path directory;
@@ -106,9 +102,7 @@ final class ZooKeeperTlsTest {
     issue();
     files.reload();
 
-    await()
-        .atMost(Duration.ofSeconds(10))
-        .until(() -> !handshake(sockets.createSSLSocket(), "localhost").equals(first));
+    await().until(() -> !handshake(sockets.createSSLSocket(), "localhost").equals(first));
   }
 
   @Test

@@ -36,6 +36,7 @@ import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
+import org.tallyring.testkit.Waits;
 
 /** Tests error mapping with handlers that always fail. */
 final class ErrorInterceptorTest {
@@ -96,7 +97,8 @@ final class ErrorInterceptorTest {
     for (RecordStreamRequest request : requests) {
       stream.onNext(request);
     }
-    assertThat(responses.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(responses.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        .isTrue();
     return responses.getError();
   }
 
@@ -136,7 +138,8 @@ final class ErrorInterceptorTest {
     stream.onNext(request);
     stream.onNext(request);
 
-    assertThat(responses.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(responses.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        .isTrue();
     assertThat(messages).isEqualTo(1);
   }
 

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -10,7 +11,6 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,6 @@ import org.tallyring.shardserver.quota.Quotas;
 /** Tests a watch that merges the events of two shards with one range each. */
 final class EventWatchTest {
 
-  private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final String CLUSTER = "test";
 
   private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
@@ -169,14 +168,12 @@ final class EventWatchTest {
   }
 
   private static void awaitBegun(Watcher<WatchEventsRequest, WatchEventsResponse> watcher) {
-    await().atMost(LIMIT).until(() -> !token(watcher).isEmpty());
+    await().until(() -> !token(watcher).isEmpty());
   }
 
   private static void awaitIds(
       Watcher<WatchEventsRequest, WatchEventsResponse> watcher, String... ids) {
-    await()
-        .atMost(LIMIT)
-        .untilAsserted(() -> assertThat(ids(watcher)).containsExactlyInAnyOrder(ids));
+    await().untilAsserted(() -> assertThat(ids(watcher)).containsExactlyInAnyOrder(ids));
   }
 
   private FakeShard shard(String name) {
@@ -252,7 +249,7 @@ final class EventWatchTest {
   void sendsTheTokenOnceEveryRangeReportsItsPosition() {
     view.own("one", "");
     var watcher = watch("");
-    await().atMost(LIMIT).until(() -> range("one", 0).listeners() == 1);
+    await().until(() -> range("one", 0).listeners() == 1);
     range("one", 0).define();
     awaitIds(watcher, "0-1");
     assertThat(token(watcher)).isEmpty();
@@ -269,14 +266,14 @@ final class EventWatchTest {
     Watcher<WatchEventsRequest, WatchEventsResponse> slow = Watcher.slow();
     watch(token(begun), slow);
     begun.cancel();
-    await().atMost(LIMIT).until(() -> range("one", 0).listeners() > 0);
+    await().until(() -> range("one", 0).listeners() > 0);
 
     for (int i = 0; i < 20_000; i++) {
       range("one", 0).define();
     }
     slow.take(1_000);
 
-    await().atMost(LIMIT).until(() -> ids(slow).contains("0-20000"));
+    await().until(() -> ids(slow).contains("0-20000"));
     long missed =
         slow.messages.stream()
             .flatMap(message -> message.getGapsList().stream())
@@ -297,7 +294,7 @@ final class EventWatchTest {
     String damaged = (good.charAt(8) == 'A' ? 'B' : 'A') + good.substring(1);
     for (String bad : List.of("x", "***", "AAAA", other, wrongRange, tooFar, damaged + "AA")) {
       var watcher = watch(bad);
-      assertThat(watcher.end).as(bad).succeedsWithin(LIMIT);
+      assertThat(watcher.end).as(bad).succeedsWithin(TIMEOUT);
       assertThat(Errors.reasonOf(watcher.end.join()))
           .as(bad)
           .isEqualTo(ErrorReason.ERROR_REASON_BAD_RESUME_TOKEN);
@@ -310,7 +307,7 @@ final class EventWatchTest {
     AdminServiceGrpc.newStub(channel)
         .watchEvents(WatchEventsRequest.newBuilder().setNamespace("nowhere").build(), watcher);
 
-    assertThat(watcher.end).succeedsWithin(LIMIT);
+    assertThat(watcher.end).succeedsWithin(TIMEOUT);
     assertThat(Errors.reasonOf(watcher.end.join()))
         .isEqualTo(ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
   }

@@ -48,6 +48,7 @@ import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.testkit.Waits;
 
 final class GetCountsTest {
 
@@ -353,7 +354,9 @@ final class GetCountsTest {
 
     for (Future<?> response : responses) {
       assertRejected(
-          Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, () -> response.get(20, SECONDS));
+          Code.UNAVAILABLE,
+          ErrorReason.ERROR_REASON_NO_SESSION,
+          () -> response.get(Waits.TIMEOUT.toSeconds(), SECONDS));
     }
   }
 

@@ -33,6 +33,7 @@ import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.testkit.Waits;
 
 final class RecordStreamTest {
 
@@ -58,7 +59,7 @@ final class RecordStreamTest {
 
   private List<RecordStreamResponse> end() throws Exception {
     stream.onCompleted();
-    assertThat(answers.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(answers.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     assertThat(answers.getError()).isNull();
     return answers.getValues();
   }
@@ -95,7 +96,7 @@ final class RecordStreamTest {
     await().until(() -> cluster.journals.entryCount(0) > 0);
     cluster.journals.releaseAcks(0);
 
-    assertThat(answers.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(answers.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     assertThat(answers.getError()).isNull();
     assertThat(answers.getValues()).hasSize(1);
   }
@@ -264,7 +265,8 @@ final class RecordStreamTest {
     assertThat(answered.getValues()).isEmpty();
     cluster.journals.releaseAcks(2);
 
-    assertThat(answered.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(answered.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        .isTrue();
     assertThat(answered.getError()).isNull();
     assertThat(answered.getValues())
         .extracting(answer -> answer.getNumber() + " " + answer.getResponse().getOutcome())
@@ -305,7 +307,7 @@ final class RecordStreamTest {
     raw.onNext(raw(good.concat(deltas)));
     raw.onNext(raw(good));
     raw.onCompleted();
-    assertThat(answers.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(answers.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     assertThat(answers.getError()).isNull();
     expect(answers.getValues().get(0), Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_BATCH);
     assertThat(answers.getValues().get(0).getError().getMessage())
@@ -317,7 +319,7 @@ final class RecordStreamTest {
   void anUnparsableBatchEndsTheStreamWithoutEffect() throws Exception {
     StreamObserver<EncodedStreamRequest> raw = openRawStream();
     raw.onNext(raw(ByteString.copyFrom(new byte[] {(byte) 0xFF, (byte) 0xFF})));
-    assertThat(answers.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(answers.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     assertThat(answers.getValues()).isEmpty();
     Throwable failure = answers.getError();
     assertThat(failure).hasMessageStartingWith("INVALID_ARGUMENT: batch: 2 bytes (expected: ");

@@ -42,6 +42,7 @@ import org.tallyring.proto.v1.RecordSummary;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
 
 final class RecordTest {
@@ -236,7 +237,7 @@ final class RecordTest {
     assertThat(waiting.getValues()).isEmpty();
     cluster.assign(UNOWNED, SECOND);
 
-    assertThat(waiting.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(waiting.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     assertThat(waiting.getError()).isNull();
     assertThat(waiting.getValues())
         .containsExactly(RecordResponse.newBuilder().setApplied(1).build());

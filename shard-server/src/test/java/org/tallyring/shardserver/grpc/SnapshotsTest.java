@@ -51,6 +51,7 @@ import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.testkit.Waits;
 
 /** Snapshots through the services of two shards. */
 class SnapshotsTest {
@@ -339,7 +340,7 @@ class SnapshotsTest {
               .setBlock(blocks.get(i))
               .setLast(i == blocks.size() - 1)
               .build());
-      Object answer = answered.poll(20, TimeUnit.SECONDS);
+      Object answer = answered.poll(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       answers.add(answer);
       if (!(answer instanceof ImportSnapshotResponse)) {
         return answers;

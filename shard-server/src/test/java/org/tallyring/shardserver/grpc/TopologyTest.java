@@ -27,6 +27,7 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
+import org.tallyring.testkit.Waits;
 
 final class TopologyTest {
 
@@ -217,7 +218,8 @@ final class TopologyTest {
     watch();
     cluster.services(FIRST).announceShutdown();
 
-    assertThat(pictures.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(pictures.awaitCompletion((int) Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        .isTrue();
     assertThat(pictures.getError()).isNull();
     cluster.elect(FIRST);
     assertThat(pictures.getValues()).hasSize(1);

@@ -7,7 +7,6 @@ import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -28,7 +27,6 @@ final class AddedReplicasTest {
 
   private static void addReplicas(RegisteredBookies bookies, int replicas) {
     await()
-        .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () -> {
               bookies.addReplicas(1 << 30, () -> true);

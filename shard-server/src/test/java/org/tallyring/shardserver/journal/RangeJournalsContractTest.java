@@ -21,6 +21,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.InjectedFault;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
+import org.tallyring.testkit.Seed;
 
 /** The contract of every {@link RangeJournals} implementation. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -200,7 +201,7 @@ public abstract class RangeJournalsContractTest {
 
   @Test
   void nothingAcknowledgedIsMissingWhenFencedInFlight() {
-    long seed = System.nanoTime();
+    long seed = Seed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 10; round++) {
       int range = newRange();

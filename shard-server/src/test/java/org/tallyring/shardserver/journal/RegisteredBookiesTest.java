@@ -9,7 +9,6 @@ import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -77,7 +76,6 @@ final class RegisteredBookiesTest {
 
         cluster.bookies.get(1).close();
         await()
-            .atMost(Duration.ofSeconds(20))
             .untilAsserted(
                 () ->
                     assertThat(states(bookies))
@@ -87,7 +85,7 @@ final class RegisteredBookiesTest {
         assertThat(bookies.countReplicas().getUnderReplicatedLedgers()).isPositive();
         // Start re-replication now instead of after a minute.
         admin.setLostBookieRecoveryDelay(0);
-        await().atMost(Duration.ofMinutes(1)).until(() -> get(bookies.remove("bookie-2")) == 0);
+        await().until(() -> get(bookies.remove("bookie-2")) == 0);
         assertThat(states(bookies)).containsExactly("bookie-1 WRITABLE", "bookie-3 WRITABLE");
         assertFullyReplicated(bookies);
 

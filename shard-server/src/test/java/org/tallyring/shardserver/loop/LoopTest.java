@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.tallyring.testkit.Waits;
 
 /** Tests when a loop runs its tasks and its end-of-turn actions. */
 final class LoopTest {
@@ -213,6 +214,6 @@ final class LoopTest {
 
   private void finish() throws InterruptedException {
     loop.shutdown();
-    assertThat(loop.awaitTermination(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(loop.awaitTermination(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
 }

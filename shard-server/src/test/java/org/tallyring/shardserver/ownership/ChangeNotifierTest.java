@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.tallyring.testkit.Waits;
 
 final class ChangeNotifierTest {
 
@@ -30,7 +31,7 @@ final class ChangeNotifierTest {
   @Test
   void timesOutWithoutAChange() {
     nanos += LONG.toNanos();
-    assertThat(notifier.next(SHORT)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(false);
+    assertThat(notifier.next(SHORT)).succeedsWithin(Waits.TIMEOUT).isEqualTo(false);
     Awaitility.await().untilAsserted(() -> assertThat(notifier.waiting()).isZero());
   }
 
@@ -39,7 +40,7 @@ final class ChangeNotifierTest {
     nanos += LONG.toNanos();
     notifier.signal();
 
-    assertThat(notifier.next(LONG)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(true);
+    assertThat(notifier.next(LONG)).succeedsWithin(Waits.TIMEOUT).isEqualTo(true);
   }
 
   @Test

@@ -1,10 +1,10 @@
 package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -39,7 +39,6 @@ import org.tallyring.topology.range.RangeTable;
 /** Tests a watcher that resumes on the next owner after the previous one is fenced. */
 final class EventsAfterFailoverTest {
 
-  private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final Instant NOON = Instant.parse("2024-02-29T12:00:00Z");
   private static final NamespaceDefinition NAMESPACE =
       NamespaceDefinition.newBuilder()
@@ -82,7 +81,7 @@ final class EventsAfterFailoverTest {
             new ChangeNotifier(System::nanoTime),
             null,
             lost -> {});
-    assertThat(range.term().open(journals, List.of())).succeedsWithin(LIMIT);
+    assertThat(range.term().open(journals, List.of())).succeedsWithin(TIMEOUT);
     return range;
   }
 
@@ -101,7 +100,7 @@ final class EventsAfterFailoverTest {
                     .build()),
             NAMESPACE,
             answer::complete));
-    assertThat(answer).succeedsWithin(LIMIT);
+    assertThat(answer).succeedsWithin(TIMEOUT);
     assertThat(answer.join().getOutcome()).isEqualTo(RecordStreamResponse.Outcome.OUTCOME_APPLIED);
   }
 
@@ -168,7 +167,7 @@ final class EventsAfterFailoverTest {
                     .build()),
             NAMESPACE,
             answer::complete));
-    assertThat(answer).succeedsWithin(LIMIT);
+    assertThat(answer).succeedsWithin(TIMEOUT);
     assertThat(answer.join().getOutcome()).isEqualTo(RecordStreamResponse.Outcome.OUTCOME_IN_DOUBT);
     assertThat(first.events(new EventQuery(0, 0, "", EnumSet.allOf(EventKind.class), 0, 1)).join())
         .isNull();

@@ -5,6 +5,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.testkit.Waits;
 
 /** Queues hand-off requests for a test to complete. Thread-safe. */
 final class FakeHandOffRequests implements HandOffRequests {
@@ -27,7 +28,7 @@ final class FakeHandOffRequests implements HandOffRequests {
 
   /** Waits for the next request. */
   Asked take() throws InterruptedException {
-    Asked next = asked.poll(10, TimeUnit.SECONDS);
+    Asked next = asked.poll(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     if (next == null) {
       throw new AssertionError("nothing was asked");
     }

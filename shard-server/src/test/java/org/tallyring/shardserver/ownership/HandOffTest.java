@@ -7,6 +7,7 @@ import static org.tallyring.shardserver.ownership.RangeHarness.batch;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.tallyring.testkit.ManualScheduler;
 
 /** Tests the hand-off of a range between two shards. */
 final class HandOffTest {
@@ -16,7 +17,7 @@ final class HandOffTest {
 
   private final RangeHarness harness = new RangeHarness();
   private final FakeHandOffRequests requests = new FakeHandOffRequests();
-  private final ManualScheduler scheduler = new ManualScheduler();
+  private final ManualScheduler scheduler = new ManualScheduler.Direct();
   private final OwnedRange owner = harness.open();
   private final OwnedRange target = harness.newRange();
   private final HandOff handOff =
@@ -26,7 +27,7 @@ final class HandOffTest {
           1,
           requests,
           harness.loop,
-          scheduler.asService(),
+          scheduler,
           harness.meters,
           (coming, handedOff) -> target.term().take(handedOff));
 

@@ -30,6 +30,8 @@ import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.testkit.ManualScheduler;
+import org.tallyring.testkit.Seed;
 
 /** Tests an ownership term: opening, snapshots and release. */
 final class OwnedRangeTest {
@@ -89,7 +91,7 @@ final class OwnedRangeTest {
   @Test
   void aRangeIsRebuiltAndFirstRankedOffTheLoop() {
     record(harness.open(), 1, "x", "y", "x");
-    ManualExecutor replayer = new ManualExecutor();
+    ManualScheduler replayer = new ManualScheduler();
     harness.replayer = replayer;
     OwnedRange next = harness.newRange();
     next.term().open(harness.journals, List.of());
@@ -257,7 +259,7 @@ final class OwnedRangeTest {
 
   @Test
   void recoveryFromSnapshotAndEntriesGivesTheSameCountsAndSequences() {
-    long seed = new Random().nextLong();
+    long seed = Seed.get();
     Random random = new Random(seed);
     harness.settings = new RangeSettings(1500, 7, Long.MAX_VALUE);
     Map<String, Long> expected = new HashMap<>();

@@ -23,6 +23,7 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.testkit.ManualScheduler;
 
 /** Tests the verification of ranges against a replay of their journals. */
 final class RangeAuditTest {
@@ -31,7 +32,7 @@ final class RangeAuditTest {
   private static final int SNAPSHOT_ENTRIES = 4;
 
   private final RangeHarness harness = new RangeHarness();
-  private final ManualScheduler scheduler = new ManualScheduler();
+  private final ManualScheduler scheduler = new ManualScheduler.Direct();
   private long sequence;
 
   private OwnedRange open() {
@@ -47,7 +48,7 @@ final class RangeAuditTest {
   }
 
   private RangeAudit audit(RangeJournals journals) {
-    return new RangeAudit(journals, Runnable::run, scheduler.asService(), harness.meters);
+    return new RangeAudit(journals, Runnable::run, scheduler, harness.meters);
   }
 
   private @Nullable RangeVerification found(OwnedRange range) {

@@ -20,6 +20,7 @@ import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.history.InMemoryHistory;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.record.JournalLayout;
+import org.tallyring.testkit.ManualScheduler;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -213,9 +214,9 @@ final class RangeFlushTest {
   void aVerificationPinsItsFilesUntilItEnds() {
     OwnedRange range = harness.open();
     sendEvents(range, 1, 3);
-    ManualExecutor scanner = new ManualExecutor();
+    ManualScheduler scanner = new ManualScheduler();
     CompletableFuture<@Nullable RangeVerification> verified =
-        new RangeAudit(harness.journals, scanner, new ManualScheduler().asService(), harness.meters)
+        new RangeAudit(harness.journals, scanner, new ManualScheduler.Direct(), harness.meters)
             .verify(range);
     harness.settle();
     sendEvents(range, 4, 12);

@@ -26,6 +26,7 @@ import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.quota.Quotas;
+import org.tallyring.testkit.ManualScheduler;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -55,11 +56,11 @@ final class RangeHarness {
   static final long NOON = 1_709_208_000_000L;
 
   final InMemoryRangeStore store = new InMemoryRangeStore();
-  final ManualExecutor acks = new ManualExecutor();
-  final ManualExecutor loop = new ManualExecutor();
+  final ManualScheduler acks = new ManualScheduler();
+  final ManualScheduler loop = new ManualScheduler();
 
   /** Rebuilds ranges; the loop by default. */
-  ManualExecutor replayer = loop;
+  ManualScheduler replayer = loop;
 
   final InMemoryJournals journals = new InMemoryJournals(store, acks);
 

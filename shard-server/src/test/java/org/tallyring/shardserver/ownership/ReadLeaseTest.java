@@ -7,11 +7,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.testkit.ManualScheduler;
 
 final class ReadLeaseTest {
 
   private final RangeHarness harness = new RangeHarness();
-  private final ManualExecutor timers = new ManualExecutor();
+  private final ManualScheduler timers = new ManualScheduler();
   private boolean zooKeeperResponds = true;
   private int epochReads;
 

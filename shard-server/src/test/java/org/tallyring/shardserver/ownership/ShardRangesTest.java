@@ -45,6 +45,8 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.testkit.ManualScheduler;
+import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -68,7 +70,7 @@ final class ShardRangesTest {
   private final RangeJournals journals = new InMemoryJournals(store);
   private final FakeNamespaceStore namespaces = new FakeNamespaceStore();
   private final RangeLoops loops = new RangeLoops("test", 2);
-  private final ManualScheduler scheduler = new ManualScheduler();
+  private final ManualScheduler scheduler = new ManualScheduler.Direct();
 
   private final FakeHandOffRequests requests = new FakeHandOffRequests();
 
@@ -96,7 +98,7 @@ final class ShardRangesTest {
         loops,
         settings,
         () -> Instant.ofEpochMilli(RangeHarness.NOON),
-        scheduler.asService(),
+        scheduler,
         meters,
         null);
   }
@@ -249,12 +251,12 @@ final class ShardRangesTest {
     ranges.reconcile(view(List.of(ME, ME)));
     OwnedRange range = serving(ranges, 0);
     serving(ranges, 1);
-    ranges.close().get(10, TimeUnit.SECONDS);
+    ranges.close().get(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
     assertThat(range.state()).isEqualTo(RangeState.RELEASED);
     ranges.reconcile(view(List.of(ME, ME)));
     assertThat(ranges.all()).isEmpty();
-    assertThat(scheduler.isEmpty()).isTrue();
+    assertThat(scheduler.isIdle()).isTrue();
   }
 
   /** Opens on demand, on the calling thread. */
@@ -299,7 +301,7 @@ final class ShardRangesTest {
     assertThat(closed).isNotDone();
 
     slow.go.complete(null);
-    assertThat(closed).succeedsWithin(Duration.ofSeconds(10));
+    assertThat(closed).succeedsWithin(Waits.TIMEOUT);
     assertThat(slow.isClosed()).isTrue();
   }
 
@@ -315,7 +317,7 @@ final class ShardRangesTest {
     assertThat(closed).isNotDone();
 
     slow.go.complete(null);
-    assertThat(closed).succeedsWithin(Duration.ofSeconds(10));
+    assertThat(closed).succeedsWithin(Waits.TIMEOUT);
     assertThat(slow.isClosed()).isTrue();
   }
 
@@ -350,7 +352,7 @@ final class ShardRangesTest {
   @Test
   void samplesTheUsageOfAllRangesPeriodically() throws InterruptedException {
     ShardRanges ranges = ranges(2, journals);
-    new UsageSampler(ranges, meters, scheduler.asService()).start();
+    new UsageSampler(ranges, meters, scheduler).start();
     ranges.reconcile(view(List.of(ME, ME), RangeHarness.NAMESPACE));
     OwnedRange first = serving(ranges, 0);
     String key = keyOfRange(0, new RangeTable(2));
@@ -402,7 +404,7 @@ final class ShardRangesTest {
   void aNamespaceDeletedWhileARangeIsBeingOpenedLosesItsCounts() throws Exception {
     ShardRanges before = ranges(1, journals);
     withOneClick(before);
-    before.close().get(10, TimeUnit.SECONDS);
+    before.close().get(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     SlowJournals slow = new SlowJournals();
     ShardRanges ranges = ranges(1, slow);
     ranges.reconcile(view(List.of(ME), RangeHarness.NAMESPACE));
@@ -417,7 +419,7 @@ final class ShardRangesTest {
   void aNamespaceDeletedWhileARangeWasUnservedLosesItsCounts() throws Exception {
     ShardRanges before = ranges(1, journals);
     withOneClick(before);
-    before.close().get(10, TimeUnit.SECONDS);
+    before.close().get(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME)));
 
@@ -429,7 +431,7 @@ final class ShardRangesTest {
   void aRangeThatIsOpenedKeepsTheCountsOfANamespaceThatTheStoreStillHas() throws Exception {
     ShardRanges before = ranges(1, journals);
     withOneClick(before);
-    before.close().get(10, TimeUnit.SECONDS);
+    before.close().get(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     namespaces.stored.put("shop", RangeHarness.NAMESPACE);
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME)));
@@ -631,7 +633,7 @@ final class ShardRangesTest {
     record(range, "x");
     CompletableFuture<Optional<HandOffResult>> handedOff = ranges.handOff(0, 1, OTHER);
 
-    assertThat(handedOff).succeedsWithin(Duration.ofSeconds(10));
+    assertThat(handedOff).succeedsWithin(Waits.TIMEOUT);
     assertThat(handedOff.join().map(HandOffResult::epoch)).contains(1L);
     assertThat(handedOff.join().map(HandOffResult::increments)).contains(1L);
     assertThat(range.state()).isEqualTo(RangeState.RELEASED);

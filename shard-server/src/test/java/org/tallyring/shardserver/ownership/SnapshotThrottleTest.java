@@ -9,11 +9,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
+import org.tallyring.testkit.ManualScheduler;
 
 /** Tests turns and pauses with simulated serialization times. */
 final class SnapshotThrottleTest {
 
-  private final ManualExecutor writer = new ManualExecutor();
+  private final ManualScheduler writer = new ManualScheduler();
   private long nanos = Long.MAX_VALUE - 1000;
   private long writing;
   private final SnapshotThrottle turns = new SnapshotThrottle(writer, this::time);

@@ -6,7 +6,6 @@ import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
 
 import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -39,6 +38,7 @@ import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.testkit.ManualScheduler;
 
 /** The standby of a range that its owner flushes after a few batches. */
 final class StandbysTest {
@@ -51,7 +51,7 @@ final class StandbysTest {
   private final RangeHarness harness = new RangeHarness();
   private final HeapMonitor heap = new HeapMonitor(HEAP, HEAP, () -> {}, () -> 0);
   private final StateMemory memory = new StateMemory(heap);
-  private final ManualScheduler scheduler = new ManualScheduler();
+  private final ManualScheduler scheduler = new ManualScheduler.Direct();
   private final Object otherRanges = new Object();
   private final ObservedJournals journals = new ObservedJournals();
   private final Standbys standbys;
@@ -130,7 +130,7 @@ final class StandbysTest {
             memory,
             () -> Instant.ofEpochMilli(harness.now),
             harness.loop,
-            scheduler.asService(),
+            scheduler,
             harness.meters);
     owner = harness.open();
   }
@@ -160,7 +160,7 @@ final class StandbysTest {
 
   private void settle() throws InterruptedException {
     harness.settle();
-    while (!scheduler.isEmpty()) {
+    while (!scheduler.isIdle()) {
       scheduler.take().task().run();
       harness.settle();
     }
@@ -347,7 +347,6 @@ final class StandbysTest {
 
     await()
         .pollInSameThread()
-        .atMost(Duration.ofMinutes(1))
         .until(
             () -> {
               settle();

@@ -32,6 +32,7 @@ import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.quota.Quotas;
+import org.tallyring.testkit.ManualScheduler;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -76,8 +77,8 @@ final class ThresholdsAcrossFailoverTest {
   /** One range, its journal and its current owner. */
   private static final class Range {
 
-    private final ManualExecutor acks = new ManualExecutor();
-    private final ManualExecutor loop = new ManualExecutor();
+    private final ManualScheduler acks = new ManualScheduler();
+    private final ManualScheduler loop = new ManualScheduler();
     final InMemoryJournals journals = new InMemoryJournals(new InMemoryRangeStore(), acks);
     private OwnedRange owner = newOwner(Long.MAX_VALUE);
     private long now = NOON;

@@ -101,7 +101,7 @@ final class ShardHandOffTest {
   @Test
   void rejectsADuplicateShardIdAndKeepsTheFirstShardServing() throws Exception {
     ShardServer first = start("shard-1");
-    await().atMost(Duration.ofSeconds(30)).until(() -> first.health() == ShardHealth.SERVING);
+    await().until(() -> first.health() == ShardHealth.SERVING);
 
     assertThatThrownBy(() -> start("shard-1"))
         .hasMessage(
@@ -117,7 +117,7 @@ final class ShardHandOffTest {
   @Test
   void rejectsLargeClockSkewAndReportsSmallSkew() throws Exception {
     ShardServer first = start("shard-1");
-    await().atMost(Duration.ofSeconds(30)).until(() -> first.health() == ShardHealth.SERVING);
+    await().until(() -> first.health() == ShardHealth.SERVING);
 
     assertThatThrownBy(() -> start("shard-2", () -> Instant.now().minusSeconds(600)))
         .hasMessageMatching(
@@ -125,7 +125,7 @@ final class ShardHandOffTest {
                 + "\\. Synchronize the clock, then start the shard again");
 
     ShardServer third = start("shard-3", () -> Instant.now().plusSeconds(5));
-    await().atMost(Duration.ofSeconds(30)).until(() -> third.health() == ShardHealth.CLOCK_SKEW);
+    await().until(() -> third.health() == ShardHealth.CLOCK_SKEW);
     assertThat(first.health()).isEqualTo(ShardHealth.SERVING);
     assertThat(registry.get("tallyring.clock.error").tag("shard", "shard-3").gauge().value())
         .isBetween(4.5, 5.5);
@@ -230,7 +230,7 @@ final class ShardHandOffTest {
   @Test
   void aJoiningShardTakesItsShareUnderLoadWithoutLosingIncrements() throws Exception {
     ShardServer first = start("shard-1");
-    await().atMost(Duration.ofSeconds(30)).until(() -> first.health().isServing());
+    await().until(() -> first.health().isServing());
     ManagedChannel channel =
         Grpc.newChannelBuilder(HOST + ":" + first.port(), InsecureChannelCredentials.create())
             .build();
@@ -241,11 +241,9 @@ final class ShardHandOffTest {
       writers.add(new Writer(rangeId, keys.get(rangeId), CounterServiceGrpc.newStub(channel)));
     }
     writers.forEach(Writer::next);
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> writers.stream().allMatch(w -> w.hasWritten(KEYS_PER_RANGE / ROWS)));
+    await().until(() -> writers.stream().allMatch(w -> w.hasWritten(KEYS_PER_RANGE / ROWS)));
     ShardServer second = start("shard-2");
-    await().atMost(Duration.ofSeconds(60)).until(() -> second.isReady() && first.isReady());
+    await().until(() -> second.isReady() && first.isReady());
     long written = 0;
     for (Writer writer : writers) {
       writer.stop();

@@ -83,7 +83,6 @@ final class AlertCheck implements AutoCloseable {
     List<String> differences = new ArrayList<>();
     try {
       await()
-          .pollDelay(Duration.ZERO)
           .pollInSameThread()
           .atMost(DELIVERY_TIMEOUT)
           .until(

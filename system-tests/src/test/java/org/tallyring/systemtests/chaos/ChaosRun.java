@@ -86,13 +86,6 @@ public final class ChaosRun implements AutoCloseable {
         "before the first fault: worst write gap %d ms", load.gaps().takeWorst().millis());
   }
 
-  /** Returns {@code chaos.seed} or the default, and prints it before anything can fail. */
-  public static long seed(long defaultSeed) {
-    long seed = Long.getLong("chaos.seed", defaultSeed);
-    Figures.print("chaos seed: %d; repeat the run with -Dchaos.seed=%d", seed, seed);
-    return seed;
-  }
-
   /**
    * Sets the quiet period before each fault, counted from when the shards are balanced. Zero also
    * skips the wait for balance, so that faults can hit ranges during a hand-off.

@@ -61,9 +61,7 @@ public final class ClusterCounts implements CountSource {
   /** Retries until a response includes every range. One can be missing during a hand-off. */
   private static <T> T awaitComplete(Callable<T> query, Function<T, Label> label) {
     return await("an answer that lacks no range")
-        .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(100))
-        .atMost(Duration.ofSeconds(60))
         .until(
             query,
             response ->

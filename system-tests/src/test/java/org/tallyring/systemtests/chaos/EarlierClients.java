@@ -1,5 +1,7 @@
 package org.tallyring.systemtests.chaos;
 
+import static org.tallyring.testkit.Waits.TIMEOUT;
+
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -17,8 +19,6 @@ public final class EarlierClients {
 
   /** Longer than an increment's deadline, so that every increment completes. */
   private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(6);
-
-  private static final Duration OUTPUT_TIMEOUT = Duration.ofMinutes(1);
 
   private final TallyProcess process;
 
@@ -55,7 +55,7 @@ public final class EarlierClients {
                 journal.toString(),
                 Long.toString(seed),
                 Integer.toString(perSecond)));
-    process.awaitOutput("started", OUTPUT_TIMEOUT);
+    process.awaitOutput("started", TIMEOUT);
     return new EarlierClients(process);
   }
 
@@ -69,7 +69,7 @@ public final class EarlierClients {
     OutputStream input = process.stdin();
     input.write((label + "\n").getBytes(StandardCharsets.UTF_8));
     input.flush();
-    process.awaitOutput(label + ": ", OUTPUT_TIMEOUT);
+    process.awaitOutput(label + ": ", TIMEOUT);
     process
         .stdout()
         .lines()

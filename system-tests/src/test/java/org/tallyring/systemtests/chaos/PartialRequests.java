@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -104,9 +103,7 @@ public final class PartialRequests implements AutoCloseable {
   /** Ends the series and compares the counts. The cluster must be healthy. */
   public void finish() {
     assertThat(running.cancel(false)).as("the requests were still running").isTrue();
-    await("the last partial request")
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> onThread(this::attempt));
+    await("the last partial request").until(() -> onThread(this::attempt));
     Map<String, Long> counted = onThread(() -> Map.copyOf(expected));
     assertThat(onThread(() -> rejected)).isPositive();
     assertThat(api.counts(NAMESPACE, METRIC, List.copyOf(counted.keySet()))).isEqualTo(counted);

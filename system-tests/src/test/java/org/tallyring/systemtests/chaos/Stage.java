@@ -214,7 +214,6 @@ final class Stage {
 
   private void awaitEviction(List<String> victims) {
     await("ranges of " + victims + " to be served by others")
-        .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(100))
         .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
@@ -308,7 +307,6 @@ final class Stage {
     cluster.awaitComplete();
     long complete = load.now();
     await("writes to all ranges to resume")
-        .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(50))
         .atMost(TIMEOUT)
         .failFast(

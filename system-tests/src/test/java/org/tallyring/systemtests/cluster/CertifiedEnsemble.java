@@ -1,10 +1,11 @@
 package org.tallyring.systemtests.cluster;
 
+import static org.tallyring.testkit.Waits.TIMEOUT;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,7 +25,6 @@ import org.tallyring.systemtests.process.TallyProcess;
 public final class CertifiedEnsemble {
 
   private static final int SERVERS = 3;
-  private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
   private final Processes processes;
   private final EnsemblePorts ports;
@@ -109,7 +109,7 @@ public final class CertifiedEnsemble {
 
   /** Waits until a server has joined the quorum and serves clients. */
   public void awaitReady(int number) {
-    running(number).awaitOutput("zookeeper is ready", START_TIMEOUT);
+    running(number).awaitOutput("zookeeper is ready", TIMEOUT);
   }
 
   /** Sends SIGTERM and waits for the server to exit. */

@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.cluster;
 
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -27,6 +28,8 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Tier;
 
 /**
  * A multi-process cluster: one or three ZooKeeper servers, three bookies, initially three shards,
@@ -45,8 +48,8 @@ public final class ProcessCluster implements AutoCloseable {
 
   public static final int MAX_SHARDS = 6;
 
-  /** The default number of ranges. */
-  public static final int RANGES = 64;
+  /** A soak uses the product's default. Each range adds to every start, failover and hand-off. */
+  public static final int RANGES = Tier.isSoak() ? 64 : 12;
 
   public static final int BOOKIES = 3;
 
@@ -68,9 +71,6 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** On a saturated machine, a hand-off takes seconds, and a shard takes one range at a time. */
   private static final Duration BALANCE_TIMEOUT = Duration.ofMinutes(6);
-
-  /** Long enough to hand off all ranges on a busy machine. */
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
   /** The command line of a process, kept for restarts. */
   private record Role(String command, List<String> jvmOptions, Path config) {}
@@ -98,6 +98,9 @@ public final class ProcessCluster implements AutoCloseable {
       boolean linked,
       Map<String, Path> directories,
       int ranges) {
+    if (linked) {
+      Prerequisites.loopbackNetwork();
+    }
     this.processes = processes;
     this.directories = Map.copyOf(directories);
     this.ranges = ranges;
@@ -359,14 +362,13 @@ public final class ProcessCluster implements AutoCloseable {
       int number = Integer.parseInt(name.substring("shard-".length()));
       String metrics = metricsAddresses().get(number - 1);
       await(name + " to be ready")
-          .pollDelay(Duration.ZERO)
           .atMost(START_TIMEOUT)
           .ignoreExceptionsInstanceOf(UncheckedIOException.class)
           .until(() -> Scrape.status(metrics, "/readyz") == 200);
     }
   }
 
-  /** The earlier release rejects this setting, so it is added only with the upgrade. */
+  /** Makes an upgraded shard write history files while older shards still run. */
   private void flushConstantly(String shard) {
     try {
       Files.writeString(
@@ -416,7 +418,7 @@ public final class ProcessCluster implements AutoCloseable {
   public void stop(String name) {
     TallyProcess process = role(name);
     process.sendSigterm();
-    process.awaitExit(STOP_TIMEOUT);
+    process.awaitExit(TIMEOUT);
   }
 
   /** The shards that belong to the cluster, running or not. */
@@ -438,7 +440,6 @@ public final class ProcessCluster implements AutoCloseable {
   /** Waits for a ZooKeeper leader and returns its name. */
   public String zookeeperLeader() {
     return await("a leader of " + zookeepers())
-        .pollDelay(Duration.ZERO)
         .atMost(START_TIMEOUT)
         .until(
             () ->
@@ -459,7 +460,6 @@ public final class ProcessCluster implements AutoCloseable {
   /** Waits until every shard is a member and every range is served by its assigned shard. */
   public void awaitComplete() {
     await("all ranges to be served by " + shards())
-        .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(100))
         .atMost(BALANCE_TIMEOUT)
         .failFast("a process ended", this::hasProcessEnded)

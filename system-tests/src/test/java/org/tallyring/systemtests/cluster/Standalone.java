@@ -1,7 +1,8 @@
 package org.tallyring.systemtests.cluster;
 
+import static org.tallyring.testkit.Waits.TIMEOUT;
+
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,6 @@ public final class Standalone implements AutoCloseable {
   public static final int RANGES = 8;
 
   private static final int SHARDS = 3;
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
   private static @Nullable Standalone shared;
 
@@ -117,11 +117,16 @@ public final class Standalone implements AutoCloseable {
   }
 
   private void awaitReady() {
-    process.awaitOutput("tallyring is ready: http://127.0.0.1:" + port, START_TIMEOUT);
+    process.awaitOutput("tallyring is ready: http://127.0.0.1:" + port, TIMEOUT);
   }
 
   public TallyProcess process() {
     return process;
+  }
+
+  /** The aggregator's port. */
+  public int port() {
+    return port;
   }
 
   /** The aggregator, {@code host:port}. */

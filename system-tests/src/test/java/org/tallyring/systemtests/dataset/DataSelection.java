@@ -4,20 +4,19 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.stream.Stream;
 import org.tallyring.systemtests.process.BuildPaths;
+import org.tallyring.testkit.Tier;
 
 /** Selects generated or public data, by the Maven profile and by what is present. */
 public final class DataSelection {
-
-  private static final boolean LONG_PROFILE = Boolean.getBoolean("tally.long");
 
   /** The default build replays only public sets up to this size. */
   private static final int SMALL_SET_ROWS = 50_000;
 
   private DataSelection() {}
 
-  /** Returns whether the profile is {@code long} and the public sets are present. */
+  /** Returns whether the profile is {@code soak} and the public sets are present. */
   public static boolean isFullSize() {
-    return LONG_PROFILE && Files.isDirectory(BuildPaths.data());
+    return Tier.isSoak() && Files.isDirectory(BuildPaths.data());
   }
 
   /** Returns the public set in a {@linkplain #isFullSize full-size} run, else the generated one. */
@@ -27,7 +26,7 @@ public final class DataSelection {
 
   /**
    * Returns the public sets whose exact counts this build checks: the small ones by default, and
-   * all in the profile {@code long}. Prints a notice and returns none if they are absent.
+   * all in the profile {@code soak}. Prints a notice and returns none if they are absent.
    */
   public static List<PublicDataSet> publicSets() {
     if (!Files.isDirectory(BuildPaths.data())) {
@@ -38,7 +37,7 @@ public final class DataSelection {
       return List.of();
     }
     return Stream.of(PublicDataSet.values())
-        .filter(set -> LONG_PROFILE || set.validRows() <= SMALL_SET_ROWS)
+        .filter(set -> Tier.isSoak() || set.validRows() <= SMALL_SET_ROWS)
         .toList();
   }
 }

@@ -82,7 +82,8 @@ public enum PublicDataSet implements DataSet {
   public static void assumePresent() {
     assumeTrue(
         Files.isDirectory(BuildPaths.data()),
-        () -> "no data sets in " + BuildPaths.data() + "; set -Dtally.data=DIRECTORY");
+        () ->
+            "optional test data is absent: " + BuildPaths.data() + "; set -Dtally.data=DIRECTORY");
   }
 
   @Override

@@ -10,9 +10,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Runs the cluster setup guide, which starts eight processes. */
-@Tag("long")
+@Tag(Tier.INTEGRATIONS)
 final class ClusterPageIT {
 
   /** The ports of that cluster, as offsets from the aggregator's. */

@@ -10,9 +10,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Executes the disaster-recovery runbook. */
-@Tag("long")
+@Tag(Tier.INTEGRATIONS)
 final class DisasterRecoveryPageIT {
 
   @RegisterExtension static final Processes processes = new Processes();

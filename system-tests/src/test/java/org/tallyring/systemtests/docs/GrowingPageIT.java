@@ -5,25 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.driver.S3Server;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Tier;
 
 /** Runs the guide that grows a standalone to three nodes, loses them, and restores from S3. */
-@Tag("long")
-@Timeout(value = 12, unit = TimeUnit.MINUTES)
+@Tag(Tier.CLUSTERS)
 final class GrowingPageIT {
 
-  @RegisterExtension static final Processes processes = Processes.alone();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @Test
   void everyBlockPrintsTheDocumentedOutput() throws IOException {
+    Prerequisites.loopbackNetwork();
     Scenes scenes = Scenes.of("guides/growing.md");
     assertThat(scenes.size()).isEqualTo(7);
     S3Server s3 = S3Server.start(processes);

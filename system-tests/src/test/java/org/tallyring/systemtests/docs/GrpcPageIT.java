@@ -1,21 +1,24 @@
 package org.tallyring.systemtests.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Tier;
 
 /** Runs the Python commands of the gRPC guide in the unpacked archive. */
+@Tag(Tier.INTEGRATIONS)
 final class GrpcPageIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -24,12 +27,9 @@ final class GrpcPageIT {
 
   @Test
   void pythonStubsFromTheArchiveCallAServer() throws IOException {
-    if (System.getenv("CI") == null
-        && script("python3 -c 'import grpc, grpc_tools.protoc'").awaitExit(TIMEOUT) != 0) {
-      String notice = "skipping the gRPC guide's Python commands: python3 has no grpcio-tools";
-      System.err.println(notice);
-      abort(notice);
-    }
+    Prerequisites.require(
+        script("python3 -c 'import grpc, grpc_tools.protoc'").awaitExit(TIMEOUT) == 0,
+        "python3 has no grpcio-tools");
     Path unpacked = Files.createDirectory(processes.directory().resolve("unpacked"));
     TallyProcess tar = script("tar -xzf \"$ARCHIVE\" -C unpacked --strip-components=1");
     assertThat(tar.awaitExit(TIMEOUT)).as(tar.stderr()).isZero();

@@ -1,9 +1,7 @@
 package org.tallyring.systemtests.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,13 +11,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.systemtests.process.BuildPaths;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Tier;
 
 /** Checks the Prometheus and Grafana files, with {@code promtool} if it is installed. */
+@Tag(Tier.INTEGRATIONS)
 final class MonitoringIT {
 
   private static final Pattern ALERT = Pattern.compile("- alert: (\\w+)");
@@ -28,11 +30,7 @@ final class MonitoringIT {
   @TempDir private Path directory;
 
   private static void promtool(String... arguments) throws IOException, InterruptedException {
-    assumeTrue(
-        Pattern.compile(File.pathSeparator)
-            .splitAsStream(System.getenv().getOrDefault("PATH", ""))
-            .anyMatch(path -> Files.isExecutable(Path.of(path, "promtool"))),
-        "promtool is not on the PATH");
+    Prerequisites.programs("promtool");
     List<String> command = new ArrayList<>(List.of("promtool"));
     command.addAll(List.of(arguments));
     Process process =

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Runs the examples of the REST reference. */
+@Tag(Tier.INTEGRATIONS)
 final class RestPageIT {
 
   @RegisterExtension static final Processes processes = new Processes();

@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Prerequisites;
 
 /** Runs the {@code sh} blocks of a page, and compares the output with its {@code text} blocks. */
 public final class Scenes {
@@ -36,6 +37,8 @@ public final class Scenes {
 
   /** Reads the blocks of a page under {@code docs/}. */
   public static Scenes of(String page) throws IOException {
+    // Without it, a block that polls a server would never end.
+    Prerequisites.programs("curl");
     Scenes found = new Scenes(page);
     Matcher block =
         BLOCK.matcher(Files.readString(BuildPaths.root().resolve("docs").resolve(page)));

@@ -9,11 +9,12 @@ import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.testkit.Waits;
 
 /** A raw RecordStream with its own producer session, for batches that no client would send. */
 public final class BatchStream implements AutoCloseable {
 
-  private static final long TIMEOUT_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = Waits.TIMEOUT.toSeconds();
 
   private final ByteString session;
   private final BlockingQueue<Object> results = new LinkedBlockingQueue<>();

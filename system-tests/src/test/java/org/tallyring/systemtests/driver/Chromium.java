@@ -1,21 +1,16 @@
 package org.tallyring.systemtests.driver;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import java.io.File;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.testkit.Prerequisites;
 
 /**
  * The locally installed Chromium, in headless mode. All tests of a JVM share it, each in its own
@@ -52,20 +47,12 @@ public final class Chromium {
   /** Returns the browser, and starts it if necessary. Skips the test if none is on the PATH. */
   public static synchronized Chromium shared() {
     if (shared == null) {
-      Optional<Path> program = find();
-      assumeTrue(program.isPresent(), "chromium is not on the PATH");
+      Optional<Path> program =
+          Prerequisites.find("chromium").or(() -> Prerequisites.find("google-chrome"));
+      Prerequisites.require(program.isPresent(), "chromium is not on the PATH");
       shared = new Chromium(program.orElseThrow());
     }
     return shared;
-  }
-
-  private static Optional<Path> find() {
-    return Pattern.compile(File.pathSeparator)
-        .splitAsStream(System.getenv().getOrDefault("PATH", ""))
-        .flatMap(
-            directory -> Stream.of("chromium", "google-chrome").map(Path.of(directory)::resolve))
-        .filter(Files::isExecutable)
-        .findFirst();
   }
 
   /** Creates a context without cookies or storage. */

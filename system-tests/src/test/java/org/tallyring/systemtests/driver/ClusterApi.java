@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.driver;
 
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -42,11 +43,8 @@ import org.tallyring.proto.v1.WindowSelector;
 /** Raw gRPC and REST access to a shard or aggregator, without the client library. Thread-safe. */
 public final class ClusterApi implements AutoCloseable {
 
-  private static final long CALL_SECONDS = 20;
+  private static final long CALL_SECONDS = TIMEOUT.toSeconds();
   private static final int KEYS_PER_CALL = 10_000;
-
-  /** How long {@link #awaitFreshRankings} waits. */
-  private static final Duration FRESHNESS_TIMEOUT = Duration.ofSeconds(20);
 
   private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(2);
   private static final Set<Status.Code> RETRYABLE =
@@ -133,7 +131,6 @@ public final class ClusterApi implements AutoCloseable {
    */
   public <T> T retrying(Function<AdminServiceGrpc.AdminServiceBlockingStub, T> call) {
     return await("an admin call to succeed")
-        .pollDelay(Duration.ZERO)
         .pollInSameThread()
         .atMost(RETRY_TIMEOUT)
         .ignoreExceptionsMatching(
@@ -210,7 +207,6 @@ public final class ClusterApi implements AutoCloseable {
             .setRequireComplete(true)
             .build();
     await("rankings as of " + now)
-        .atMost(FRESHNESS_TIMEOUT)
         // A range is briefly unavailable during a hand-off.
         .ignoreExceptionsMatching(
             failure -> Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE)

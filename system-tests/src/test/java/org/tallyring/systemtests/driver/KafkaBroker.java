@@ -34,7 +34,6 @@ public final class KafkaBroker {
   public static final String TOPIC = "clicks";
 
   private static final int PARTITIONS = 4;
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
   private final Processes processes;
   private final String address;
@@ -77,7 +76,6 @@ public final class KafkaBroker {
   public static KafkaBroker start(Processes processes) throws IOException {
     KafkaBroker broker = new KafkaBroker(processes);
     await("the topic to be created")
-        .atMost(START_TIMEOUT)
         .ignoreExceptions()
         .until(
             () -> {

@@ -1,22 +1,23 @@
 package org.tallyring.systemtests.driver;
 
+import static org.tallyring.testkit.Waits.TIMEOUT;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Map;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Prerequisites;
 
 /** A private PostgreSQL server, run from the locally installed binaries. */
 public final class PostgresServer {
 
   private static final Path INSTALLED = Path.of("/usr/lib/postgresql");
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
   /** PostgreSQL does not run as root, so root runs it as the user {@code nobody}. */
   private static final String SCRIPT =
@@ -51,12 +52,9 @@ public final class PostgresServer {
     this.port = port;
   }
 
-  public static boolean isInstalled() {
-    return Files.isDirectory(INSTALLED);
-  }
-
   /** Starts a server in an empty directory without waiting for it. */
   public static PostgresServer begin(Processes processes) throws IOException {
+    Prerequisites.require(Files.isDirectory(INSTALLED), "PostgreSQL is not in " + INSTALLED);
     int port = Ports.base(0);
     Path script = Files.writeString(processes.directory().resolve("postgres.sh"), SCRIPT);
     return new PostgresServer(
@@ -69,7 +67,7 @@ public final class PostgresServer {
 
   /** Waits until the server accepts connections. */
   public void awaitReady() {
-    process.awaitOutput("database system is ready to accept connections", START_TIMEOUT);
+    process.awaitOutput("database system is ready to accept connections", TIMEOUT);
   }
 
   /** The URL for {@code tally export}, without the password. */

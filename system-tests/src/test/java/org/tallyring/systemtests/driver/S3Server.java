@@ -1,18 +1,14 @@
 package org.tallyring.systemtests.driver;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Prerequisites;
 
 /** A private SeaweedFS, which serves the S3 API and checks signatures. */
 public final class S3Server {
@@ -65,12 +61,7 @@ public final class S3Server {
    * test if SeaweedFS is not installed.
    */
   public static S3Server start(Processes processes) throws IOException {
-    assumeTrue(
-        System.getenv("CI") != null
-            || Pattern.compile(File.pathSeparator)
-                .splitAsStream(System.getenv().getOrDefault("PATH", ""))
-                .anyMatch(path -> Files.isExecutable(Path.of(path, "weed"))),
-        "SeaweedFS (weed) is not on the PATH");
+    Prerequisites.programs("weed", "curl");
     System.setProperty("aws.accessKeyId", CREDENTIALS.get("AWS_ACCESS_KEY_ID"));
     System.setProperty("aws.secretAccessKey", CREDENTIALS.get("AWS_SECRET_ACCESS_KEY"));
     int port = Ports.base(0, 1, 2, 3, 4, 5, 6, 7);

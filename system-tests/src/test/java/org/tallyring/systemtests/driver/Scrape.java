@@ -1,12 +1,13 @@
 package org.tallyring.systemtests.driver;
 
+import static org.tallyring.testkit.Waits.TIMEOUT;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,8 +18,6 @@ import java.util.stream.Stream;
  * @param samples the lines, without comments
  */
 public record Scrape(List<String> samples) {
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   /**
    * Uses HTTP/1.1, like Prometheus and curl. The client's default, an upgrade to HTTP/2, once got

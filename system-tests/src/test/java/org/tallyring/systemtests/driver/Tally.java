@@ -28,7 +28,7 @@ public final class Tally {
   private static final List<String> REPLAY_JVM =
       List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
-  /** Detects a hang. A command of 10 s can take over a minute beside another test's cluster. */
+  /** Detects a hang. */
   private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(4);
 
   private final Processes processes;

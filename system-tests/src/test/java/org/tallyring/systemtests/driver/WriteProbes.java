@@ -14,6 +14,7 @@ import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.Topology;
+import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -169,7 +170,7 @@ public final class WriteProbes implements AutoCloseable {
   private void stopTicks() {
     ticks.shutdown();
     try {
-      if (!ticks.awaitTermination(10, TimeUnit.SECONDS)) {
+      if (!ticks.awaitTermination(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
         throw new AssertionError("probes: still writing after 10 s");
       }
     } catch (InterruptedException e) {

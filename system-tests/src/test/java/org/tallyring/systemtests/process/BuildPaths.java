@@ -1,8 +1,6 @@
 package org.tallyring.systemtests.process;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 
 /** Locates build outputs, using system properties that the POM sets. */
 public final class BuildPaths {
@@ -12,22 +10,6 @@ public final class BuildPaths {
   /** {@code tally.jar}, next to the {@code lib/} directory that its manifest refers to. */
   public static Path jar() {
     return path("tally.jar");
-  }
-
-  /** The jar of an earlier release, in the unpacked archive or checkout at {@code upgrade.from}. */
-  public static Path earlierJar() {
-    Path directory = path("upgrade.from");
-    return Stream.of(
-            "tally.jar", "cli/target/tallyring/tally.jar", "deploy/cli/target/tallyring/tally.jar")
-        .map(directory::resolve)
-        .filter(Files::exists)
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "upgrade.from: "
-                        + directory
-                        + " (expected: an unpacked archive, or a checkout that was built)"));
   }
 
   /** The distribution archive. */

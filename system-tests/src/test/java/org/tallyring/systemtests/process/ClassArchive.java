@@ -1,29 +1,28 @@
 package org.tallyring.systemtests.process;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.tallyring.testkit.Tier;
 
 /**
- * Creates a class-data archive on demand, as {@code bin/tally} does at its first run. The tests
- * start about 200 JVMs, and the archive halves their start-up time. If it cannot be created, they
- * start without it.
+ * Creates a class-data archive on demand, as {@code bin/tally} does at its first run. It halves the
+ * start-up time of a JVM. The default tier starts too few to make up for the dump, so it has no
+ * archive. If the dump fails, processes start without one.
  */
 final class ClassArchive {
 
   /** A dump takes about 40 s of CPU time, and longer on a busy machine. */
   private static final Duration DUMP_TIMEOUT = Duration.ofMinutes(2);
 
-  private static final List<String> OPTIONS = options();
+  private static final List<String> OPTIONS = Tier.isDefault() ? List.of() : options();
 
   private ClassArchive() {}
 
@@ -36,7 +35,9 @@ final class ClassArchive {
     Path jar = BuildPaths.jar();
     Path archive = jar.resolveSibling("tests-" + System.getProperty("java.version") + ".jsa");
     try {
-      makeIfStale(archive, jar);
+      if (!isFresh(archive, jar)) {
+        make(archive, jar);
+      }
       return List.of(
           "-XX:SharedArchiveFile=" + archive,
           "-Xshare:auto",
@@ -52,19 +53,6 @@ final class ClassArchive {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return List.of();
-    }
-  }
-
-  /** Holds a file lock, so that only one of the concurrent test JVMs dumps the archive. */
-  private static void makeIfStale(Path archive, Path jar) throws IOException, InterruptedException {
-    Path lockFile = Files.createDirectories(BuildPaths.work()).resolveSibling("class-archive.lock");
-    try (FileChannel lock =
-        FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      // Closing the channel releases the lock.
-      lock.lock();
-      if (!isFresh(archive, jar)) {
-        make(archive, jar);
-      }
     }
   }
 

@@ -15,12 +15,7 @@ public final class Ports {
 
   private static final int HIGHEST = 31_000;
 
-  /** Two test JVMs run concurrently, and each uses its own half of the range. */
-  private static final int PORTS = (HIGHEST - LOWEST) / 2;
-
-  /** Their work directories are named 1 and 2. */
-  private static final boolean IS_SECOND = System.getProperty("tally.work", "").endsWith("/2");
-
+  /** Not seeded, so that two builds on one machine choose different ports. */
   private static final Random RANDOM = new Random();
 
   private Ports() {}
@@ -31,10 +26,9 @@ public final class Ports {
    * @param offsets the ports that must be free, relative to the base
    */
   public static int base(int... offsets) {
-    int lowest = IS_SECOND ? LOWEST + PORTS : LOWEST;
-    int bound = PORTS - Arrays.stream(offsets).max().orElse(0);
+    int bound = HIGHEST - LOWEST - Arrays.stream(offsets).max().orElse(0);
     for (int attempt = 0; attempt < 200; attempt++) {
-      int base = lowest + RANDOM.nextInt(bound);
+      int base = LOWEST + RANDOM.nextInt(bound);
       if (areFree(base, offsets)) {
         return base;
       }

@@ -17,11 +17,12 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
+import org.tallyring.testkit.Prerequisites;
 
 /**
  * A JUnit extension that owns the processes of a test class; register it in a static field. It
  * kills them after the class or when the test JVM shuts down, and prints their log tails when a
- * test fails. Shared processes are killed before a class that does not use them. Thread-safe.
+ * test fails. Shared processes run until the test JVM shuts down. Thread-safe.
  */
 public final class Processes
     implements BeforeAllCallback,
@@ -36,35 +37,13 @@ public final class Processes
   private final List<TallyProcess> started = new CopyOnWriteArrayList<>();
   private final AtomicInteger count = new AtomicInteger();
   private final Thread onExit = new Thread(this::killAll, "end-processes");
-  private final boolean withShared;
-  private final boolean alone;
   private @Nullable Path directory;
-
-  /** For a class that does not use the shared processes, which are then killed. */
-  public Processes() {
-    this(/* withShared= */ false, /* alone= */ false);
-  }
-
-  private Processes(boolean withShared, boolean alone) {
-    this.withShared = withShared;
-    this.alone = alone;
-  }
-
-  /**
-   * For a class that saturates the cores. No class with processes runs in another JVM meanwhile.
-   */
-  public static Processes alone() {
-    return new Processes(/* withShared= */ false, /* alone= */ true);
-  }
-
-  /** For a class that also uses the shared processes. */
-  public static Processes withShared() {
-    return new Processes(/* withShared= */ true, /* alone= */ false);
-  }
 
   /** Creates a new set of processes for the following classes to share, and kills the previous. */
   public static synchronized Processes shared() {
-    endShared();
+    if (shared != null) {
+      shared.end();
+    }
     Processes processes = new Processes();
     try {
       processes.begin("shared");
@@ -75,19 +54,8 @@ public final class Processes
     return processes;
   }
 
-  private static synchronized void endShared() {
-    if (shared != null) {
-      shared.end();
-      shared = null;
-    }
-  }
-
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
-    if (!withShared) {
-      endShared();
-    }
-    MachineLock.acquire(alone);
     begin(context.getRequiredTestClass().getSimpleName());
   }
 
@@ -100,11 +68,7 @@ public final class Processes
 
   @Override
   public void afterAll(ExtensionContext context) {
-    try {
-      end();
-    } finally {
-      MachineLock.release();
-    }
+    end();
   }
 
   private void end() {
@@ -197,6 +161,7 @@ public final class Processes
    */
   public TallyProcess startScript(
       Path script, Path workingDirectory, Map<String, String> environment) {
+    Prerequisites.programs("bash");
     return launch("script", List.of("bash", script.toString()), workingDirectory, environment);
   }
 

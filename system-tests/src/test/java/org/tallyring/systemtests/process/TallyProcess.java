@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.process;
 
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -14,8 +15,6 @@ import java.util.concurrent.TimeUnit;
 
 /** A child process whose output goes to files. Thread-safe. */
 public final class TallyProcess {
-
-  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 
   /** Exit codes from 128 up mean termination by a signal. */
   private static final int SIGNALLED = 128;
@@ -67,7 +66,6 @@ public final class TallyProcess {
   /** Waits until stdout contains the text. Fails immediately if the process exits without it. */
   public void awaitOutput(String text, Duration atMost) {
     await(name + " to write: " + text)
-        .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(50))
         .atMost(atMost)
         .failFast(name + " ended early", () -> !isAlive() && !stdout().contains(text))
@@ -91,13 +89,13 @@ public final class TallyProcess {
   public void kill9() {
     process.descendants().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();
-    awaitExit(EXIT_TIMEOUT);
+    awaitExit(TIMEOUT);
   }
 
   /** Sends SIGTERM, waits for the process to exit, and returns its exit code. */
   public int terminate() {
     sendSigterm();
-    return awaitExit(EXIT_TIMEOUT);
+    return awaitExit(TIMEOUT);
   }
 
   /** Sends SIGTERM without waiting. */
@@ -117,7 +115,8 @@ public final class TallyProcess {
 
   private void signal(String signal) {
     try {
-      Process kill = new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid())).start();
+      // The shell's built-in command, because minimal systems have no kill program.
+      Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + pid()).start();
       if (kill.waitFor() != 0) {
         throw new AssertionError(name + ": no " + signal + " (expected: a running process)");
       }

@@ -12,9 +12,11 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -48,6 +50,8 @@ public final class Link implements AutoCloseable {
   private final Set<Integer> cutPorts = new HashSet<>();
   private volatile boolean dropsResponses;
   private volatile long delayNanos;
+  private final AtomicBoolean ignoresNext = new AtomicBoolean();
+  private final CompletableFuture<Void> accepting;
 
   private Link(InetAddress address, int port, Route route) {
     this.route = route;
@@ -56,7 +60,7 @@ public final class Link implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    threads.execute(this::accept);
+    accepting = CompletableFuture.runAsync(this::accept, threads);
   }
 
   /**
@@ -68,6 +72,12 @@ public final class Link implements AutoCloseable {
   public static Link to(InetAddress address, int port) {
     return new Link(
         address, port, (client, fromClient) -> new Socket(InetAddress.getLoopbackAddress(), port));
+  }
+
+  /** Creates a link that listens on a free port of 127.0.0.1. */
+  public static Link to(int serverPort) {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    return new Link(loopback, 0, (client, fromClient) -> new Socket(loopback, serverPort));
   }
 
   /**
@@ -120,6 +130,11 @@ public final class Link implements AutoCloseable {
     dropsResponses = true;
   }
 
+  /** Accepts the next connection, and never responds on it. */
+  public void ignoreNextConnection() {
+    ignoresNext.set(true);
+  }
+
   /** Blocks traffic in both directions. */
   public void cut() {
     synchronized (lock) {
@@ -170,7 +185,9 @@ public final class Link implements AutoCloseable {
       try {
         Socket client = listener.accept();
         open.add(client);
-        threads.execute(() -> serve(client));
+        if (!ignoresNext.getAndSet(false)) {
+          threads.execute(() -> serve(client));
+        }
       } catch (IOException closed) {
         return;
       }
@@ -235,6 +252,8 @@ public final class Link implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    // An accept() in progress can still return a connection.
+    accepting.join();
     threads.shutdownNow();
     Set.copyOf(open).forEach(this::closeSocket);
   }

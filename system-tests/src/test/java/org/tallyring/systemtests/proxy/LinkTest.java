@@ -26,7 +26,7 @@ final class LinkTest {
   @BeforeEach
   void start() throws IOException {
     server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
-    link = Link.to(InetAddress.getByAddress(new byte[] {127, 0, 0, 9}), server.getLocalPort());
+    link = Link.to(server.getLocalPort());
   }
 
   @AfterEach
@@ -36,7 +36,7 @@ final class LinkTest {
   }
 
   private Socket connect() throws IOException {
-    Socket socket = new Socket(InetAddress.getByAddress(new byte[] {127, 0, 0, 9}), link.port());
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), link.port());
     socket.setSoTimeout(SHORT_MILLIS);
     return socket;
   }

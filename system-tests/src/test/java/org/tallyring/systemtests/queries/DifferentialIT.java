@@ -2,13 +2,13 @@ package org.tallyring.systemtests.queries;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -26,6 +26,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.client.Increment;
@@ -38,16 +39,18 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /**
  * Every generated query returns the document that SQL over the raw increments gives. For other
- * queries, set {@code -Dtally.queries.seed} and {@code -Dtally.queries}.
+ * queries, set {@code -Dtally.seed} and {@code -Dtally.queries}.
  */
+@Tag(Tier.INTEGRATIONS)
 final class DifferentialIT {
 
-  private static final long SEED = Long.getLong("tally.queries.seed", 43);
+  private static final long SEED = Seed.get();
   private static final int QUERIES = Integer.getInteger("tally.queries", 2_000);
-  private static final Duration LIMIT = Duration.ofSeconds(60);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -81,14 +84,12 @@ final class DifferentialIT {
       for (String metric : Shop.METRICS) {
         String top = "/v1/namespaces/" + shop.namespace() + "/metrics/" + metric + "/top-k";
         await(top)
-            .atMost(LIMIT)
             .until(
                 () ->
                     Instant.parse(cluster.api().get(top).body().path("as_of").asText())
                         .isAfter(loaded));
       }
       await("history files of " + shop)
-          .atMost(LIMIT)
           .until(
               () ->
                   Scrape.of(cluster.address())
@@ -109,7 +110,7 @@ final class DifferentialIT {
     return TallyringClient.builder()
         .servers(cluster.address())
         .namespace(namespace)
-        .deadline(LIMIT)
+        .deadline(TIMEOUT)
         .build();
   }
 
@@ -240,7 +241,7 @@ final class DifferentialIT {
     Query built = JavaQueries.of(query);
     CompletableFuture<QueryResult> first = new CompletableFuture<>();
     try (QueryWatch watch = client(query).watch(built, first::complete)) {
-      await().atMost(LIMIT).until(() -> first.isDone() || watch.ended().isDone());
+      await().until(() -> first.isDone() || watch.ended().isDone());
       assertThat(first).isDone();
     }
     assertThat(

@@ -37,7 +37,7 @@ final class JavaQueries {
       query =
           query.trending(
               minCount.movePointRight(spec.shop().scale(spec.metric())).longValueExact());
-    } else if (spec.ranksKeys()) {
+    } else if (spec.ranksKeys() && !spec.has("by")) {
       query = query.rankKeys();
     }
     for (String name : spec.options().keySet()) {

@@ -113,7 +113,9 @@ record QuerySpec(
       return option("filter_scope").equals("metric");
     }
     return is("top")
-        && Set.of("include", "compare", "ties", "k").containsAll(options.keySet())
+        && Set.of("include", "compare", "ties", "k", "order").containsAll(options.keySet())
+        // Descending is the default, so it does not shape the result.
+        && !option("order").equals("asc")
         && !option("compare").equals("previous")
         && where.stream().allMatch(Where::isReleased)
         && !time.isDateRange()

@@ -3,6 +3,7 @@ package org.tallyring.systemtests.sharedcluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
@@ -25,7 +26,6 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,10 +62,8 @@ import org.tallyring.systemtests.process.Processes;
  * Checks that the approximate strategies stay within the error bounds that their responses state,
  * and prints the measured errors.
  */
-@Tag("long")
 final class ApproximationIT {
 
-  private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(60);
   private static final WindowSelector ALL =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();
   private static final int KEYS_PER_CALL = 10_000;
@@ -84,7 +82,7 @@ final class ApproximationIT {
   private static final DataSet INTERACTIONS =
       DataSelection.choose(Generators.interactions(), PublicDataSet.DESKDROP);
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -386,7 +384,7 @@ final class ApproximationIT {
   }
 
   private static void replayAndAwaitRankings(DataSet set, String namespace, Set<String> metrics) {
-    assertReplayed(set, cluster.tally().replay(set, namespace, REPLAY_TIMEOUT));
+    assertReplayed(set, cluster.tally().replay(set, namespace, TIMEOUT));
     // The aggregator collects all metrics together, so one wait covers them all.
     cluster.api().awaitFreshRankings(namespace, metrics.iterator().next());
   }

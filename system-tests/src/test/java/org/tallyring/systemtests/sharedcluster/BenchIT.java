@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /** Runs the load driver against standalone clusters. The measured values are not checked. */
 final class BenchIT {
@@ -25,7 +26,7 @@ final class BenchIT {
       List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   private static JsonNode bench(int rate, String... options) throws IOException {
     List<String> arguments =
@@ -48,7 +49,7 @@ final class BenchIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag(Tier.INTEGRATIONS)
   void startsLoadsVerifiesAndRemovesItsOwnCluster() throws IOException {
     Path data = Files.createDirectory(processes.directory().resolve("bench"));
 

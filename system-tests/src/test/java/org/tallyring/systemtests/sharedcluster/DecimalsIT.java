@@ -1,7 +1,7 @@
 package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.common.collect.ObjectArrays;
 import com.microsoft.playwright.BrowserContext;
@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ import org.tallyring.systemtests.driver.PostgresServer;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /** A metric with a scale is written and read exactly in REST, the CLI, gRPC and Java. */
 final class DecimalsIT {
@@ -46,9 +48,8 @@ final class DecimalsIT {
   private static final String NAMESPACE = "decimals";
   private static final String PATH = "/v1/namespaces/" + NAMESPACE;
   private static final String REVENUE = PATH + "/metrics/revenue/";
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -226,6 +227,7 @@ final class DecimalsIT {
   }
 
   @Test
+  @Tag(Tier.INTEGRATIONS)
   void theWebUiShowsEveryDigit() {
     try (BrowserContext browser = Chromium.shared().newContext()) {
       Page page = browser.newPage();
@@ -257,8 +259,8 @@ final class DecimalsIT {
   }
 
   @Test
+  @Tag(Tier.INTEGRATIONS)
   void postgresGetsDecimals() throws IOException, SQLException {
-    assumeTrue(PostgresServer.isInstalled(), "PostgreSQL is not installed");
     PostgresServer postgres = PostgresServer.begin(processes);
     try {
       postgres.awaitReady();

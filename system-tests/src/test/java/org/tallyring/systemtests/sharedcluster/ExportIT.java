@@ -1,8 +1,8 @@
 package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
@@ -31,9 +31,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,14 +51,15 @@ import org.tallyring.systemtests.driver.PostgresServer;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /**
  * Checks that exports match the counts, although exports are killed midway and final hours are
  * corrected before and after they resume. DuckDB and PostgreSQL read the results.
  */
+@Tag(Tier.INTEGRATIONS)
 final class ExportIT {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String NAMESPACE = "export";
   private static final long HOUR = 3_600;
   private static final int HOURS = 60;
@@ -66,7 +67,7 @@ final class ExportIT {
   private static final List<String> KEYS =
       List.of("=1+1", "a, \"b\"", "-5", "@x", " led", "0012", "null", "\u00fcn\u00ef \u2603", "z");
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   /** The export formats, each with the SQL table expression that reads it. */
   private enum Format {
@@ -96,20 +97,19 @@ final class ExportIT {
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
 
-  private static @Nullable PostgresServer postgres;
+  @SuppressWarnings("NullAway.Init")
+  private static PostgresServer postgres;
 
   /** The first hour's start in epoch seconds: days ago, so that all hours are final. */
   private static long begin;
 
   @BeforeAll
   static void export() throws IOException, SQLException {
-    postgres = PostgresServer.isInstalled() ? PostgresServer.begin(processes) : null;
+    postgres = PostgresServer.begin(processes);
     cluster = Standalone.shared(processes);
     begin = Instant.now().getEpochSecond() / HOUR * HOUR - (HOURS + 48) * HOUR;
     countManyHours();
-    if (postgres != null) {
-      postgres.awaitReady();
-    }
+    postgres.awaitReady();
 
     // Kills one export of each kind of destination: a directory and a database.
     begin(EnumSet.of(Format.CSV, Format.POSTGRES))
@@ -117,7 +117,6 @@ final class ExportIT {
             (format, export) -> {
               await(format + " to begin")
                   .pollInterval(Duration.ofMillis(10))
-                  .atMost(TIMEOUT)
                   .until(() -> hasBegun(format));
               export.kill9();
             });
@@ -139,7 +138,9 @@ final class ExportIT {
     if (postgres != null) {
       postgres.stop();
     }
-    cluster.close();
+    if (cluster != null) {
+      cluster.close();
+    }
   }
 
   private static Map<Format, TallyProcess> begin(Set<Format> formats, String... options)
@@ -152,10 +153,8 @@ final class ExportIT {
       all.addAll(List.of("--namespace", NAMESPACE, "--format", format.name(), "--to"));
       if (format != Format.POSTGRES) {
         all.add(format.directory().toString());
-      } else if (postgres != null) {
-        all.addAll(List.of(postgres.address(), "--password-file", password.toString()));
       } else {
-        continue;
+        all.addAll(List.of(postgres.address(), "--password-file", password.toString()));
       }
       exports.put(format, cluster.tally().begin("export", all.toArray(String[]::new)));
     }
@@ -163,7 +162,7 @@ final class ExportIT {
   }
 
   private static boolean hasBegun(Format format) {
-    if (format != Format.POSTGRES || postgres == null) {
+    if (format != Format.POSTGRES) {
       return Files.isDirectory(format.directory().resolve("clicks/hour"));
     }
     try (Connection connection = postgres.connect();
@@ -177,9 +176,7 @@ final class ExportIT {
 
   /** As idle_session_timeout or a connection pooler does while --follow waits. */
   private static void dropIdleConnections() throws SQLException {
-    if (postgres == null) {
-      return;
-    }
+
     try (Connection connection = postgres.connect();
         Statement statement = connection.createStatement()) {
       statement.execute(
@@ -238,10 +235,6 @@ final class ExportIT {
   @ParameterizedTest
   @EnumSource
   void exportsEveryHourOnceWithItsCorrectedCounts(Format format) throws SQLException {
-    assumeThat(format != Format.POSTGRES || postgres != null)
-        .as("no PostgreSQL server is installed in /usr/lib/postgresql")
-        .isTrue();
-
     assertThat(rows(format)).isEqualTo(expected);
   }
 
@@ -308,7 +301,6 @@ final class ExportIT {
   @ParameterizedTest
   @EnumSource
   void exportsLabelColumns(Format format) throws SQLException, IOException {
-    assumeThat(format != Format.POSTGRES || postgres != null).isTrue();
     String namespace = "labels-" + format.name().toLowerCase(Locale.ROOT);
     cluster
         .api()
@@ -340,7 +332,7 @@ final class ExportIT {
                 "country,device",
                 "--to"));
     options.addAll(
-        toDatabase && postgres != null
+        toDatabase
             ? List.of(postgres.address(), "--password-file", password.toString())
             : List.of(directory.toString()));
 
@@ -367,7 +359,7 @@ final class ExportIT {
   }
 
   private static Connection connect(Format format) throws SQLException {
-    return format == Format.POSTGRES && postgres != null
+    return format == Format.POSTGRES
         ? postgres.connect()
         : DriverManager.getConnection("jdbc:duckdb:");
   }

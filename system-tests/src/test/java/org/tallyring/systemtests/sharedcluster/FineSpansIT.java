@@ -15,7 +15,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.time.ProtoTimes;
@@ -36,7 +35,6 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
 /** Tests sub-minute spans and threshold rules on them, through REST, gRPC and the CLI. */
-@Tag("long")
 final class FineSpansIT {
 
   /** Not "default", where current events would expire the data of 2012. */
@@ -44,7 +42,7 @@ final class FineSpansIT {
 
   private static final Instant NINE = Instant.parse("2012-07-04T09:00:00Z");
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -189,16 +187,13 @@ final class FineSpansIT {
     record(NAMESPACE, "pings", "a", 41_000);
     // A range adopts a new definition with the first batch admitted under it, or shortly afterwards
     // if there is none. Until then it has only coarser buckets.
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> topAround("pings", "1m", end).path("bucket").textValue().equals("minute"));
+    await().until(() -> topAround("pings", "1m", end).path("bucket").textValue().equals("minute"));
     assertThat(top("pings", "1m", end).path("items").path(0).path("count").longValue())
         .isEqualTo(5);
 
     tallyInNamespace("metric", "swap", "pings", "--strategy", "fixed_window", "--bucket", "10s");
     AtomicLong millis = new AtomicLong(50_000);
     await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               record(NAMESPACE, "pings", "a", millis.addAndGet(10_000));

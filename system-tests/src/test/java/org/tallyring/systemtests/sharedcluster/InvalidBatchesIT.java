@@ -46,7 +46,7 @@ final class InvalidBatchesIT {
   private static final int RANGES = Standalone.RANGES;
   private static final String KEY = "sku-1";
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

@@ -21,7 +21,7 @@ final class InvalidLinesIT {
 
   private static final String TIME = "2015-05-17T10:05:03Z";
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

@@ -62,7 +62,7 @@ final class InvalidQueriesIT {
   private static final WindowSelector ALL =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

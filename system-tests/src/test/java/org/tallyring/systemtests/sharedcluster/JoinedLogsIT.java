@@ -16,7 +16,7 @@ final class JoinedLogsIT {
 
   private static final String WARNING = "no file starts like one that was imported before";
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   private final Standalone cluster = Standalone.shared(processes);
 

@@ -32,7 +32,7 @@ final class QueryOptionsIT {
 
   private static final String M = "options/metrics/m/";
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -226,9 +226,7 @@ final class QueryOptionsIT {
 
     post("/" + namespace + "/events", "{\"metric\":\"n\",\"key\":\"new\"}");
 
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .untilAsserted(() -> assertThat(items(get(query))).containsExactly("new 0"));
+    await().untilAsserted(() -> assertThat(items(get(query))).containsExactly("new 0"));
   }
 
   @ParameterizedTest
@@ -321,7 +319,7 @@ final class QueryOptionsIT {
 
   private static void replay(String namespace, String name, String key, String delta) {
     Path file = BuildPaths.data().resolveSibling("cases").resolve(name);
-    assumeTrue(Files.exists(file), () -> "no " + file);
+    assumeTrue(Files.exists(file), () -> "optional test data is absent: " + file);
     Tally.Outcome outcome =
         cluster.tally().replay(file, namespace, "--key", key, "--time", "time", "--delta", delta);
     assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();

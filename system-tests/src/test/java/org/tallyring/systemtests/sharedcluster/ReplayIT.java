@@ -1,11 +1,11 @@
 package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -26,9 +26,7 @@ import org.tallyring.systemtests.process.Processes;
 /** Imports each data set into a standalone cluster and checks the exact counts. */
 final class ReplayIT {
 
-  private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(60);
-
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -109,7 +107,7 @@ final class ReplayIT {
     assertThat(created.exitCode()).as(created.stderr()).isZero();
     long startNanos = System.nanoTime();
 
-    Tally.Outcome replay = tally.replay(set, namespace, REPLAY_TIMEOUT);
+    Tally.Outcome replay = tally.replay(set, namespace, TIMEOUT);
 
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     Figures.print(

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +39,6 @@ import org.tallyring.systemtests.process.Processes;
  * Compares spans and series with counts computed from the input file. One namespace retains every
  * minute, another so few that spans fall back to hours and days, and a third has 10 s buckets.
  */
-@Tag("long")
 final class SpansIT {
 
   private static final DataSet SET =
@@ -54,7 +52,7 @@ final class SpansIT {
   private static final long HOUR = 60 * MINUTE;
   private static final long DAY = 24 * HOUR;
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;

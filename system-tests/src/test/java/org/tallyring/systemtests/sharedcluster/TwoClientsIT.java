@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
@@ -20,8 +21,11 @@ import org.tallyring.systemtests.driver.TruthChecks;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.systemtests.proxy.CuttingProxy;
+import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /** Checks that deduplication applies to one client's retries, but not across two clients. */
+@Tag(Tier.CLUSTERS)
 final class TwoClientsIT {
 
   /** About 1.4 MB of requests, which do not fit into ten early connections. */
@@ -30,7 +34,7 @@ final class TwoClientsIT {
 
   private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(90);
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -63,7 +67,7 @@ final class TwoClientsIT {
 
   @Test
   void aClientWhoseConnectionsAreCutCountsOnce() {
-    long seed = System.nanoTime();
+    long seed = Seed.get();
     Tally tally = cluster.tally();
     try (CuttingProxy proxy = new CuttingProxy(seed)) {
       TallyProcess replay = tally.startReplayThrough(proxy.port(), SET, "once");

@@ -31,7 +31,7 @@ final class UndoIT {
   private static final Instant TIME = Instant.parse("2026-03-01T10:00:00Z");
   private static final List<String> KEYS = IntStream.range(0, 40).mapToObj(i -> "k" + i).toList();
 
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   private final Standalone cluster = Standalone.shared(processes);
 

@@ -1,7 +1,4 @@
-/**
- * System tests that share one standalone cluster per test JVM. Failsafe runs classes in
- * alphabetical order, so the classes of this package run consecutively and reuse the cluster.
- */
+/** System tests that share one standalone cluster, each in its own namespaces. */
 @NullMarked
 package org.tallyring.systemtests.sharedcluster;
 

@@ -7,11 +7,14 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.testkit.Tier;
 
 /** Runs axe-core on each page: wide in light colors, and on a phone in dark ones. */
+@Tag(Tier.INTEGRATIONS)
 final class AccessibilityIT {
 
   @RegisterExtension static final Tab tab = new Tab();

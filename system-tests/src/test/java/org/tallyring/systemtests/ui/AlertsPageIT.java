@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Locator;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.testkit.Tier;
 
 /** Threshold rules and webhooks in the web UI. */
+@Tag(Tier.INTEGRATIONS)
 final class AlertsPageIT {
 
   @RegisterExtension static final Tab tab = new Tab();
@@ -37,7 +39,6 @@ final class AlertsPageIT {
     AtomicInteger keys = new AtomicInteger();
     await()
         .pollInSameThread()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               site.record("ui-alerts", "clicks", "key " + keys.incrementAndGet(), 50);

@@ -9,10 +9,13 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Route;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.testkit.Tier;
 
 /** The cluster page. */
+@Tag(Tier.INTEGRATIONS)
 final class ClusterPageIT {
 
   @RegisterExtension static final Tab tab = new Tab();

@@ -17,10 +17,14 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.testkit.Tier;
+import org.tallyring.testkit.Waits;
 
 /** Compares the numbers on the dashboard with SQL on the same events. */
+@Tag(Tier.INTEGRATIONS)
 final class DashboardIT {
 
   private static final String PAGE = "/?namespace=" + Shop.NAMESPACE;
@@ -157,11 +161,13 @@ final class DashboardIT {
 
   @Test
   void lastMonthIsTheWholeMonthBeforeThisOne() {
+    ZoneId zone = ZoneId.of("Asia/Kolkata");
+    Waits.awaitStableDate(zone, Waits.TIMEOUT);
     tab.open(site.url(PAGE));
 
     tab.field("Period").selectOption("Last month");
 
-    YearMonth month = YearMonth.now(ZoneId.of("Asia/Kolkata")).minusMonths(1);
+    YearMonth month = YearMonth.now(zone).minusMonths(1);
     assertThat(tab.field("From")).hasValue(month.atDay(1).toString());
     assertThat(tab.field("To")).hasValue(month.atEndOfMonth().toString());
   }

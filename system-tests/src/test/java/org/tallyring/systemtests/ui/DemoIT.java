@@ -16,16 +16,18 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
+import org.tallyring.testkit.Waits;
 
 /** {@code tally standalone --demo}, and its dashboard across a crash. */
-@Tag("long")
+@Tag(Tier.INTEGRATIONS)
 final class DemoIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final String LOADED = "63 days of history loaded";
 
   @RegisterExtension static final Tab tab = new Tab();
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   private static TallyProcess start(String data, int port, String... options) {
     List<String> arguments = new ArrayList<>(List.of("standalone", "--port=" + port));
@@ -59,6 +61,7 @@ final class DemoIT {
 
   @Test
   void aCrashWhileLoadingNeitherLosesNorDoublesHistory() {
+    Waits.awaitStableDate(ZoneOffset.UTC, TIMEOUT);
     LocalDate today = LocalDate.now(ZoneOffset.UTC);
     int port = Ports.base(0, 1, 2, 3, 20);
     try (ClusterApi api = new ClusterApi("127.0.0.1:" + port)) {

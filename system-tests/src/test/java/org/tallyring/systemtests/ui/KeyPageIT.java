@@ -7,10 +7,13 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.testkit.Tier;
 
 /** The page of one key. */
+@Tag(Tier.INTEGRATIONS)
 final class KeyPageIT {
 
   @RegisterExtension static final Tab tab = new Tab();

@@ -2,12 +2,15 @@ package org.tallyring.systemtests.ui;
 
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Has its own cluster, because the page at the root depends on every namespace. */
+@Tag(Tier.INTEGRATIONS)
 final class LandingPageIT {
 
   @RegisterExtension static final Tab tab = new Tab();

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.microsoft.playwright.Locator;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.testkit.Tier;
 
 /** The dashboard while increments arrive. */
+@Tag(Tier.INTEGRATIONS)
 final class LiveDashboardIT {
 
   @RegisterExtension static final Tab tab = new Tab();

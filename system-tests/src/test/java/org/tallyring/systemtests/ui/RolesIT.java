@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.access.CallerFile;
@@ -18,12 +19,14 @@ import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** The web UI of a secured server, for a reader and for an admin. */
+@Tag(Tier.INTEGRATIONS)
 final class RolesIT {
 
   @RegisterExtension static final Tab tab = new Tab();
-  @RegisterExtension static final Processes processes = Processes.withShared();
+  @RegisterExtension static final Processes processes = new Processes();
 
   private static String origin;
   private static String reader;
@@ -53,10 +56,7 @@ final class RolesIT {
     admin = callers.add("owner", Grant.parse("role", "admin:default"), null);
     client = client(port, security, admin);
     // The server reloads its callers a moment after they change.
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .ignoreExceptions()
-        .until(() -> client.count("clicks", "lamp") == 0);
+    await().ignoreExceptions().until(() -> client.count("clicks", "lamp") == 0);
     client.record("clicks", "lamp");
     client.record("clicks", "../desk");
     client.flush();

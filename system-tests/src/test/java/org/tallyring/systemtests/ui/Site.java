@@ -20,7 +20,7 @@ final class Site implements BeforeAllCallback, AfterAllCallback {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final Processes processes = Processes.withShared();
+  private final Processes processes = new Processes();
   private @Nullable Standalone cluster;
 
   @Override

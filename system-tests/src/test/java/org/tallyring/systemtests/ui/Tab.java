@@ -109,7 +109,6 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
         """;
     await()
         .pollInSameThread()
-        .pollDelay(Duration.ZERO)
         .atMost(TIMEOUT)
         // A navigation interrupts the script.
         .ignoreExceptionsInstanceOf(PlaywrightException.class)

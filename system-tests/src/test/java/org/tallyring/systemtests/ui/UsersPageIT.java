@@ -4,10 +4,13 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.testkit.Tier;
 
 /** Compares the funnel and the cohorts with SQL. The shop's keys stand in for users. */
+@Tag(Tier.INTEGRATIONS)
 final class UsersPageIT {
 
   private static final String PAGE = "/users?namespace=ui-shop&start=2024-02-05&end=2024-04-01";

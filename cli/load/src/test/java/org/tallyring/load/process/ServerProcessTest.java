@@ -2,6 +2,7 @@ package org.tallyring.load.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,8 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the process and its directory are cleaned up in every case. */
 final class ServerProcessTest {
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path parent;
 
@@ -33,7 +32,7 @@ final class ServerProcessTest {
 
   @Test
   void aServerRunsInItsDirectoryUntilItIsClosed() throws Exception {
-    ServerProcess server = start("sh", "-c", "echo kept >file; echo it is ready; exec sleep 300");
+    ServerProcess server = start("/bin/sh", "-c", "echo kept >file; echo it is ready; read line");
 
     assertThat(directory.resolve("file")).exists();
     assertThat(server.cpuNanos()).isNotNegative();
@@ -44,7 +43,7 @@ final class ServerProcessTest {
 
   @Test
   void reportsTheOutputOfAServerThatExitsEarly() {
-    assertThatThrownBy(() -> start("sh", "-c", "echo the port is taken >&2; exit 1"))
+    assertThatThrownBy(() -> start("/bin/sh", "-c", "echo the port is taken >&2; exit 1"))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("exited during startup")
         .hasMessageContaining("the port is taken");
@@ -56,7 +55,10 @@ final class ServerProcessTest {
     assertThatThrownBy(
             () ->
                 ServerProcess.start(
-                    List.of("sleep", "300"), directory, "is ready", Duration.ofMillis(100)))
+                    List.of("/bin/sh", "-c", "read line"),
+                    directory,
+                    "is ready",
+                    Duration.ofMillis(100)))
         .hasMessageContaining("not ready within");
     assertThat(parent).isEmptyDirectory();
   }

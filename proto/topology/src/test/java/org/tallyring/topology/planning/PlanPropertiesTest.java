@@ -23,6 +23,7 @@ import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.assignment.Shard;
 import org.tallyring.topology.ring.Quota;
@@ -33,12 +34,12 @@ import org.tallyring.topology.ring.Quota;
     propagateTo = PropagationMode.ALL_DESCENDANTS)
 final class PlanPropertiesTest {
 
-  /** Limits each property to 60 tries. The declared tries apply in the profile {@code long}. */
+  /** Limits each property to 60 tries. The declared tries apply in the profile {@code soak}. */
   static final class FewerTries implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(
         PropertyLifecycleContext context, PropertyExecutor property) {
-      if (!Boolean.getBoolean("tally.long")) {
+      if (!Tier.isSoak()) {
         context.attributes().setTries(60);
       }
       return property.execute();

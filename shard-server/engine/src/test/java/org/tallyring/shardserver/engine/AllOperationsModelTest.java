@@ -63,7 +63,7 @@ class AllOperationsModelTest {
   /** The first two swap between all strategies. The others have, or will get, a label. */
   private static final ImmutableList<String> METRICS = ImmutableList.of("a", "b", "sales", "users");
 
-  @Property(seed = "20261226")
+  @Property
   void everyMixOfOperationsMatchesTheModel(@ForAll long seed) {
     new Run(seed).run();
   }

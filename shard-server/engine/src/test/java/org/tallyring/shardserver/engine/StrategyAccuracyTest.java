@@ -37,6 +37,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.strategy.MorrisScale;
 import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -62,14 +63,14 @@ final class StrategyAccuracyTest {
 
   @BeforeAll
   static void reportAbsentData() {
-    if (Boolean.getBoolean("tally.long") && !Files.isDirectory(DATA)) {
+    if (Tier.isSoak() && !Files.isDirectory(DATA)) {
       System.out.println(
           "No public data sets in " + DATA + ": strategies are tested on generated data only.");
     }
   }
 
   static List<String> sets() {
-    return Boolean.getBoolean("tally.long") && Files.isDirectory(DATA)
+    return Tier.isSoak() && Files.isDirectory(DATA)
         ? List.of(GENERATED, HIGGS, KOSARAK)
         : List.of(GENERATED);
   }

@@ -2,8 +2,8 @@ package org.tallyring.shardserver.grpc.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.testkit.Waits.TIMEOUT;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,8 +21,6 @@ import org.tallyring.shardserver.grpc.Watcher;
 
 /** Tests a watcher of one shard's ranges over in-process gRPC. */
 final class RangeEventFeedTest {
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
   private final FakeShard shard = new FakeShard(executor);
@@ -73,11 +71,11 @@ final class RangeEventFeedTest {
   void sendsRetainedEventsAndThenNewOnes() {
     define(3);
     var watcher = watch(from(1));
-    await().atMost(TIMEOUT).until(() -> numbers(watcher).size() == 2);
+    await().until(() -> numbers(watcher).size() == 2);
 
     define(2);
 
-    await().atMost(TIMEOUT).until(() -> numbers(watcher).size() == 4);
+    await().until(() -> numbers(watcher).size() == 4);
     assertThat(numbers(watcher)).containsExactly(2L, 3L, 4L, 5L);
     assertThat(watcher.messages).noneMatch(WatchRangeEventsResponse::hasGap);
   }
@@ -90,24 +88,23 @@ final class RangeEventFeedTest {
             WatchRangeEventsRequest.newBuilder()
                 .addPositions(EventPosition.newBuilder().setRangeId(0)));
 
-    await().atMost(TIMEOUT).until(() -> watcher.messages.size() == 1);
+    await().until(() -> watcher.messages.size() == 1);
     assertThat(watcher.messages.get(0).getPosition().getNumber()).isEqualTo(3);
     define(1);
-    await().atMost(TIMEOUT).until(() -> numbers(watcher).equals(List.of(4L)));
+    await().until(() -> numbers(watcher).equals(List.of(4L)));
   }
 
   @Test
   void reportsGapsToASlowWatcherWithoutBlockingTheRange() {
     Watcher<WatchRangeEventsRequest, WatchRangeEventsResponse> watcher = Watcher.slow();
     watch(from(0), watcher);
-    await().atMost(TIMEOUT).until(() -> range.listeners() == 1);
+    await().until(() -> range.listeners() == 1);
 
     define(20_000);
     assertThat(range.reads()).as("nothing is fetched for who takes nothing").isLessThan(3);
     watcher.take(1_000);
 
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 !watcher.messages.isEmpty()
@@ -124,11 +121,11 @@ final class RangeEventFeedTest {
   @Test
   void skipsFilteredEventsButSendsPeriodicPositions() {
     var watcher = watch(from(0).addKinds(EventKind.EVENT_KIND_WINDOW_SEALED));
-    await().atMost(TIMEOUT).until(() -> watcher.messages.size() == 1);
+    await().until(() -> watcher.messages.size() == 1);
 
     define(3_000);
 
-    await().atMost(TIMEOUT).until(() -> watcher.messages.size() > 1);
+    await().until(() -> watcher.messages.size() > 1);
     assertThat(numbers(watcher)).isEmpty();
     assertThat(watcher.messages.size()).isLessThan(5);
     assertThat(watcher.messages.get(1).getPosition().getNumber()).isGreaterThanOrEqualTo(1_024);
@@ -137,24 +134,24 @@ final class RangeEventFeedTest {
   @Test
   void failsTheStreamWhenTheRangeIsLost() {
     var watcher = watch(from(0));
-    await().atMost(TIMEOUT).until(() -> watcher.messages.size() == 1);
+    await().until(() -> watcher.messages.size() == 1);
 
     range.lose();
 
     assertThat(watcher.end).succeedsWithin(TIMEOUT);
     assertThat(Errors.reasonOf(watcher.end.join()))
         .isEqualTo(ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF);
-    await().atMost(TIMEOUT).until(() -> range.listeners() == 0);
+    await().until(() -> range.listeners() == 0);
   }
 
   @Test
   void cancellingRemovesTheListener() {
     var watcher = watch(from(0));
-    await().atMost(TIMEOUT).until(() -> range.listeners() == 1);
+    await().until(() -> range.listeners() == 1);
 
     watcher.cancel();
 
-    await().atMost(TIMEOUT).until(() -> range.listeners() == 0);
+    await().until(() -> range.listeners() == 0);
   }
 
   @Test

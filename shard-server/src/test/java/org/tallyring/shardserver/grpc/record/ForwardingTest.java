@@ -25,11 +25,12 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.testkit.Waits;
 
 /** Tests forwarding over the network to a shard that is temporarily down. */
 final class ForwardingTest {
 
-  private static final long TIMEOUT_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = Waits.TIMEOUT.toSeconds();
 
   /** A fake shard that acknowledges every batch. */
   private static final class Shard extends RangeServiceImplBase {

@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
@@ -86,7 +85,6 @@ final class BookieDirectoryTest {
   }
 
   @Test
-  @Tag("long")
   void aDirectoryOpensAtAnyPath() throws IOException {
     Path home = directory.resolve("one");
     use(home);

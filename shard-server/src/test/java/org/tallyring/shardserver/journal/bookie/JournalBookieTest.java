@@ -181,7 +181,6 @@ final class JournalBookieTest {
       Set<Long> expired = zooKeeper.expireAllSessions();
 
       Awaitility.await()
-          .atMost(Duration.ofSeconds(30))
           .until(
               () ->
                   zooKeeper.hasEphemeral(REGISTRATIONS, expired)

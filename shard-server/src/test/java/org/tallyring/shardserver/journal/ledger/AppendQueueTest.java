@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
+import org.tallyring.testkit.Seed;
 
 /** Tests ordering across segments with manually acknowledged ledgers. */
 final class AppendQueueTest {
@@ -201,7 +202,7 @@ final class AppendQueueTest {
 
   @Test
   void preservesOrderForAnyMixOfAppendsSwitchesAndAcks() {
-    long seed = System.nanoTime();
+    long seed = Seed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 200; round++) {
       List<Ledger> ledgers = new ArrayList<>(List.of(new Ledger()));

@@ -8,7 +8,6 @@ import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,8 +62,6 @@ final class BookieLossTest {
      */
     List<String> reopen() {
       await()
-          .pollDelay(Duration.ZERO)
-          .atMost(Duration.ofSeconds(60))
           .untilAsserted(
               () -> {
                 replay = new RecordingReplay();
@@ -116,16 +113,12 @@ final class BookieLossTest {
 
         cluster.bookies.get(1).close();
         await()
-            .atMost(Duration.ofSeconds(20))
             .untilAsserted(
                 () ->
                     assertThatThrownBy(() -> owner.reopen())
                         .hasMessageContaining("1 of 3 bookies writable"));
         cluster.startBookie("bookie-2");
-        await()
-            .atMost(Duration.ofSeconds(20))
-            .ignoreExceptions()
-            .until(() -> owner.reopen().equals(owner.acknowledged));
+        await().ignoreExceptions().until(() -> owner.reopen().equals(owner.acknowledged));
       }
     }
   }
@@ -155,7 +148,6 @@ final class BookieLossTest {
         }
         assertThat(owner.journal.epoch()).as("the journal was not lost").isEqualTo(idle.epoch());
         await()
-            .atMost(Duration.ofSeconds(20))
             .untilAsserted(
                 () -> {
                   assertThat(lastEnsemble(client, 1)).containsOnly("bookie-2", "bookie-3");
@@ -212,7 +204,6 @@ final class BookieLossTest {
           owner.append("entry-" + i);
         }
         await()
-            .atMost(Duration.ofSeconds(20))
             .until(
                 () -> {
                   owner.append("x".repeat(1000));
@@ -222,9 +213,7 @@ final class BookieLossTest {
 
         cluster.startBookie("bookie-1");
         cluster.startBookie("bookie-2");
-        await()
-            .atMost(Duration.ofSeconds(20))
-            .until(() -> owner.health().equals(new JournalHealth(JournalHealth.State.OK, 3)));
+        await().until(() -> owner.health().equals(new JournalHealth(JournalHealth.State.OK, 3)));
         owner.append("end");
         assertThat(owner.reopen()).isEqualTo(owner.acknowledged);
       }

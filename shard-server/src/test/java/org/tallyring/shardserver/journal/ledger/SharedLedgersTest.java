@@ -34,6 +34,7 @@ import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.testkit.Seed;
 
 /** Tests takeovers of ranges that share a ledger. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -273,7 +274,7 @@ final class SharedLedgersTest {
   /** No mix of sizes, rolls, takeovers and closes loses an acknowledged entry. */
   @Test
   void acknowledgedEntriesSurviveAnyMixOfOperations() {
-    long seed = System.nanoTime();
+    long seed = Seed.get();
     Random random = new Random(seed);
     int ranges = 4;
     List<BookKeeperJournals> processes = List.of(owner, heir);

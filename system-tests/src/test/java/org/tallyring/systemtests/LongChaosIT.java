@@ -1,0 +1,112 @@
+package org.tallyring.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.systemtests.chaos.ChaosRun;
+import org.tallyring.systemtests.chaos.DecidingWrites;
+import org.tallyring.systemtests.chaos.Fault;
+import org.tallyring.systemtests.chaos.GeneratedTraffic;
+import org.tallyring.systemtests.chaos.MixedTraffic;
+import org.tallyring.systemtests.chaos.PartialRequests;
+import org.tallyring.systemtests.chaos.ReplayedTraffic;
+import org.tallyring.systemtests.chaos.SentJournal;
+import org.tallyring.systemtests.chaos.SmallDisk;
+import org.tallyring.systemtests.chaos.Traffic;
+import org.tallyring.systemtests.chaos.Workload;
+import org.tallyring.systemtests.cluster.ProcessCluster;
+import org.tallyring.systemtests.dataset.PublicDataSet;
+import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
+
+/**
+ * Injects random faults for a configurable time. Run by the Maven profile {@code soak}, with {@code
+ * chaos.duration}, {@code chaos.count}, {@code tally.seed}, {@code chaos.calm}, {@code
+ * chaos.faults}, {@code chaos.rate} and {@code chaos.traffic}.
+ */
+@Tag(Tier.SOAK)
+final class LongChaosIT {
+
+  private static final String NAMESPACE = "shop";
+  private static final Duration COMPARISON_INTERVAL = Duration.ofMinutes(5);
+  private static final Duration GAP_MARGIN = Duration.ofSeconds(10);
+
+  @RegisterExtension static final Processes processes = new Processes();
+
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.DAYS)
+  void everyIncrementCountsOnceDespiteFaults() {
+    long seed = Seed.get();
+    Duration duration = Duration.parse(System.getProperty("chaos.duration", "PT1H"));
+    List<Fault> faults = Fault.parse(System.getProperty("chaos.faults", ""));
+    int count = Integer.getInteger("chaos.count", Integer.MAX_VALUE);
+    Duration quietPeriod = Duration.parse(System.getProperty("chaos.calm", "PT0S"));
+    int rate = Integer.getInteger("chaos.rate", 1_000);
+    Map<String, Path> directories = new LinkedHashMap<>();
+    List<SmallDisk> disks = new ArrayList<>();
+    if (faults.contains(Fault.DISK_FULL) || faults.contains(Fault.CACHE_DISK_FULL)) {
+      for (int i = 1; i <= ProcessCluster.BOOKIES; i++) {
+        String bookie = "bookie-" + i;
+        SmallDisk.mount()
+            .ifPresent(
+                disk -> {
+                  disks.add(disk);
+                  directories.put(bookie, disk.directory().resolve("data"));
+                  directories.putIfAbsent(
+                      ProcessCluster.CACHES, disk.directory().resolve("caches"));
+                });
+      }
+    }
+    try (ProcessCluster cluster = ProcessCluster.startWithEnsemble(processes, directories);
+        SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
+        Workload load = Workload.on(cluster, NAMESPACE, journal, traffic(seed), seed, rate);
+        PartialRequests partial = new PartialRequests(cluster.api(), seed);
+        DecidingWrites deciding = new DecidingWrites(cluster, seed);
+        ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
+      run.quietPeriod(quietPeriod);
+      run.gapMargin(GAP_MARGIN);
+      long end = System.nanoTime() + duration.toNanos();
+      while (System.nanoTime() < end && run.faults() < count) {
+        Duration left = Duration.ofNanos(end - System.nanoTime());
+        run.inject(
+            faults, left.compareTo(COMPARISON_INTERVAL) < 0 ? left : COMPARISON_INTERVAL, count);
+        run.compare("during the run");
+        load.start();
+      }
+      assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
+      partial.finish();
+      deciding.finish();
+    } finally {
+      disks.forEach(SmallDisk::close);
+    }
+  }
+
+  private static Traffic traffic(long seed) {
+    String name = System.getProperty("chaos.traffic", "generated");
+    return switch (name) {
+      case "generated" -> new GeneratedTraffic(seed);
+      case "higgs" -> {
+        PublicDataSet.assumePresent();
+        yield new ReplayedTraffic();
+      }
+      case "both" -> {
+        PublicDataSet.assumePresent();
+        yield new MixedTraffic(new GeneratedTraffic(seed), ReplayedTraffic.upToNow());
+      }
+      default ->
+          throw new IllegalArgumentException(
+              "chaos.traffic: " + name + " (expected: generated, higgs or both)");
+    };
+  }
+}

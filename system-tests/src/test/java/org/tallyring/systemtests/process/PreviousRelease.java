@@ -1,0 +1,67 @@
+package org.tallyring.systemtests.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Waits;
+
+/** Builds the release from which a rolling upgrade must work, from the git history. */
+public final class PreviousRelease {
+
+  public static final String VERSION = "0.4.0";
+
+  private static final String COMMIT = "2897926fff6d04b6c54cdbb947bc238a617cd6d3";
+  private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(6);
+
+  /** The program is moved last, so that an interrupted build is not reused. */
+  private static final String BUILD =
+      """
+      set -euo pipefail
+      mkdir sources
+      cd sources
+      git -C "$ROOT" archive "$COMMIT" | tar -x
+      MAVEN_OPTS=-XX:TieredStopAtLevel=1 "$MAVEN/bin/mvn" -B -q -Dmaven.repo.local="$REPOSITORY" \\
+        -Pfirst-use -Dexec.skip package -pl cli -am
+      mv cli/target/tallyring "$PROGRAM"
+      """;
+
+  private PreviousRelease() {}
+
+  /** Returns the release's {@code tally.jar}, which is cached until {@code mvn clean}. */
+  public static Path jar(Processes processes) throws IOException {
+    Path program = BuildPaths.work().resolve("tallyring-" + VERSION);
+    if (!Files.isDirectory(program)) {
+      Prerequisites.programs("git", "tar");
+      String root = BuildPaths.root().toString();
+      TallyProcess lookup =
+          processes.startProgram(
+              "git", List.of("git", "-C", root, "cat-file", "-e", COMMIT), Map.of());
+      Prerequisites.require(
+          lookup.awaitExit(Waits.TIMEOUT) == 0,
+          "the git history lacks release " + VERSION + "; use a full clone");
+      TallyProcess build =
+          processes.startScript(
+              Files.writeString(processes.directory().resolve("build.sh"), BUILD),
+              processes.directory(),
+              Map.of(
+                  "ROOT",
+                  root,
+                  "COMMIT",
+                  COMMIT,
+                  "PROGRAM",
+                  program.toString(),
+                  "MAVEN",
+                  System.getProperty("tally.maven"),
+                  "REPOSITORY",
+                  System.getProperty("tally.maven.repository")));
+      assertThat(build.awaitExit(BUILD_TIMEOUT)).as(build.stdout() + build.stderr()).isZero();
+    }
+    return program.resolve("tally.jar");
+  }
+}

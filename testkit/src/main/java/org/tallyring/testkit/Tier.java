@@ -1,0 +1,29 @@
+package org.tallyring.testkit;
+
+/** The JUnit tags that move a test out of {@code mvn verify}. Each is also a Maven profile. */
+public final class Tier {
+
+  /**
+   * Tests that need another program or their own standalone, and tests of the packages and of the
+   * manual's pages.
+   */
+  public static final String INTEGRATIONS = "integrations";
+
+  /** Tests that inject faults into server processes, or that grow or upgrade a cluster. */
+  public static final String CLUSTERS = "clusters";
+
+  /** Runs that are too long for CI. */
+  public static final String SOAK = "soak";
+
+  private Tier() {}
+
+  /** Whether this is a soak, in which the tests of all tiers use their full sizes. */
+  public static boolean isSoak() {
+    return SOAK.equals(System.getProperty("tally.tier"));
+  }
+
+  /** Whether this is a plain {@code mvn verify}. */
+  public static boolean isDefault() {
+    return "default".equals(System.getProperty("tally.tier"));
+  }
+}
