@@ -336,15 +336,13 @@ public final class TopologyFeed implements AutoCloseable {
       trouble =
           ended.address + ": " + (failure == null ? "no response" : ShardChannels.textOf(failure));
       if (reachable
-          && failure != null
           && source == null
           && loop.nanoTime() - disconnectedSince >= WARN_AFTER.toNanos()) {
         reachable = false;
         logger.warn(
-            "No topology from {}: {}. Trying other servers until one responds; check that the"
+            "No topology from {}. Trying other servers until one responds; check that the"
                 + " cluster is up and that the list of servers is correct.",
-            ended.address,
-            ShardChannels.textOf(failure));
+            trouble);
       }
     }
     waiting = true;

@@ -4,33 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.inprocess.InProcessChannelBuilder;
-import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
-import org.tallyring.proto.v1.WatchTopologyRequest;
-import org.tallyring.proto.v1.WatchTopologyResponse;
 
 final class ShardChannelsTest {
-
-  /** The server's HTTP/2 preface: a 3-byte length, the type SETTINGS, no flags, stream 0. */
-  private static final byte[] EMPTY_HTTP2_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
 
   private final ShardChannels channels = new ShardChannels(InProcessChannelBuilder::forName);
 
@@ -84,42 +74,6 @@ final class ShardChannelsTest {
       return Status.Code.OK;
     } catch (StatusRuntimeException failure) {
       return failure.getStatus().getCode();
-    }
-  }
-
-  @Test
-  void keepaliveDetectsAnUnresponsiveServer() throws Exception {
-    // gRPC's minimum keepalive interval is 10 s.
-    try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        ShardChannels fastKeepalive =
-            new ShardChannels(
-                address -> Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()),
-                Duration.ofSeconds(10),
-                Duration.ofMillis(100))) {
-      ManagedChannel channel = fastKeepalive.channel("127.0.0.1:" + unresponsive.getLocalPort());
-      CompletableFuture<Throwable> failure = new CompletableFuture<>();
-      TopologyServiceGrpc.newStub(channel)
-          .watchTopology(
-              WatchTopologyRequest.getDefaultInstance(),
-              new StreamObserver<>() {
-                @Override
-                public void onNext(WatchTopologyResponse response) {}
-
-                @Override
-                public void onError(Throwable thrown) {
-                  failure.complete(thrown);
-                }
-
-                @Override
-                public void onCompleted() {}
-              });
-      try (Socket connection = unresponsive.accept()) {
-        connection.getOutputStream().write(EMPTY_HTTP2_SETTINGS);
-        connection.getOutputStream().flush();
-
-        assertThat(failure.get(30, TimeUnit.SECONDS))
-            .hasMessageStartingWith("UNAVAILABLE: Keepalive failed");
-      }
     }
   }
 

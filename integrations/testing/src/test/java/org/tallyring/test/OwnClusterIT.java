@@ -2,6 +2,7 @@ package org.tallyring.test;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 import static org.junit.platform.testkit.engine.EventConditions.event;
 import static org.junit.platform.testkit.engine.EventConditions.finishedWithFailure;
@@ -14,6 +15,8 @@ import java.time.Duration;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.testkit.engine.EngineExecutionResults;
 import org.junit.platform.testkit.engine.EngineTestKit;
 import org.tallyring.client.ClusterHealth;
 import org.tallyring.client.Increment;
@@ -94,11 +97,14 @@ final class OwnClusterIT {
   void aDedicatedClusterStopsAfterItsClass() {
     TestCluster shared = SharedCluster.get();
 
-    EngineTestKit.engine("junit-jupiter")
-        .selectors(selectClass(Inner.class))
-        .execute()
-        .testEvents()
-        .assertStatistics(events -> events.succeeded(3));
+    EngineExecutionResults results =
+        EngineTestKit.engine("junit-jupiter").selectors(selectClass(Inner.class)).execute();
+    for (var failed : results.allEvents().failed().list()) {
+      fail(
+          failed.getTestDescriptor().getDisplayName(),
+          failed.getRequiredPayload(TestExecutionResult.class).getThrowable().orElse(null));
+    }
+    results.testEvents().assertStatistics(events -> events.succeeded(3));
 
     String own = requireNonNull(Inner.server).address();
     assertThat(own).isNotEqualTo(shared.address());

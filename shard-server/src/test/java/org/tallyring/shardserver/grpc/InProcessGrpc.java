@@ -12,6 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.testkit.Waits;
 
 /**
  * Manages in-process servers and channels for one test, and shuts them down in reverse order. One
@@ -22,9 +24,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class InProcessGrpc implements AfterEachCallback {
 
-  private static final long TERMINATION_SECONDS = 5;
+  private static final long TERMINATION_SECONDS = Waits.TIMEOUT.toSeconds();
 
   private final Deque<AutoCloseable> open = new ConcurrentLinkedDeque<>();
+  private final Deque<PeerChannels> peerChannels = new ConcurrentLinkedDeque<>();
 
   /** Starts a named server with the given services. */
   public Server serve(String name, UnaryOperator<InProcessServerBuilder> services) {
@@ -43,6 +46,14 @@ public final class InProcessGrpc implements AfterEachCallback {
     ManagedChannel channel = InProcessChannelBuilder.forName(name).directExecutor().build();
     closeAtEnd(() -> end(channel));
     return channel;
+  }
+
+  /** Creates a shard's channels to its peers. */
+  PeerChannels peers() {
+    PeerChannels peers =
+        new PeerChannels(name -> InProcessChannelBuilder.forName(name).directExecutor());
+    peerChannels.add(peers);
+    return peers;
   }
 
   /** Closes a resource at the end of the test, in reverse order of registration. */
@@ -66,6 +77,8 @@ public final class InProcessGrpc implements AfterEachCallback {
 
   @Override
   public void afterEach(ExtensionContext context) throws Exception {
+    // Their streams would keep a server from terminating.
+    peerChannels.forEach(PeerChannels::close);
     AssertionError failures = new AssertionError("not ended");
     while (!open.isEmpty()) {
       try {

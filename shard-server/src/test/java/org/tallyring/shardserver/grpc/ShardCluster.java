@@ -150,7 +150,7 @@ final class ShardCluster {
             id,
             TABLE,
             journals,
-            new PeerHandOffs(id, connection, new PeerChannels(grpc::channel)),
+            new PeerHandOffs(id, connection, grpc.peers()),
             connection.namespaces(),
             loops,
             settings,
@@ -160,8 +160,7 @@ final class ShardCluster {
             null);
     ranges.put(id, held);
     String address = InProcessServerBuilder.generateName();
-    PeerChannels peers = new PeerChannels(grpc::channel);
-    grpc.closeAtEnd(peers);
+    PeerChannels peers = grpc.peers();
     ShardServices served =
         new ShardServices(
             "test",

@@ -1,21 +1,23 @@
 package org.tallyring.systemtests.clients;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,12 +30,15 @@ import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.systemtests.proxy.Link;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Tier;
 
 /**
  * Runs the same scenarios through the Java, Python and Node.js libraries at once, against one real
  * server. In each, the final counts must equal the outcomes that the library reported.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag(Tier.INTEGRATIONS)
 final class ClientScenariosIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -44,11 +49,12 @@ final class ClientScenariosIT {
   }
 
   @RegisterExtension static final Processes processes = new Processes();
-  private final List<Library> libraries = Library.available();
+  private final List<Library> libraries = List.of(Library.values());
   private Standalone cluster;
 
   @BeforeAll
   void startServerAndTestLibraries() {
+    Prerequisites.programs("bash", "python3", "node", "npm");
     List<TallyProcess> checks = new ArrayList<>();
     for (Library library : libraries) {
       if (library != Library.JAVA) {
@@ -67,7 +73,9 @@ final class ClientScenariosIT {
 
   @AfterAll
   void stop() {
-    cluster.close();
+    if (cluster != null) {
+      cluster.close();
+    }
   }
 
   private static String namespace(String scenario, Library library) {
@@ -264,15 +272,14 @@ final class ClientScenariosIT {
   @Test
   void aLostResponseIsRetriedWithoutCountingTwice() throws IOException {
     createNamespaces("lost");
-    int port = Integer.parseInt(cluster.address().substring(cluster.address().indexOf(':') + 1));
     // The Java client finds the shards through the topology, so only a proxy sees all its traffic.
-    try (Link rest = Link.to(InetAddress.getByName("127.0.0.2"), port);
+    try (Link rest = Link.to(cluster.port());
         Link grpc = Link.ofHttpProxy()) {
       List<Service> services =
           start(
               "lost",
               Settings.PATIENT,
-              library -> library == Library.JAVA ? cluster.address() : "127.0.0.2:" + port,
+              library -> library == Library.JAVA ? cluster.address() : "127.0.0.1:" + rest.port(),
               List.of(
                   "-Dhttps.proxyHost=127.0.0.1",
                   "-Dhttps.proxyPort=" + grpc.port(),
@@ -301,6 +308,35 @@ final class ClientScenariosIT {
             .isSubsetOf("counted", "duplicate");
         service.assertCountsMatchOutcomes(cluster.api());
       }
+    }
+  }
+
+  @Test
+  void aConnectionThatStaysSilentIsReplaced() {
+    createNamespaces("silent");
+    Map<Library, Link> links = new EnumMap<>(Library.class);
+    try {
+      libraries.forEach(library -> links.put(library, Link.to(cluster.port())));
+      links.values().forEach(Link::ignoreNextConnection);
+      List<Service> services =
+          start(
+              "silent",
+              Settings.PATIENT,
+              library -> "127.0.0.1:" + requireNonNull(links.get(library)).port(),
+              List.of());
+      services.forEach(service -> service.record("await", "key", 20));
+
+      for (Service service : services) {
+        service.flush();
+        String log = service.exit();
+        assertThat(service.outcomes().values()).as(log).hasSize(20).containsOnly("counted");
+        service.assertCountsMatchOutcomes(cluster.api());
+        if (service.library == Library.JAVA) {
+          assertThat(log).contains("no handshake within 10 s");
+        }
+      }
+    } finally {
+      links.values().forEach(Link::close);
     }
   }
 

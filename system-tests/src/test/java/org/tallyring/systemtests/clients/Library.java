@@ -1,7 +1,5 @@
 package org.tallyring.systemtests.clients;
 
-import java.io.File;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -12,25 +10,6 @@ enum Library {
   JAVA,
   PYTHON,
   NODE;
-
-  /** The libraries that can run here. In CI, a missing runtime fails the test instead. */
-  static List<Library> available() {
-    return Stream.of(values()).filter(Library::isAvailable).toList();
-  }
-
-  private boolean isAvailable() {
-    String program = command(List.of()).get(0);
-    boolean available = this == JAVA || System.getenv("CI") != null || isInPath(program);
-    if (!available) {
-      System.out.println("Skipping the " + this + " library: " + program + " is not in PATH");
-    }
-    return available;
-  }
-
-  private static boolean isInPath(String program) {
-    return Stream.of(System.getenv("PATH").split(File.pathSeparator))
-        .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
-  }
 
   Path directory() {
     return BuildPaths.root().resolve(this == PYTHON ? "integrations/python" : "integrations/node");

@@ -5,27 +5,22 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.channel.ChannelCache;
 
-/** A channel that is created on first use. Thread-safe. */
+/** A channel that is created on first use, and again after it has failed. Thread-safe. */
 final class LazyChannel extends Channel implements AutoCloseable {
 
   private final String authority;
-  private final Supplier<ManagedChannel> factory;
-  private @Nullable ManagedChannel channel;
+  private final ChannelCache cache;
 
-  LazyChannel(String authority, Supplier<ManagedChannel> factory) {
+  LazyChannel(String authority, ChannelCache cache) {
     this.authority = authority;
-    this.factory = factory;
+    this.cache = cache;
   }
 
   /** Returns the underlying channel, creating it if necessary. */
-  synchronized ManagedChannel delegate() {
-    if (channel == null) {
-      channel = factory.get();
-    }
-    return channel;
+  ManagedChannel delegate() {
+    return cache.channel(authority);
   }
 
   @Override
@@ -39,9 +34,7 @@ final class LazyChannel extends Channel implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
-    if (channel != null) {
-      channel.shutdownNow();
-    }
+  public void close() {
+    cache.close();
   }
 }

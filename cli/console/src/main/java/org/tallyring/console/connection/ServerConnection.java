@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
@@ -20,6 +21,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -33,13 +35,6 @@ import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
  * server from an error response. {@link #callWithin} retries for longer.
  */
 public final class ServerConnection implements AutoCloseable {
-
-  /**
-   * Idle time before a keepalive ping. Shards permit a ping every 10 s; aggregators have no limit.
-   */
-  private static final long KEEPALIVE_SECONDS = 30;
-
-  private static final long KEEPALIVE_TIMEOUT_SECONDS = 10;
 
   /** How long {@link #call} retries errors that carry a retry delay. */
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(3);
@@ -90,7 +85,8 @@ public final class ServerConnection implements AutoCloseable {
         server,
         timeouts,
         login,
-        new LazyChannel(server.toString(), () -> channel(server, credentials)),
+        new LazyChannel(
+            server.toString(), new ChannelCache(address -> builder(address, credentials))),
         new GrpcWebInterceptor(
             new GrpcWebConnection(
                 server,
@@ -99,13 +95,10 @@ public final class ServerConnection implements AutoCloseable {
                 MAX_INBOUND_BYTES)));
   }
 
-  private static ManagedChannel channel(HostPort server, Credentials credentials) {
-    return Grpc.newChannelBuilder(server.toString(), credentials.forChannel())
+  private static ManagedChannelBuilder<?> builder(String address, Credentials credentials) {
+    return Grpc.newChannelBuilder(address, credentials.forChannel())
         .maxInboundMessageSize(MAX_INBOUND_BYTES)
-        .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .disableRetry()
-        .build();
+        .disableRetry();
   }
 
   /** Returns the channel on which to create stubs. */
@@ -268,11 +261,6 @@ public final class ServerConnection implements AutoCloseable {
   private void awaitConnected(Duration limit) {
     ManagedChannel channel = this.channel.delegate();
     ConnectivityState state = channel.getState(true);
-    if (state == ConnectivityState.TRANSIENT_FAILURE) {
-      // This failure belongs to an earlier attempt.
-      channel.resetConnectBackoff();
-      state = ConnectivityState.CONNECTING;
-    }
     long startNanos = System.nanoTime();
     long deadline = startNanos + limit.toNanos();
     while (state != ConnectivityState.READY) {
@@ -283,16 +271,22 @@ public final class ServerConnection implements AutoCloseable {
           throw reason;
         }
         if (System.nanoTime() - startNanos >= STARTUP_GRACE.toNanos()) {
-          throw ErrorAdvice.notTallyring(server, login.encrypted(), certificateError());
+          throw ErrorAdvice.notTallyring(server, login.encrypted(), certificateError(channel));
         }
         // The server may have started listening between the attempt and the diagnosis.
         pause(RETRY_DELAY);
-        channel.resetConnectBackoff();
+        channel = this.channel.delegate();
         state = channel.getState(true);
         continue;
       }
       if (remaining <= 0) {
         throw ErrorAdvice.noResponse(server, limit);
+      }
+      if (state == ConnectivityState.SHUTDOWN) {
+        // The connect timeout has closed the channel.
+        channel = this.channel.delegate();
+        state = channel.getState(true);
+        continue;
       }
       CountDownLatch changed = new CountDownLatch(1);
       channel.notifyWhenStateChanged(state, changed::countDown);
@@ -307,7 +301,7 @@ public final class ServerConnection implements AutoCloseable {
   }
 
   /** Probes the channel for a certificate error; empty if it fails for another reason. */
-  private String certificateError() {
+  private static String certificateError(Channel channel) {
     try {
       HealthGrpc.newBlockingStub(channel)
           .withDeadlineAfter(MIN_ATTEMPT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)

@@ -9,6 +9,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Arrays;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -40,10 +41,14 @@ final class ClusterPort implements AutoCloseable {
             return thread;
           });
 
-  private ClusterPort(ServerSocket listener, int grpcPort, IntSupplier restPort) {
+  private final CompletableFuture<Void> accepting;
+
+  /** Starts accepting connections from a bound listener. */
+  ClusterPort(ServerSocket listener, int grpcPort, IntSupplier restPort) {
     this.listener = listener;
     this.grpcPort = grpcPort;
     this.restPort = restPort;
+    accepting = CompletableFuture.runAsync(this::accept, threads);
   }
 
   /**
@@ -54,15 +59,14 @@ final class ClusterPort implements AutoCloseable {
   static ClusterPort open(int port, int grpcPort, IntSupplier restPort) throws IOException {
     ServerSocket listener = new ServerSocket();
     listener.bind(new InetSocketAddress(MemoryCluster.HOST, port));
-    ClusterPort opened = new ClusterPort(listener, grpcPort, restPort);
-    opened.threads.execute(opened::accept);
-    return opened;
+    return new ClusterPort(listener, grpcPort, restPort);
   }
 
   private void accept() {
     while (!listener.isClosed()) {
       try {
         Socket caller = listener.accept();
+        open.add(caller);
         threads.execute(() -> serve(caller));
       } catch (IOException | RuntimeException e) {
         if (!listener.isClosed()) {
@@ -73,7 +77,6 @@ final class ClusterPort implements AutoCloseable {
   }
 
   private void serve(Socket caller) {
-    open.add(caller);
     try (caller) {
       byte[] first = caller.getInputStream().readNBytes(HTTP_2.length);
       int port = Arrays.equals(first, HTTP_2) ? grpcPort : restPort.getAsInt();
@@ -118,6 +121,8 @@ final class ClusterPort implements AutoCloseable {
   public void close() {
     try {
       listener.close();
+      // An accept() in progress keeps the port bound, and can still return a connection.
+      accepting.join();
     } catch (IOException e) {
       log.error("Cannot close the port", e);
     }

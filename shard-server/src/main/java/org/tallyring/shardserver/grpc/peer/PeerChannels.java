@@ -1,17 +1,16 @@
 package org.tallyring.shardserver.grpc.peer;
 
-import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
@@ -23,47 +22,29 @@ import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 
-/**
- * Caches channels to other shards by address, created on first use. Thread-safe.
- *
- * <p>After a failed connection, gRPC backs off for up to two minutes and fails calls with the last
- * error. Callers here have reason to believe that the peer is up, so a failed channel is replaced
- * with a new one, which connects on its first call.
- */
+/** The channels to other shards. {@link ChannelCache} replaces those that fail. Thread-safe. */
 public final class PeerChannels implements AutoCloseable {
-
-  /** Idle time before a keepalive ping, while calls are open. */
-  private static final long KEEPALIVE_TIME_SECONDS = 30;
-
-  /** Must exceed a garbage collection pause. */
-  private static final long KEEPALIVE_TIMEOUT_SECONDS = 10;
 
   /** A starting shard may treat its predecessor as dead after this long without a response. */
   private static final long PROBE_TIMEOUT_SECONDS = 2;
 
-  private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
-  private final Function<String, ManagedChannel> connect;
+  private final ChannelCache channels;
 
   /**
    * Creates an empty cache.
    *
-   * @param connect creates the channel to an address
+   * @param builders returns the channel builder for an address
    */
-  public PeerChannels(Function<String, ManagedChannel> connect) {
-    this.connect = connect;
+  public PeerChannels(Function<String, ManagedChannelBuilder<?>> builders) {
+    channels = new ChannelCache(builders);
   }
 
   /** Creates a cache of network channels. */
   public static PeerChannels overNetwork(Credentials credentials) {
-    return new PeerChannels(address -> connect(address, credentials));
-  }
-
-  private static ManagedChannel connect(String address, Credentials credentials) {
-    return Grpc.newChannelBuilder(address, credentials.forChannel())
-        .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
-        .keepAliveTime(KEEPALIVE_TIME_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .build();
+    return new PeerChannels(
+        address ->
+            Grpc.newChannelBuilder(address, credentials.forChannel())
+                .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES));
   }
 
   /**
@@ -80,17 +61,10 @@ public final class PeerChannels implements AutoCloseable {
             String id = member.getId();
             if (!view.members().containsKey(id)
                 && (!previous.draining().contains(id) || view.rangesOwnedOrAssigned(id) > 0)) {
-              abort(member.getAddress());
+              channels.abort(member.getAddress());
             }
           }
         });
-  }
-
-  private void abort(String address) {
-    ManagedChannel channel = channels.remove(address);
-    if (channel != null) {
-      channel.shutdownNow();
-    }
   }
 
   /** Starts connecting if the channel is idle. */
@@ -135,22 +109,11 @@ public final class PeerChannels implements AutoCloseable {
   }
 
   public ManagedChannel channel(String address) {
-    return channels.compute(
-        address,
-        (same, known) -> {
-          if (known != null && known.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
-            return known;
-          }
-          if (known != null) {
-            // Calls in flight on the old channel run to completion.
-            known.shutdown();
-          }
-          return connect.apply(address);
-        });
+    return channels.channel(address);
   }
 
   @Override
   public void close() {
-    channels.values().forEach(ManagedChannel::shutdownNow);
+    channels.close();
   }
 }

@@ -1,0 +1,144 @@
+package org.tallyring.proto.channel;
+
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Caches one gRPC channel per address, opened on first use. Thread-safe.
+ *
+ * <p>After a failed connection, gRPC backs off for up to 2 minutes and fails calls with the last
+ * error, even if the server is back. Callers have their own, shorter backoff, so a failed channel
+ * is replaced with a new one, whose first call reconnects. Callers therefore request the channel
+ * for each call.
+ *
+ * <p>A silent server fails calls instead of blocking them: {@link ConnectTimeout} detects it before
+ * the handshake, and keepalive pings after it. A server that does not permit pings this often
+ * closes the connection, and gRPC then doubles the interval.
+ */
+public final class ChannelCache {
+
+  /** A connection with open calls is pinged after this long without incoming data. */
+  private static final Duration PING_AFTER = Duration.ofSeconds(30);
+
+  /** Longer than a GC pause, because a timeout fails all calls on the connection. */
+  private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
+
+  /** A host name may have several addresses, and gRPC would start with the silent one again. */
+  private static final Map<String, ?> SHUFFLE_ADDRESSES =
+      Map.of(
+          "loadBalancingConfig", List.of(Map.of("pick_first", Map.of("shuffleAddressList", true))));
+
+  private record Cached(ManagedChannel channel, ConnectTimeout timeout) {
+    boolean hasFailed() {
+      return timeout.hasExpired() || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
+    }
+  }
+
+  private final Function<String, ManagedChannelBuilder<?>> builders;
+  private final Duration pingAfter;
+  private final Duration replyTimeout;
+  private final Map<String, Cached> channels = new ConcurrentHashMap<>();
+  private volatile boolean closed;
+
+  /**
+   * Creates an empty cache.
+   *
+   * @param builders returns the channel builder for an address, {@code host:port}
+   */
+  public ChannelCache(Function<String, ManagedChannelBuilder<?>> builders) {
+    this(builders, PING_AFTER, REPLY_TIMEOUT);
+  }
+
+  /**
+   * Creates a cache with custom timeouts.
+   *
+   * @param pingAfter the time without incoming data before a ping; gRPC raises it to at least 10 s
+   * @param replyTimeout the time limit for a handshake, and for the reply to a ping
+   */
+  ChannelCache(
+      Function<String, ManagedChannelBuilder<?>> builders,
+      Duration pingAfter,
+      Duration replyTimeout) {
+    this.builders = builders;
+    this.pingAfter = pingAfter;
+    this.replyTimeout = replyTimeout;
+  }
+
+  /**
+   * Returns a channel that has not failed. After {@link #close}, its calls fail with UNAVAILABLE.
+   *
+   * @throws IllegalArgumentException if the address is malformed
+   */
+  public ManagedChannel channel(String address) {
+    ManagedChannel channel = usable(address);
+    // Checked last, because a concurrent close() may have missed a new channel.
+    return closed ? channel.shutdownNow() : channel;
+  }
+
+  private ManagedChannel usable(String address) {
+    Cached known = channels.computeIfAbsent(address, absent -> open(address, false));
+    if (closed || !known.hasFailed()) {
+      return known.channel;
+    }
+    // Calls in flight on an earlier connection still complete.
+    known.channel.shutdown();
+    return channels.compute(
+            address,
+            (same, current) ->
+                current == null || current.equals(known)
+                    ? open(address, known.timeout.hasExpired())
+                    : current)
+        .channel;
+  }
+
+  private Cached open(String address, boolean afterTimeout) {
+    ConnectTimeout timeout = new ConnectTimeout(address, replyTimeout, afterTimeout);
+    ManagedChannelBuilder<?> builder =
+        builders
+            .apply(address)
+            .intercept(timeout)
+            .keepAliveTime(pingAfter.toNanos(), TimeUnit.NANOSECONDS)
+            .keepAliveTimeout(replyTimeout.toNanos(), TimeUnit.NANOSECONDS);
+    if (afterTimeout) {
+      builder.defaultServiceConfig(SHUFFLE_ADDRESSES);
+    }
+    ManagedChannel channel = builder.build();
+    timeout.watch(channel);
+    return new Cached(channel, timeout);
+  }
+
+  /** Shuts down the channels to all other addresses. Their calls still complete. */
+  public void retainOnly(Collection<String> addresses) {
+    channels.forEach(
+        (address, cached) -> {
+          if (!addresses.contains(address) && channels.remove(address, cached)) {
+            cached.channel.shutdown();
+          }
+        });
+  }
+
+  /**
+   * Closes the connection to an address, and fails its calls with UNAVAILABLE, possibly on this
+   * thread.
+   */
+  public void abort(String address) {
+    Cached cached = channels.remove(address);
+    if (cached != null) {
+      cached.channel.shutdownNow();
+    }
+  }
+
+  /** Closes all connections, and returns their channels, which terminate in the background. */
+  public List<ManagedChannel> close() {
+    closed = true;
+    return channels.values().stream().map(cached -> cached.channel.shutdownNow()).toList();
+  }
+}
