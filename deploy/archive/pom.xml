@@ -7,7 +7,7 @@
   <parent>
     <groupId>org.tallyring</groupId>
     <artifactId>tallyring-parent</artifactId>
-    <version>0.4.0</version>
+    <version>0.5.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -32,6 +32,29 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>third-party</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>add-third-party</goal>
+            </goals>
+            <configuration>
+              <acceptPomPackaging>true</acceptPomPackaging>
+              <includedScopes>compile,runtime</includedScopes>
+              <excludedGroups>org.tallyring</excludedGroups>
+              <overrideUrl>${project.baseUri}src/license/overrides.properties</overrideUrl>
+              <failOnMissing>true</failOnMissing>
+              <!-- Otherwise only a change to this module's POM would renew the list. -->
+              <force>true</force>
+              <outputDirectory>${project.build.directory}/licenses</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

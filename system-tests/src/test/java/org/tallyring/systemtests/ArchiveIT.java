@@ -26,9 +26,10 @@ import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /** Tests the distribution archive, unpacked into a read-only directory and run via a symlink. */
-@Tag("long")
+@Tag(Tier.INTEGRATIONS)
 final class ArchiveIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -81,6 +82,25 @@ final class ArchiveIT {
       throws IOException {
     Path file = Files.createTempFile(processes.directory(), "script", ".sh");
     return processes.startScript(Files.writeString(file, text), processes.directory(), environment);
+  }
+
+  @Test
+  void everyBundledLibraryIsListedWithItsLicense() throws IOException {
+    Path program = processes.directory().resolve("program");
+    // A line is "(license) name (group:artifact:version - URL)".
+    List<String> listed =
+        Pattern.compile("(?m)^ *\\(.+\\) .*\\([\\w.-]+:([\\w.-]+):([\\w.-]+) - ")
+            .matcher(Files.readString(program.resolve("THIRD-PARTY.txt")))
+            .results()
+            .map(line -> line.group(1) + "-" + line.group(2))
+            .toList();
+
+    assertThat(program.resolve("lib").toFile().list())
+        .filteredOn(jar -> !jar.startsWith("tallyring-"))
+        .isNotEmpty()
+        .allMatch(jar -> listed.stream().anyMatch(jar::startsWith));
+    assertThat(program.resolve("NOTICE"))
+        .hasSameTextualContentAs(BuildPaths.root().resolve("NOTICE"));
   }
 
   @Test

@@ -25,9 +25,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.testkit.Tier;
 
 /** Runs the image as the compose file and the chart configure it. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "elsewhere a machine has one loopback address")
+@Tag(Tier.INTEGRATIONS)
 final class ImageIT {
 
   private static final String HOSTS = "hosts";
@@ -70,6 +72,8 @@ final class ImageIT {
     assertThat(image.root().resolve("usr/share/tallyring/deploy/prometheus/tallyring.rules.yml"))
         .exists();
     assertThat(image.root().resolve("usr/share/tallyring/deploy/grafana/tallyring.json")).exists();
+    assertThat(image.root().resolve("usr/share/tallyring").toFile().list())
+        .contains("LICENSE", "NOTICE", "THIRD-PARTY.txt");
   }
 
   /**
@@ -78,7 +82,6 @@ final class ImageIT {
    * resolve. Only the chart's aggregator runs, because the compose file's has the same settings.
    */
   @Test
-  @Tag("long")
   void composeAndChartContainersFormAWorkingCluster() throws Exception {
     for (int number = 1; number <= 2; number++) {
       hosts.name(number, "zookeeper-" + number, pod("zookeeper", number));
@@ -195,7 +198,6 @@ final class ImageIT {
 
   private void awaitCounts(ContainerProcess aggregator, Map<String, Long> sent) {
     await()
-        .atMost(Duration.ofSeconds(30))
         .pollInterval(Duration.ofMillis(100))
         .untilAsserted(() -> assertThat(counts(aggregator)).isEqualTo(sent));
   }

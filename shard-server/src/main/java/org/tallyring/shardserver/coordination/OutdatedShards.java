@@ -38,7 +38,8 @@ final class OutdatedShards {
           "cannot join the cluster: the live shards "
               + watch.view().outdated()
               + " are too old for a rolling upgrade. Stop all shards and then start the new ones,"
-              + " or first do a rolling upgrade to commit 23e4e49f. See docs/guides/upgrades.md");
+              + " or upgrade one release at a time, starting with 0.3.0."
+              + " See docs/guides/upgrades.md");
     }
   }
 }

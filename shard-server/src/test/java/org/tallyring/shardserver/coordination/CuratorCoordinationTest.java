@@ -347,7 +347,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
 
     assertThatThrownBy(() -> CuratorCoordination.connect(shortTimeout).close())
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContainingAll("[old]", "Stop all shards", "23e4e49f");
+        .hasMessageContainingAll("[old]", "Stop all shards", "0.3.0");
     assertThat(running.sessionState()).isEqualTo(SessionState.CONNECTED);
   }
 
