@@ -21,9 +21,12 @@ def in_modules(pattern: str) -> list[Path]:
     return sorted([*ROOT.glob(f"*/{pattern}"), *ROOT.glob(f"*/*/{pattern}")])
 
 
-def cases(tier: str) -> Iterator[ElementTree.Element]:
+def cases(tier: str) -> Iterator[tuple[str, ElementTree.Element]]:
     for report in in_modules(f"target/test-reports/{tier}/TEST-*.xml"):
-        yield from ElementTree.parse(report).iter("testcase")
+        suite = ElementTree.parse(report).getroot()
+        for test in suite.iter("testcase"):
+            # ArchUnit omits the package from a test's own class name.
+            yield suite.attrib["name"].split("$")[0], test
 
 
 def problems() -> Iterator[str]:
@@ -31,8 +34,7 @@ def problems() -> Iterator[str]:
     for tier in TIERS:
         tests = list(cases(tier))
         print(f"ci: {len(tests)} tests in the tier {tier}")
-        for test in tests:
-            name = test.attrib["classname"].split("$")[0]
+        for name, test in tests:
             ran.add(name)
             for skip in test.iter("skipped"):
                 reason = (skip.get("message") or skip.text or "").strip().split("\n")[0]
