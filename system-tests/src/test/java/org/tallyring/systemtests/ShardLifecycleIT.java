@@ -124,7 +124,9 @@ final class ShardLifecycleIT {
       await("shard-2 to disappear from the assignment")
           .pollInterval(Duration.ofMillis(20))
           .until(() -> rangesOf(cluster.api().topology(), "shard-2") == 0);
-      assertThat(restarted.stdout()).doesNotContain("not handed off");
+      assertThat(restarted.stderr())
+          .contains("handing off its ranges")
+          .doesNotContain("not handed off");
       awaitWritten(probes);
       printGaps("shard-2 got SIGTERM", probes);
       assertThat(tally.run("shards", "--output", "tsv").lines())

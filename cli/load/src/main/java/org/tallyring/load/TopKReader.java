@@ -1,5 +1,6 @@
 package org.tallyring.load;
 
+import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -10,7 +11,6 @@ import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.GetTopKResponse;
 import org.tallyring.proto.v1.TopKServiceGrpc;
-import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceStub;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -43,9 +43,7 @@ final class TopKReader implements Worker {
   public void work(Window window, Clock clock) throws InterruptedException {
     try (NetworkLoop loop = NetworkLoop.start("reader-" + number);
         ShardChannels channels = ShardChannels.on(loop, destination.visitor().credentials())) {
-      ReadLoop readLoop =
-          new ReadLoop(
-              TopKServiceGrpc.newStub(channels.channel(destination.server())), window, clock, loop);
+      ReadLoop readLoop = new ReadLoop(channels, window, clock, loop);
       loop.execute(readLoop::next);
       try {
         readLoop.done.await();
@@ -61,7 +59,7 @@ final class TopKReader implements Worker {
   private final class ReadLoop {
 
     private final CountDownLatch done = new CountDownLatch(1);
-    private final TopKServiceStub stub;
+    private final ShardChannels channels;
     private final Window window;
     private final Clock clock;
     private final NetworkLoop loop;
@@ -73,10 +71,12 @@ final class TopKReader implements Worker {
             .setWindow(WindowSelection.current(WindowLevel.HOUR).toSelector())
             .setK(plan.k())
             .build();
+    private ManagedChannel channel;
     private long readsStarted;
 
-    ReadLoop(TopKServiceStub stub, Window window, Clock clock, NetworkLoop loop) {
-      this.stub = stub;
+    ReadLoop(ShardChannels channels, Window window, Clock clock, NetworkLoop loop) {
+      this.channels = channels;
+      channel = channels.channel(destination.server());
       this.window = window;
       this.clock = clock;
       this.loop = loop;
@@ -95,7 +95,12 @@ final class TopKReader implements Worker {
         loop.schedule(this::next, Duration.ofNanos(due - now));
       } else {
         readsStarted++;
-        stub.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+        // The connect timeout closes a channel. Other failures keep it, and so gRPC's backoff.
+        if (channel.isShutdown()) {
+          channel = channels.channel(destination.server());
+        }
+        TopKServiceGrpc.newStub(channel)
+            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
             .getTopK(request, new ResponseObserver(due));
       }
     }

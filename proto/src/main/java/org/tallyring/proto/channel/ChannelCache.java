@@ -115,7 +115,10 @@ public final class ChannelCache {
     return new Cached(channel, timeout);
   }
 
-  /** Shuts down the channels to all other addresses. Their calls still complete. */
+  /**
+   * Shuts down the channels to all other addresses. Calls on an established connection still
+   * complete.
+   */
   public void retainOnly(Collection<String> addresses) {
     channels.forEach(
         (address, cached) -> {

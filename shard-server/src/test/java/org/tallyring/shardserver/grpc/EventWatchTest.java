@@ -249,7 +249,8 @@ final class EventWatchTest {
   void sendsTheTokenOnceEveryRangeReportsItsPosition() {
     view.own("one", "");
     var watcher = watch("");
-    await().until(() -> range("one", 0).listeners() == 1);
+    // The first read fixes the position after which events are new.
+    await().until(() -> range("one", 0).reads() > 0);
     range("one", 0).define();
     awaitIds(watcher, "0-1");
     assertThat(token(watcher)).isEmpty();
@@ -264,8 +265,9 @@ final class EventWatchTest {
     var begun = watch("");
     awaitBegun(begun);
     Watcher<WatchEventsRequest, WatchEventsResponse> slow = Watcher.slow();
-    watch(token(begun), slow);
     begun.cancel();
+    await().until(() -> range("one", 0).listeners() == 0);
+    watch(token(begun), slow);
     await().until(() -> range("one", 0).listeners() > 0);
 
     for (int i = 0; i < 20_000; i++) {

@@ -74,10 +74,9 @@ public final class Standalone implements AutoCloseable {
   }
 
   /**
-   * Returns the cluster that the classes of the package {@code sharedcluster} share, because a
-   * start takes longer than most of their tests. Starts it if necessary, and waits until it is
-   * ready. Callers use their own namespaces or keys, and do not load the large public data sets,
-   * which would fill its heap.
+   * Returns the cluster that the classes of a tier share, because a start takes longer than most of
+   * their tests. Starts it if necessary, and waits until it is ready. Callers use their own
+   * namespaces or keys, and do not load the large public data sets, which would fill its heap.
    *
    * @param processes the test class's processes, for CLI commands
    */

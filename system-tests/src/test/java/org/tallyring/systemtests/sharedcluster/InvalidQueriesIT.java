@@ -9,6 +9,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -52,6 +53,7 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Waits;
 
 /**
  * Checks that invalid strategies, spans, criteria, page tokens, rules and event ids are rejected
@@ -240,6 +242,7 @@ final class InvalidQueriesIT {
             WindowSelector.newBuilder()
                 .setLast(Duration.newBuilder().setSeconds(3600))
                 .setTime(ProtoTimes.timestamp(Instant.now().plusSeconds(3600).toEpochMilli()))));
+    Waits.awaitStableDate(ZoneOffset.UTC, Waits.TIMEOUT);
     bad.addAll(
         badTime(
             "tomorrow",

@@ -70,7 +70,7 @@ public final class EngineEvents implements EventSource {
   }
 
   /** The number of calls to {@link #events}. */
-  synchronized int reads() {
+  public synchronized int reads() {
     return reads;
   }
 
