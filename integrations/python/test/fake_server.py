@@ -16,6 +16,7 @@ from tallyring import Client
 
 TIMEOUT = 20
 LOSE_RESPONSE = object()
+STAY_SILENT = object()
 
 
 class Request(NamedTuple):
@@ -58,7 +59,9 @@ class Handler(BaseHTTPRequestHandler):
         self.server.received.release()
         self.server.resumed.wait(TIMEOUT)
         reply = self.server.script.popleft() if self.server.script else self.server.default
-        if reply is LOSE_RESPONSE:
+        if reply is STAY_SILENT:
+            self.rfile.read()  # Returns when the client disconnects.
+        if reply is LOSE_RESPONSE or reply is STAY_SILENT:
             self.close_connection = True
             return
         status, document, *headers = reply or (200, {"applied": len(body or ()), "duplicate": 0})

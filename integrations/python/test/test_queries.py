@@ -3,10 +3,12 @@
 import asyncio
 import os
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 from decimal import Decimal
+from unittest import mock
 
-from fake_server import LOSE_RESPONSE, ClientTestCase
+from fake_server import LOSE_RESPONSE, STAY_SILENT, TIMEOUT, ClientTestCase
 from tallyring import Client, TallyringError
 from tallyring._transport import Server
 
@@ -64,6 +66,28 @@ class QueryTest(ClientTestCase):
             asyncio.run(self.client().aio.count("sales", "lamp")),
             {"count": Decimal("92233720368547758.07"), "total": 2**63 - 1},
         )
+
+    @mock.patch("tallyring._transport._ATTEMPT_TIMEOUT", 0.5)
+    def test_a_query_leaves_a_silent_connection(self):
+        self.server.script += [STAY_SILENT]
+        self.server.default = (200, {"total": 7})
+        self.assertEqual(self.client().total("clicks", timeout=TIMEOUT), {"total": 7})
+
+    @mock.patch("tallyring._transport._ATTEMPT_TIMEOUT", 2.0)
+    def test_a_silent_connection_discards_the_idle_ones(self):
+        client = self.client()
+        self.server.default = (200, {"total": 7})
+        self.server.resumed.clear()
+        with ThreadPoolExecutor(2) as threads:
+            for _ in range(2):
+                threads.submit(client.total, "clicks")
+                self.await_request()
+            self.server.resumed.set()
+        pooled = {request.client_port for request in self.server.requests}
+
+        self.server.script += [STAY_SILENT]
+        client.total("clicks", timeout=TIMEOUT)
+        self.assertNotIn(self.server.requests[-1].client_port, pooled)
 
     def test_errors_have_a_reason(self):
         self.server.script += [(404, {"reason": "METRIC_NOT_FOUND"}), (200, "<html>")]

@@ -16,7 +16,6 @@ from ._model import Increment, TallyringError, encode_increment
 from ._transport import Response, Transport, backoff
 
 _SENDERS = 4
-_ATTEMPT_TIMEOUT = 10.0
 _MIN_CALLBACK_GRACE = 1.0
 
 _running: set[Recorder] = set()
@@ -199,7 +198,7 @@ class Recorder:
         return batch.created + (self.settings.linger if len(self._batches) == 1 else MAX_SPAN)
 
     def _send(self, batch: Batch) -> None:
-        deadline = min(batch.created + self.settings.deadline, monotonic() + _ATTEMPT_TIMEOUT)
+        deadline = batch.created + self.settings.deadline
         connection = self._transport.connect(deadline)
         if isinstance(connection, Response):
             with self._lock:

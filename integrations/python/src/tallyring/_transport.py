@@ -23,6 +23,8 @@ from ._model import TallyringError
 File = Union[str, "os.PathLike[str]"]
 
 _CONNECT_TIMEOUT = 3.0
+# Detects a silent connection. An aggregator gives up on a request after the same time.
+_ATTEMPT_TIMEOUT = 10.0
 _MAX_RETRY_AFTER = 60.0
 # Does not consume numbers from a generator that the application has seeded.
 _random = random.SystemRandom()
@@ -147,6 +149,7 @@ class Transport:
         """Sends one request, and returns the connection to the pool."""
         server, http, headers = connection
         sock = http.sock
+        deadline = min(deadline, monotonic() + _ATTEMPT_TIMEOUT)
         try:
             sock.settimeout(_remaining(deadline))
             http.request(method, path, body, headers)
@@ -161,6 +164,8 @@ class Transport:
                     content += chunk
         except (OSError, HTTPException) as cause:
             http.close()
+            # They may be as silent, and each would cost another attempt.
+            self._close_idle(server)
             return self._failure(server, "UNAVAILABLE", "no response from", cause)
         if http.sock is not None:
             self._idle[server].append(http)
@@ -177,8 +182,7 @@ class Transport:
         """Closes the idle connections, and each borrowed one when it is returned."""
         self._closed = True
         for server in self._servers:
-            while http := self._reuse(server):
-                http.close()
+            self._close_idle(server)
 
     def close_inherited(self) -> None:
         """Closes a forked child's file descriptors, which leaves the parent's connections open."""
@@ -186,6 +190,10 @@ class Transport:
             # HTTPConnection.close would wait for a buffer lock that a parent's thread held.
             if sock.fileno() >= 0:
                 os.close(sock.detach())
+
+    def _close_idle(self, server: Server) -> None:
+        while http := self._reuse(server):
+            http.close()
 
     def _reuse(self, server: Server) -> HTTPConnection | None:
         while True:
