@@ -204,6 +204,8 @@ final class FineSpansIT {
     RestResponse expired =
         cluster.api().get("/top-k?namespace=" + NAMESPACE + "&metric=pings&last=30s&at=" + end);
     assertThat(expired.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
+    // A poll above may have cached this hour, which lasts until the last increment is collected.
+    cluster.api().awaitFreshRankings(NAMESPACE, "pings");
     JsonNode before = topAround("pings", "30s", end);
     assertThat(before.path("wider").booleanValue()).isTrue();
     assertThat(before.path("bucket").textValue()).isEqualTo("hour");
