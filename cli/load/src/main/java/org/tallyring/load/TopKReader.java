@@ -1,6 +1,6 @@
 package org.tallyring.load;
 
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -11,6 +11,7 @@ import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.GetTopKResponse;
 import org.tallyring.proto.v1.TopKServiceGrpc;
+import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceStub;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -43,7 +44,8 @@ final class TopKReader implements Worker {
   public void work(Window window, Clock clock) throws InterruptedException {
     try (NetworkLoop loop = NetworkLoop.start("reader-" + number);
         ShardChannels channels = ShardChannels.on(loop, destination.visitor().credentials())) {
-      ReadLoop readLoop = new ReadLoop(channels, window, clock, loop);
+      Channel channel = new ReopeningChannel(() -> channels.channel(destination.server()));
+      ReadLoop readLoop = new ReadLoop(TopKServiceGrpc.newStub(channel), window, clock, loop);
       loop.execute(readLoop::next);
       try {
         readLoop.done.await();
@@ -59,7 +61,7 @@ final class TopKReader implements Worker {
   private final class ReadLoop {
 
     private final CountDownLatch done = new CountDownLatch(1);
-    private final ShardChannels channels;
+    private final TopKServiceStub stub;
     private final Window window;
     private final Clock clock;
     private final NetworkLoop loop;
@@ -71,12 +73,10 @@ final class TopKReader implements Worker {
             .setWindow(WindowSelection.current(WindowLevel.HOUR).toSelector())
             .setK(plan.k())
             .build();
-    private ManagedChannel channel;
     private long readsStarted;
 
-    ReadLoop(ShardChannels channels, Window window, Clock clock, NetworkLoop loop) {
-      this.channels = channels;
-      channel = channels.channel(destination.server());
+    ReadLoop(TopKServiceStub stub, Window window, Clock clock, NetworkLoop loop) {
+      this.stub = stub;
       this.window = window;
       this.clock = clock;
       this.loop = loop;
@@ -95,12 +95,7 @@ final class TopKReader implements Worker {
         loop.schedule(this::next, Duration.ofNanos(due - now));
       } else {
         readsStarted++;
-        // The connect timeout closes a channel. Other failures keep it, and so gRPC's backoff.
-        if (channel.isShutdown()) {
-          channel = channels.channel(destination.server());
-        }
-        TopKServiceGrpc.newStub(channel)
-            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+        stub.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
             .getTopK(request, new ResponseObserver(due));
       }
     }

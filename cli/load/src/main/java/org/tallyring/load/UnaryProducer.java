@@ -1,8 +1,8 @@
 package org.tallyring.load;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.Grpc;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -12,6 +12,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
@@ -32,14 +33,13 @@ final class UnaryProducer implements TallyringTarget.Transport {
 
   private final Destination destination;
   private final Outcomes outcomes;
-  private final List<ManagedChannel> channels;
+  private final List<ChannelCache> caches = new ArrayList<>();
+  private final List<Channel> channels = new ArrayList<>();
   private final ByteString[] keys;
   private final LongAdder acknowledged = new LongAdder();
 
-  private UnaryProducer(
-      Destination destination, List<ManagedChannel> channels, int keys, Outcomes outcomes) {
+  private UnaryProducer(Destination destination, int keys, Outcomes outcomes) {
     this.destination = destination;
-    this.channels = channels;
     this.outcomes = outcomes;
     this.keys = new ByteString[keys];
     for (int rank = 0; rank < keys; rank++) {
@@ -51,18 +51,22 @@ final class UnaryProducer implements TallyringTarget.Transport {
   static UnaryProducer open(Destination destination, int keys, Outcomes outcomes) {
     Credentials credentials = destination.visitor().credentials();
     List<String> shards = shards(destination.server(), credentials);
-    List<ManagedChannel> channels = new ArrayList<>();
+    UnaryProducer producer = new UnaryProducer(destination, keys, outcomes);
     for (int i = 0; i < destination.connections(); i++) {
-      channels.add(channel(shards.get(i % shards.size()), credentials));
+      // A cache has only one connection per address.
+      ChannelCache cache = cache(credentials);
+      String shard = shards.get(i % shards.size());
+      producer.caches.add(cache);
+      producer.channels.add(new ReopeningChannel(() -> cache.channel(shard)));
     }
-    return new UnaryProducer(destination, List.copyOf(channels), keys, outcomes);
+    return producer;
   }
 
   private static List<String> shards(String server, Credentials credentials) {
-    ManagedChannel channel = channel(server, credentials);
+    ChannelCache cache = cache(credentials);
     try {
       List<String> shards =
-          TopologyServiceGrpc.newBlockingStub(channel)
+          TopologyServiceGrpc.newBlockingStub(cache.channel(server))
               .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
               .getTopology(GetTopologyRequest.getDefaultInstance())
               .getTopology()
@@ -75,15 +79,16 @@ final class UnaryProducer implements TallyringTarget.Transport {
       }
       return shards;
     } finally {
-      channel.shutdownNow();
+      cache.close();
     }
   }
 
-  private static ManagedChannel channel(String address, Credentials credentials) {
-    return Grpc.newChannelBuilder(address, credentials.forChannel())
-        .directExecutor()
-        .disableRetry()
-        .build();
+  private static ChannelCache cache(Credentials credentials) {
+    return new ChannelCache(
+        address ->
+            Grpc.newChannelBuilder(address, credentials.forChannel())
+                .directExecutor()
+                .disableRetry());
   }
 
   @Override
@@ -98,7 +103,7 @@ final class UnaryProducer implements TallyringTarget.Transport {
 
   @Override
   public void close() {
-    channels.forEach(ManagedChannel::shutdownNow);
+    caches.forEach(ChannelCache::close);
   }
 
   /** Uses one sender's channels. The queue holds one stub per free call slot of each channel. */
@@ -107,7 +112,7 @@ final class UnaryProducer implements TallyringTarget.Transport {
     private final BlockingQueue<CounterServiceStub> free;
     private final int slots;
 
-    CallProducer(List<ManagedChannel> assigned) {
+    CallProducer(List<Channel> assigned) {
       slots = assigned.size() * destination.depth();
       free = new ArrayBlockingQueue<>(slots);
       // Round-robin, so that every channel gets its first call before any gets a second.
