@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.tallyring.testkit.Prerequisites;
 
 /**
  * The unpacked image.
@@ -33,6 +34,7 @@ record Image(Path root, JsonNode config) {
   }
 
   private static void tar(Path file, Path directory) throws IOException, InterruptedException {
+    Prerequisites.programs("tar");
     Process process =
         new ProcessBuilder(
                 "tar",

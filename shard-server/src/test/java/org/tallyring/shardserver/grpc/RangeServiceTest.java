@@ -164,8 +164,9 @@ final class RangeServiceTest {
     assertThat(rankings(first)).as("nothing is known, so there is no waiting").isNotEmpty();
     first.getRangesList().forEach(range -> longPoll.addKnown(range.getVersion()));
     RangeServiceFutureStub async = RangeServiceGrpc.newFutureStub(cluster.channel(FIRST));
-    // A recent write may still trigger a notification, so one poll may return early.
-    async.collectTopK(longPoll.build()).get(5, SECONDS);
+    // A poll returns early until the last write is published. This one waits for that.
+    assertThat(rankings(ranges.collectTopK(longPoll.clone().setPatienceMillis(300).build())))
+        .isEmpty();
     Future<CollectTopKResponse> response = async.collectTopK(longPoll.build());
     assertThat(response.isDone()).isFalse();
 
@@ -176,7 +177,8 @@ final class RangeServiceTest {
                     Increment.newBuilder().setKey(key("default", 0, 1)).setMetric("clicks"))
                 .build());
 
-    assertThat(response.get(5, SECONDS).getRangesCount()).isEqualTo(2);
+    // Less than the poll's own timeout, which would also return the change.
+    assertThat(response.get(8, SECONDS).getRangesCount()).isEqualTo(2);
   }
 
   @Test
