@@ -415,8 +415,10 @@ public final class ShardRanges {
     RangeQueries left = range.term().remainingQueries();
     if (left != null && !closed) {
       OwnedRange next = newRange(range.rangeId());
+      // Before the term is visible, or a query in between would miss the range.
+      CompletableFuture<Void> reopened = next.term().reopen(journals, left);
       held.put(range.rangeId(), next);
-      next.term().reopen(journals, left).thenRun(() -> opened(next));
+      reopened.thenRun(() -> opened(next));
     }
   }
 
