@@ -137,6 +137,7 @@ final class FakeCluster implements AutoCloseable {
   private final Map<String, Long> counts = new TreeMap<>();
   private final List<RecordRequest> records = new ArrayList<>();
   private final Set<String> eventIds = new HashSet<>();
+  private final Set<String> overcounted = new HashSet<>();
   private final List<WindowSelector> selectors = new CopyOnWriteArrayList<>();
   private final List<GetSeriesRequest> series = new CopyOnWriteArrayList<>();
   private final List<WatchEventsRequest> watches = new CopyOnWriteArrayList<>();
@@ -296,7 +297,13 @@ final class FakeCluster implements AutoCloseable {
   }
 
   private synchronized void add(String namespace, String metric, ByteString key, long delta) {
-    counts.merge(namespace + "/" + metric + "/" + key.toStringUtf8(), delta, Long::sum);
+    String name = namespace + "/" + metric + "/" + key.toStringUtf8();
+    counts.merge(name, overcounted.remove(name) ? delta + 1 : delta, Long::sum);
+  }
+
+  /** Makes the key's next increment count 1 too much. */
+  synchronized void overcountOnce(String namespace, String metric, String key) {
+    overcounted.add(namespace + "/" + metric + "/" + key);
   }
 
   /** Deduplicates by key and event id. An increment without an event id is always new. */

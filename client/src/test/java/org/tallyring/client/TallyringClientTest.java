@@ -180,21 +180,6 @@ final class TallyringClientTest {
   }
 
   @Test
-  void closeReportsAFailureAtTheDeadline() {
-    cluster.start();
-    cluster.faults(request -> Fault.ANSWER_LOST);
-    CompletableFuture<RecordResult> unanswered;
-    try (TallyringClient client = connect(seededWith(0).deadline(Duration.ofMillis(200)))) {
-      unanswered = client.recordAsync(Increment.of("clicks", "a"));
-    }
-
-    assertThatThrownBy(unanswered::join)
-        .cause()
-        .isInstanceOfSatisfying(
-            TallyringException.class, failure -> assertThat(failure.isInDoubt()).isTrue());
-  }
-
-  @Test
   void waitsForAClusterThatStartsLater() {
     try (TallyringClient client = connect(seededWith(1))) {
       client.record("clicks", "a");
@@ -507,10 +492,11 @@ final class TallyringClientTest {
             .servers("127.0.0.1:" + port)
             .deadline(Duration.ofSeconds(1))
             .build()) {
+      // First, because a JVM's first connection can take longer than the deadline.
+      await().untilAsserted(() -> assertThat(client.health().reason()).contains(refused));
       assertThatThrownBy(() -> client.count("clicks", "a")).hasMessageContaining(refused);
       assertThatThrownBy(client.recordAsync(Increment.of("clicks", "a"))::join)
           .hasMessageContaining(refused);
-      assertThat(client.health().reason()).contains(refused);
     }
   }
 

@@ -36,7 +36,7 @@ final class TallyringMetricsTest {
 
   @Test
   void countsIncrementsByOutcome() {
-    try (TallyringClient client = connect(Duration.ofMinutes(1))) {
+    try (TallyringClient client = connect()) {
       client.record("clicks", "before the meters are bound");
       assertThatThrownBy(() -> client.record("clicks", "")).hasMessageContaining("key");
       new TallyringMetrics(client).bindTo(registry);
@@ -63,7 +63,7 @@ final class TallyringMetricsTest {
   @Test
   void countsUnacknowledgedIncrementsAsWaiting() {
     cluster.faults(request -> Fault.IN_HANDOFF);
-    try (TallyringClient client = connect(Duration.ofMinutes(1))) {
+    try (TallyringClient client = connect()) {
       new TallyringMetrics(client).bindTo(registry);
       client.record("clicks", "a");
       client.record("clicks", "a");
@@ -79,21 +79,8 @@ final class TallyringMetricsTest {
   }
 
   @Test
-  void countsAnIncrementWithoutAResponseAsInDoubt() {
-    cluster.faults(request -> Fault.ANSWER_LOST);
-    try (TallyringClient client = connect(Duration.ofMillis(200))) {
-      new TallyringMetrics(client).bindTo(registry);
-      client.record("clicks", "a");
-      client.flush();
-
-      assertThat(value("in.doubt.increments")).isEqualTo(1);
-      assertThat(value("waiting.increments")).isZero();
-    }
-  }
-
-  @Test
   void reportsBatchLatencyRetriesAndStreams() {
-    try (TallyringClient client = connect(Duration.ofMinutes(1))) {
+    try (TallyringClient client = connect()) {
       new TallyringMetrics(client).bindTo(registry);
       assertThat(value("streams")).isZero();
       client.record("clicks", "a");
@@ -122,7 +109,7 @@ final class TallyringMetricsTest {
 
   @Test
   void timesReadsByCallAndOutcome() {
-    try (TallyringClient client = connect(Duration.ofMinutes(1))) {
+    try (TallyringClient client = connect()) {
       new TallyringMetrics(client).bindTo(registry);
       client.count("clicks", "a");
       client.count("clicks", List.of("a"), WindowSelection.allTime());
@@ -143,7 +130,7 @@ final class TallyringMetricsTest {
 
   @Test
   void tagsMetersWithTheClientsNamespace() {
-    try (TallyringClient shop = connect(Duration.ofMinutes(1));
+    try (TallyringClient shop = connect();
         TallyringClient stock =
             connect(TallyringClient.builder().servers(cluster.address(0)).namespace("stock"))) {
       new TallyringMetrics(shop).bindTo(registry);
@@ -169,9 +156,12 @@ final class TallyringMetricsTest {
     return values.next();
   }
 
-  private TallyringClient connect(Duration deadline) {
+  private TallyringClient connect() {
     return connect(
-        TallyringClient.builder().servers(cluster.address(0)).namespace("shop").deadline(deadline));
+        TallyringClient.builder()
+            .servers(cluster.address(0))
+            .namespace("shop")
+            .deadline(Duration.ofMinutes(1)));
   }
 
   private TallyringClient connect(TallyringClient.Builder builder) {

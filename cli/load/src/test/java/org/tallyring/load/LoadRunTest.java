@@ -70,6 +70,28 @@ final class LoadRunTest {
     public void close() {}
   }
 
+  /** Real time without the JVM's pauses, which would end a run before it has sent its share. */
+  private static final class PauselessClock implements Clock {
+
+    private static final long MAX_STEP_NANOS = 1_000_000;
+
+    private long lastRealNanos = System.nanoTime();
+    private long nanos;
+
+    @Override
+    public synchronized long nanoTime() {
+      long real = System.nanoTime();
+      nanos += Math.min(real - lastRealNanos, MAX_STEP_NANOS);
+      lastRealNanos = real;
+      return nanos;
+    }
+
+    @Override
+    public void parkUntil(long until) {
+      Clock.SYSTEM.parkUntil(System.nanoTime() + Math.min(until - nanoTime(), MAX_STEP_NANOS));
+    }
+  }
+
   private void count(int metric, String key) {
     counts.computeIfAbsent(metric + key, unseen -> new LongAdder()).increment();
   }
@@ -86,7 +108,7 @@ final class LoadRunTest {
   private LoadReport run(boolean fill) throws InterruptedException {
     LoadPlan plan =
         new LoadPlan(20_000, Duration.ZERO, Duration.ofSeconds(1), KEYS, 1.0, 2, 2, fill, 10);
-    return new LoadRun(plan, new MapTarget(), outcomes, Clock.SYSTEM, LoadWatcher.NONE)
+    return new LoadRun(plan, new MapTarget(), outcomes, new PauselessClock(), LoadWatcher.NONE)
         .verifyingWith(this::read)
         .run();
   }

@@ -9,8 +9,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
+import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -29,18 +28,19 @@ final class ReopeningChannelTest {
 
   @Test
   void replacesAClosedChannelButNotAFailedOne() throws IOException {
-    try (Socket notListening = new Socket()) {
-      notListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      Channel channel = new ReopeningChannel(() -> open(notListening.getLocalPort()));
-
-      assertCannotConnect(channel);
-      assertCannotConnect(channel);
-      assertThat(opened).hasSize(1);
-
-      opened.get(0).shutdownNow();
-      assertCannotConnect(channel);
-      assertThat(opened).hasSize(2);
+    int port;
+    try (ServerSocket closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = closed.getLocalPort();
     }
+    Channel channel = new ReopeningChannel(() -> open(port));
+
+    assertCannotConnect(channel);
+    assertCannotConnect(channel);
+    assertThat(opened).hasSize(1);
+
+    opened.get(0).shutdownNow();
+    assertCannotConnect(channel);
+    assertThat(opened).hasSize(2);
   }
 
   private ManagedChannel open(int port) {

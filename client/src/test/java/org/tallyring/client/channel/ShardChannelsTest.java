@@ -3,15 +3,15 @@ package org.tallyring.client.channel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -56,7 +56,10 @@ final class ShardChannelsTest {
     try (ShardChannels overNetwork = new ShardChannels()) {
       assertThat(codeOfCall(overNetwork.channel(address))).isEqualTo(Status.Code.UNAVAILABLE);
       Server server =
-          Grpc.newServerBuilderForPort(port, InsecureServerCredentials.create()).build().start();
+          NettyServerBuilder.forAddress(
+                  new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+              .build()
+              .start();
       try {
         // The server has no services, so UNIMPLEMENTED proves that it was reached.
         assertThat(codeOfCall(overNetwork.channel(address))).isEqualTo(Status.Code.UNIMPLEMENTED);

@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Status.Code;
 import io.grpc.internal.testing.StreamRecorder;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -71,7 +72,9 @@ final class NamespaceLimitsTest {
   @Test
   void rejectsRowsOverTheRateLimitAsRetryable() {
     limit(NamespaceLimits.newBuilder().setMaxRate(1));
-    assertThat(record(key(0), key(0), key(0)).getApplied()).isEqualTo(3);
+    // The quota refills in real time, so this overdraws it by a minute.
+    assertThat(record(Collections.nCopies(61, key(0)).toArray(ByteString[]::new)).getApplied())
+        .isEqualTo(61);
 
     // The other shard still has quota.
     RecordResponse answer = record(key(0), key(2));

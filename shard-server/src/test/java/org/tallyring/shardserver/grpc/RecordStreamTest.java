@@ -114,6 +114,8 @@ final class RecordStreamTest {
     await().until(() -> cluster.journals.entryCount(0) > 0);
     cluster.journals.releaseAcks(0);
     awaitAnswers(128);
+    // The range's loop requests more batches after it has sent the last response.
+    cluster.range(FIRST, 0).status().join();
     cluster.journals.holdAcks(0);
     await().until(stream::isReady);
     while (stream.isReady() && sent < 1000) {

@@ -2,13 +2,13 @@ package org.tallyring.shardserver.grpc.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.credential.Credentials;
@@ -26,7 +26,8 @@ final class PeerChannelsTest {
     try (PeerChannels peers = PeerChannels.overNetwork(Credentials.NONE)) {
       assertThat(peers.isRunning("shard-1", "127.0.0.1:" + port)).isFalse();
       Server peer =
-          Grpc.newServerBuilderForPort(port, InsecureServerCredentials.create())
+          NettyServerBuilder.forAddress(
+                  new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
               .addService(health.getHealthService())
               .build()
               .start();

@@ -201,7 +201,8 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   @Test
   void anOpenThatLosesLeavesNoLedgerBehind() throws Exception {
     int range = newRange();
-    append(open(range), "entry");
+    // Too large for a shared ledger, which would be created in the background.
+    append(open(range), "x".repeat(ROLL_BYTES / 8));
     Set<Long> before = ledgers();
     JournalReplay failing =
         new JournalReplay() {
@@ -318,10 +319,11 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
         othersJournals.follow(range, "shard-2", new RecordingReplay(), Runnable::run);
     Set<Long> before = ledgers();
     get(follower.prepare());
-    assertThat(ledgers()).hasSize(before.size() + 1);
+    // Ledgers of earlier tests may be deleted meanwhile.
+    assertThat(ledgers()).filteredOn(id -> !before.contains(id)).hasSize(1);
     follower.stop();
 
-    await().untilAsserted(() -> assertThat(ledgers()).isEqualTo(before));
+    await().untilAsserted(() -> assertThat(before).containsAll(ledgers()));
   }
 
   @Test
