@@ -76,6 +76,7 @@ final class BackupIT {
       Tally.Outcome saved = tally.run("backup", "--to", backup);
       assertThat(saved.exitCode()).as(saved.stderr()).isZero();
       assertThat(tally.run("namespace", "delete", "elsewhere").exitCode()).isZero();
+      cluster.awaitDefinition("elsewhere", listed -> listed.getName().isEmpty());
       Tally.Outcome restored = tally.run("restore", backup, "--namespace", "default,elsewhere");
       assertThat(restored.exitCode()).as(restored.stderr()).isZero();
       checks.assertEveryCount(SET, "elsewhere", 1);

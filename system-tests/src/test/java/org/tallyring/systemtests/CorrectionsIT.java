@@ -85,7 +85,14 @@ final class CorrectionsIT {
           .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(1))
           .until(
-              () -> !cluster.api().get("/v1/namespaces/shop").body().toString().contains("second"));
+              () ->
+                  interrupted.isDone()
+                      || !cluster
+                          .api()
+                          .get("/v1/namespaces/shop")
+                          .body()
+                          .toString()
+                          .contains("second"));
       cluster.process().kill9();
       cluster.restart();
       interrupted.join();

@@ -202,6 +202,7 @@ final class LabelsIT {
                     zone.getId())
                 .exitCode())
         .isZero();
+    cluster.awaitNamespace("delhi");
     assertThat(
             tally
                 .run(

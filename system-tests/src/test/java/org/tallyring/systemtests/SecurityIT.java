@@ -196,10 +196,11 @@ final class SecurityIT {
                 "--unary",
                 "--rate",
                 "100",
+                // The TLS handshakes can take all of a short measurement.
                 "--warm-up",
-                "0",
+                "2",
                 "--seconds",
-                "1",
+                "2",
                 "--keys",
                 "1000",
                 "--readers",

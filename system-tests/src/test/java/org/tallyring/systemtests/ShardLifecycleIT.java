@@ -121,9 +121,13 @@ final class ShardLifecycleIT {
       // SIGTERM without a prior drain: the shard hands off its ranges automatically.
       probes.resetGaps();
       assertThat(restarted.terminate()).as("exit code").isZero();
-      await("shard-2 to disappear from the assignment")
-          .pollInterval(Duration.ofMillis(20))
-          .until(() -> rangesOf(cluster.api().topology(), "shard-2") == 0);
+      await("shard-2 to leave the topology")
+          .until(
+              cluster.api()::topology,
+              topology ->
+                  rangesOf(topology, "shard-2") == 0
+                      && topology.getGoneShardsList().stream()
+                          .anyMatch(gone -> gone.getId().equals("shard-2")));
       assertThat(restarted.stderr())
           .contains("handing off its ranges")
           .doesNotContain("not handed off");

@@ -372,6 +372,7 @@ abstract class TopicCases {
     send("shop", 0, orders.lines().size(), orders.lines()::get);
     List<String> namespaces = List.of("shop-file", "shop-topic", "shop-rest");
     namespaces.forEach(name -> cluster().api().post("/v1/namespaces", Orders.definition(name)));
+    namespaces.forEach(cluster()::awaitNamespace);
 
     TallyProcess reader = command("shop", "shop-topic", Orders.options("--group", "shop"));
     Tally.Outcome replay =

@@ -1,7 +1,6 @@
 package org.tallyring.testkit;
 
 import java.time.Duration;
-import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import org.awaitility.Awaitility;
@@ -26,13 +25,12 @@ public final class Waits implements LauncherSessionListener {
   }
 
   /**
-   * Waits for midnight if it is near, for a test that needs the date of another process to stay the
-   * same.
+   * Waits for the next hour if it is near, for a test that needs the current hour or day of another
+   * process to stay the same.
    */
-  public static void awaitStableDate(ZoneId zone, Duration needed) {
-    Awaitility.await("midnight to pass")
+  public static void awaitStableHour(ZoneId zone, Duration needed) {
+    Awaitility.await("the hour to turn")
         .atMost(needed.plus(TIMEOUT))
-        .until(
-            () -> LocalDate.now(zone).equals(ZonedDateTime.now(zone).plus(needed).toLocalDate()));
+        .until(() -> ZonedDateTime.now(zone), now -> now.getHour() == now.plus(needed).getHour());
   }
 }

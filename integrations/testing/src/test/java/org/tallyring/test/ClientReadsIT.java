@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -22,6 +24,7 @@ import org.tallyring.client.TopKWatch;
 import org.tallyring.client.Trending;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.testkit.Waits;
 
 /** Tests the client's reads against a real aggregator. */
 @Tallyring(metrics = {"clicks", "views"})
@@ -32,6 +35,8 @@ final class ClientReadsIT {
 
   @BeforeAll
   static void count(TallyringClient client) {
+    // Keys trend only in the hour of their increments.
+    Waits.awaitStableHour(ZoneOffset.UTC, Duration.ofSeconds(30));
     client.record(Increment.builder("clicks", "desk").delta(30).build());
     client.record(Increment.builder("clicks", "lamp").delta(20).build());
     client.record(Increment.builder("clicks", "vase").delta(10).build());

@@ -1,11 +1,15 @@
 package org.tallyring.systemtests.cluster;
 
+import static org.awaitility.Awaitility.await;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.ListNamespacesRequest;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Tally;
@@ -140,6 +144,36 @@ public final class Standalone implements AutoCloseable {
 
   public ClusterApi api() {
     return api;
+  }
+
+  /**
+   * Waits until every shard lists a definition that meets the condition. A shard sees a change a
+   * few milliseconds after the call that made it has returned.
+   *
+   * @param condition gets the default instance if the namespace is absent
+   */
+  public void awaitDefinition(String namespace, Predicate<NamespaceDefinition> condition) {
+    for (int shard = 1; shard <= SHARDS; shard++) {
+      try (ClusterApi direct = new ClusterApi(shardAddress(shard))) {
+        await("shard " + shard + " to see the change of " + namespace)
+            .until(
+                () ->
+                    direct
+                        .admin()
+                        .listNamespaces(ListNamespacesRequest.getDefaultInstance())
+                        .getNamespacesList()
+                        .stream()
+                        .filter(each -> each.getName().equals(namespace))
+                        .findFirst()
+                        .orElse(NamespaceDefinition.getDefaultInstance()),
+                condition);
+      }
+    }
+  }
+
+  /** Waits until every shard lists a new namespace. */
+  public void awaitNamespace(String name) {
+    awaitDefinition(name, listed -> listed.getName().equals(name));
   }
 
   /** Runs CLI commands against this cluster. */

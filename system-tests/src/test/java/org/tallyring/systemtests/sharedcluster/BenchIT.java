@@ -84,36 +84,37 @@ final class BenchIT {
   @Test
   void loadsARunningClusterWithUnaryCallsAndReaders() throws IOException {
     try (Standalone cluster = Standalone.shared(processes)) {
-      // On a busy machine, a short run can end before one visibility probe does.
-      await()
-          .atMost(TIMEOUT)
-          .pollInSameThread()
-          .untilAsserted(() -> assertAllFiguresAreReported(cluster));
+      // On a busy machine, a short run can end before one visibility probe does. A run with an
+      // error or a wrong count fails the test at once.
+      JsonNode json =
+          await()
+              .atMost(TIMEOUT)
+              .pollInSameThread()
+              .until(() -> benchWithReaders(cluster), run -> run.hasNonNull("visible_p50_ms"));
+
+      assertThat(json.path("read_p99_ms").asDouble()).isPositive();
+      assertThat(json.path("visible_p50_ms").asDouble()).isPositive();
+      assertThat(json.path("server_cpu_ns_per_increment").asDouble()).isPositive();
     }
   }
 
-  private static void assertAllFiguresAreReported(Standalone cluster) throws IOException {
-    JsonNode json =
-        bench(
-            // A low rate: each increment is a separate call, and the machine may be busy.
-            200,
-            "--server",
-            cluster.address(),
-            "--unary",
-            "--connections",
-            "6",
-            "--depth",
-            "50",
-            "--readers",
-            "1",
-            "--read-rate",
-            "20",
-            "--visibility",
-            "--metrics-url",
-            "http://" + cluster.address() + "/metrics");
-
-    assertThat(json.path("read_p99_ms").asDouble()).isPositive();
-    assertThat(json.path("visible_p50_ms").asDouble()).isPositive();
-    assertThat(json.path("server_cpu_ns_per_increment").asDouble()).isPositive();
+  private static JsonNode benchWithReaders(Standalone cluster) throws IOException {
+    return bench(
+        // A low rate: each increment is a separate call, and the machine may be busy.
+        200,
+        "--server",
+        cluster.address(),
+        "--unary",
+        "--connections",
+        "6",
+        "--depth",
+        "50",
+        "--readers",
+        "1",
+        "--read-rate",
+        "20",
+        "--visibility",
+        "--metrics-url",
+        "http://" + cluster.address() + "/metrics");
   }
 }

@@ -156,6 +156,10 @@ final class FineSpansIT {
   @Test
   void aSwapFoldsTenSecondBucketsIntoMinutesButDoesNotSplitThem() {
     tallyInNamespace("metric", "create", "pings", "--strategy", "fixed_window", "--bucket", "10s");
+    cluster.awaitDefinition(
+        NAMESPACE,
+        listed ->
+            listed.getMetricsList().stream().anyMatch(each -> each.getName().equals("pings")));
     assertThat(tallyInNamespace("metric", "list", "--output", "tsv").stdout())
         .contains("pings\tfixed_window 10s\t");
     record(NAMESPACE, "pings", "a", 9_000, 10_000, 39_999, 40_000);
@@ -258,6 +262,7 @@ final class FineSpansIT {
         "3",
         "--rearm-below",
         "2");
+    cluster.awaitDefinition("burst", listed -> listed.getRulesCount() == 1);
     assertThat(tally("threshold", "list", "--namespace", "burst").stdout()).contains("last 1500ms");
     assertThat(watch.next().getKind()).isEqualTo(EventKind.EVENT_KIND_METRICS_UPDATED);
 

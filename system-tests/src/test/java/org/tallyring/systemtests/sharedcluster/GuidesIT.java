@@ -29,7 +29,7 @@ final class GuidesIT {
     assertThat(scenes.size()).isEqualTo(blocks);
     try (Standalone cluster = Standalone.shared(processes)) {
       // A monthly quota must not reset between two blocks.
-      Waits.awaitStableDate(ZoneOffset.UTC, Waits.TIMEOUT);
+      Waits.awaitStableHour(ZoneOffset.UTC, Waits.TIMEOUT);
       String path =
           BuildPaths.root().resolve("deploy/bin") + File.pathSeparator + System.getenv("PATH");
       scenes.run(processes, Map.of("TALLY_SERVER", cluster.address(), "PATH", path));

@@ -242,7 +242,7 @@ final class InvalidQueriesIT {
             WindowSelector.newBuilder()
                 .setLast(Duration.newBuilder().setSeconds(3600))
                 .setTime(ProtoTimes.timestamp(Instant.now().plusSeconds(3600).toEpochMilli()))));
-    Waits.awaitStableDate(ZoneOffset.UTC, Waits.TIMEOUT);
+    Waits.awaitStableHour(ZoneOffset.UTC, Waits.TIMEOUT);
     bad.addAll(
         badTime(
             "tomorrow",

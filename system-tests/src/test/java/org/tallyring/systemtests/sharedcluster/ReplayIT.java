@@ -67,6 +67,7 @@ final class ReplayIT {
   void anotherImportPrintsTheCommandThatRetainsItsHistory() throws IOException {
     Tally tally = cluster.tally();
     tally.run("namespace", "create", "old-warned", "--metrics", "clicks");
+    cluster.awaitNamespace("old-warned");
     String file = file("k,t\na,2019-03-01T10:00:00Z\n").toString();
 
     String warning =

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.dataset.DataSelection;
@@ -89,11 +90,15 @@ final class SpansIT {
         "fixed_window",
         "--bucket",
         "10s");
+    cluster.awaitDefinition(
+        FINE,
+        listed -> listed.getMetricsList().stream().anyMatch(MetricDefinition::hasFixedWindow));
     replayInto(FINE);
   }
 
   private static void create(String namespace, String retention) {
     succeed("namespace", "create", namespace, "--metrics", "rt,mt,re", "--retention", retention);
+    cluster.awaitNamespace(namespace);
   }
 
   private static void succeed(String command, String... arguments) {

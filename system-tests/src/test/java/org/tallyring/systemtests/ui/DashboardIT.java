@@ -162,7 +162,7 @@ final class DashboardIT {
   @Test
   void lastMonthIsTheWholeMonthBeforeThisOne() {
     ZoneId zone = ZoneId.of("Asia/Kolkata");
-    Waits.awaitStableDate(zone, Waits.TIMEOUT);
+    Waits.awaitStableHour(zone, Waits.TIMEOUT);
     tab.open(site.url(PAGE));
 
     tab.field("Period").selectOption("Last month");

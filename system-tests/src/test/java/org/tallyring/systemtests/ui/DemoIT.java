@@ -61,7 +61,7 @@ final class DemoIT {
 
   @Test
   void aCrashWhileLoadingNeitherLosesNorDoublesHistory() {
-    Waits.awaitStableDate(ZoneOffset.UTC, TIMEOUT);
+    Waits.awaitStableHour(ZoneOffset.UTC, TIMEOUT);
     LocalDate today = LocalDate.now(ZoneOffset.UTC);
     int port = Ports.base(0, 1, 2, 3, 20);
     try (ClusterApi api = new ClusterApi("127.0.0.1:" + port)) {
