@@ -1,6 +1,8 @@
+import dns from "node:dns";
 import { readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
+import type { LookupFunction } from "node:net";
 import { createSecureContext } from "node:tls";
 import { invalid, TallyringError } from "./error.js";
 import type { ClientOptions } from "./options.js";
@@ -54,6 +56,8 @@ export class Transport {
   readonly #servers: URL[];
   readonly #credentials: ClientOptions;
   readonly #agents = new Map<string, http.Agent>();
+  /** The IP address of each server that last accepted a connection but did not respond. */
+  readonly #failed = new Map<URL, string>();
   #current = 0;
 
   constructor(options: ClientOptions) {
@@ -108,11 +112,16 @@ export class Transport {
           ...(requestId && { "tallyring-request-id": requestId }),
         },
         agent: this.#agent(server.protocol),
+        lookup: lookupAfter(this.#failed.get(server)),
         signal,
       });
       let sent = false;
+      let address: string | undefined;
       const fail = (cause: NodeJS.ErrnoException): void => {
         clearTimeout(timer);
+        if (address !== undefined) {
+          this.#failed.set(server, address);
+        }
         // The error for a host with several addresses has a code, but no message.
         const problem = cause.message || String(cause.code);
         resolve(unavailable(`no response from ${server.host}: ${problem}`, sent, cause));
@@ -129,8 +138,10 @@ export class Transport {
       request.on("socket", (socket) => {
         socket.unref();
         if (request.reusedSocket) {
+          address = socket.remoteAddress;
           connected();
         } else {
+          socket.once("connect", () => (address = socket.remoteAddress));
           socket.once(tls ? "secureConnect" : "connect", connected);
         }
       });
@@ -165,6 +176,25 @@ export class Transport {
     }
     return agent;
   }
+}
+
+/** Orders the addresses of a name so that they start after the given one. Node.js tries them in turn. */
+function lookupAfter(failed: string | undefined): LookupFunction {
+  return (hostname, options, callback) => {
+    dns.lookup(hostname, { ...options, all: true }, (error, found) => {
+      if (error) {
+        callback(error, []);
+        return;
+      }
+      const start = found.findIndex(({ address }) => address === failed) + 1;
+      const addresses = [...found.slice(start), ...found.slice(0, start)];
+      if (options.all) {
+        callback(null, addresses);
+      } else {
+        callback(null, addresses[0]?.address ?? "", addresses[0]?.family);
+      }
+    });
+  };
 }
 
 function environment(name: string): string | undefined {

@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import dns from "node:dns";
+import { once } from "node:events";
+import net from "node:net";
 import { test } from "node:test";
 import { connect, fakeServer, hang, respond } from "./fake-server.mjs";
 
@@ -35,6 +38,21 @@ test("each method requests its route, with exact numbers", async (t) => {
       ["/v1/namespaces/default/metrics", { minimum: -5, name: "stock" }],
     ],
   );
+});
+
+const oneLoopbackAddress = process.platform !== "linux" && "needs 127.0.0.2";
+
+test("a retry starts with the next address of a name", { skip: oneLoopbackAddress }, async (t) => {
+  const server = await fakeServer(t, [respond(200, { total: "7" })]);
+  const port = Number(server.address.split(":")[1]);
+  const broken = net.createServer((socket) => socket.once("data", () => socket.destroy()));
+  await once(broken.listen(port, "127.0.0.2"), "listening");
+  t.after(() => broken.close());
+  const addresses = ["127.0.0.2", "127.0.0.1"].map((address) => ({ address, family: 4 }));
+  t.mock.method(dns, "lookup", (name, options, callback) => process.nextTick(callback, null, addresses));
+
+  const { client } = connect(t, { address: `localhost:${port}` });
+  assert.deepEqual(await client.total("m", { timeout: 20_000 }), { total: "7" });
 });
 
 test("a query is retried only after a retryable error", async (t) => {

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import socket
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
@@ -88,6 +89,18 @@ class QueryTest(ClientTestCase):
         self.server.script += [STAY_SILENT]
         client.total("clicks", timeout=TIMEOUT)
         self.assertNotIn(self.server.requests[-1].client_port, pooled)
+
+    @mock.patch("tallyring._transport._ATTEMPT_TIMEOUT", 0.5)
+    def test_a_query_leaves_a_silent_address_of_a_name(self):
+        silent = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(silent.close)
+        addresses = [silent.getsockname(), self.server.server_address]
+        found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", each) for each in addresses]
+        self.server.default = (200, {"total": 7})
+        with mock.patch("socket.getaddrinfo", return_value=found):
+            total = self.client("cluster:80").total("clicks", timeout=TIMEOUT)
+        self.assertEqual(total, {"total": 7})
+        self.assertEqual(self.server.requests[0].headers["Host"], "cluster")
 
     def test_errors_have_a_reason(self):
         self.server.script += [(404, {"reason": "METRIC_NOT_FOUND"}), (200, "<html>")]

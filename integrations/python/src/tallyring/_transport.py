@@ -10,7 +10,7 @@ import socket
 import ssl
 import weakref
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import MutableMapping, Sequence
 from decimal import Decimal
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
@@ -21,6 +21,7 @@ from urllib.parse import urlsplit
 from ._model import TallyringError
 
 File = Union[str, "os.PathLike[str]"]
+Address = tuple[Any, ...]
 
 _CONNECT_TIMEOUT = 3.0
 # Detects a silent connection. An aggregator gives up on a request after the same time.
@@ -100,7 +101,9 @@ class Transport:
         self._credentials = credentials
         self._current = _random.randrange(len(servers))
         self._idle: dict[Server, deque[HTTPConnection]] = {server: deque() for server in servers}
-        self._sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+        # Each open socket, with the address of its peer.
+        self._sockets: MutableMapping[socket.socket, Address] = weakref.WeakKeyDictionary()
+        self._failed: dict[Server, Address] = {}
         self._tls: ssl.SSLContext | None = None
         self._closed = False
 
@@ -164,6 +167,7 @@ class Transport:
                     content += chunk
         except (OSError, HTTPException) as cause:
             http.close()
+            self._failed[server] = self._sockets[sock]
             # They may be as silent, and each would cost another attempt.
             self._close_idle(server)
             return self._failure(server, "UNAVAILABLE", "no response from", cause)
@@ -209,16 +213,34 @@ class Transport:
             http.close()
 
     def _open(self, server: Server, tls: ssl.SSLContext | None, deadline: float) -> HTTPConnection:
-        timeout = min(_CONNECT_TIMEOUT, _remaining(deadline))
+        address, sock = self._connect(server, deadline)
         if tls:
-            http: HTTPConnection = HTTPSConnection(
-                server.host, server.port, timeout=timeout, context=tls
-            )
+            http: HTTPConnection = HTTPSConnection(server.host, server.port, context=tls)
+            try:
+                sock = tls.wrap_socket(sock, server_hostname=server.host)
+            except OSError:
+                self._failed[server] = address
+                raise
         else:
-            http = HTTPConnection(server.host, server.port, timeout=timeout)
-        http.connect()
-        self._sockets.add(http.sock)
+            http = HTTPConnection(server.host, server.port)
+        http.sock = sock
+        self._sockets[sock] = address
         return http
+
+    def _connect(self, server: Server, deadline: float) -> tuple[Address, socket.socket]:
+        """Tries the addresses of a name, starting after the one that last failed to respond."""
+        found = socket.getaddrinfo(server.host, server.port, type=socket.SOCK_STREAM)
+        families: dict[Address, int] = {each[4]: each[0] for each in found}
+        addresses = list(families)
+        failed = self._failed.get(server)
+        start = addresses.index(failed) + 1 if failed in addresses else 0
+        error = OSError("the name has no address")
+        for address in addresses[start:] + addresses[:start]:
+            try:
+                return address, _socket(families[address], address, deadline)
+            except OSError as cause:
+                error = cause
+        raise error
 
     def _headers(self) -> dict[str, str]:
         headers = {"content-type": "application/json"}
@@ -248,6 +270,18 @@ class Transport:
         current = self._current
         if self._servers[current] == failed:
             self._current = (current + 1) % len(self._servers)
+
+
+def _socket(family: int, address: Address, deadline: float) -> socket.socket:
+    sock = socket.socket(family, socket.SOCK_STREAM)
+    try:
+        sock.settimeout(min(_CONNECT_TIMEOUT, _remaining(deadline)))
+        sock.connect(address)
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    except OSError:
+        sock.close()
+        raise
+    return sock
 
 
 def _remaining(deadline: float) -> float:
