@@ -1,5 +1,6 @@
 package org.tallyring.cli.bench;
 
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
@@ -148,6 +149,14 @@ public final class BenchCommand implements Callable<Integer> {
     }
     try (LoadProgress progress = new LoadProgress(console.terminal().err(), System.err)) {
       return load.run(accounts, progress);
+    } catch (StatusRuntimeException e) {
+      // The calls of the load itself are counted in the report instead.
+      throw CliException.failed(
+          "cannot list the shards at "
+              + address
+              + ": "
+              + e.getMessage()
+              + "; check the server, and try again");
     }
   }
 
