@@ -31,10 +31,15 @@ public final class ChannelCache {
   /** Longer than a GC pause, because a timeout fails all calls on the connection. */
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
 
-  /** A host name may have several addresses, and gRPC would start with the silent one again. */
-  private static final Map<String, ?> SHUFFLE_ADDRESSES =
-      Map.of(
-          "loadBalancingConfig", List.of(Map.of("pick_first", Map.of("shuffleAddressList", true))));
+  /** Below Netty's 10 s for a TLS handshake, whose failure would look like wrong TLS settings. */
+  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(8);
+
+  /**
+   * Connects to all addresses of a host name, and uses those that respond. By default, gRPC would
+   * wait for the silent one again.
+   */
+  private static final Map<String, ?> ALL_ADDRESSES =
+      Map.of("loadBalancingConfig", List.of(Map.of("round_robin", Map.of())));
 
   private record Cached(ManagedChannel channel, ConnectTimeout timeout) {
     boolean hasFailed() {
@@ -43,6 +48,7 @@ public final class ChannelCache {
   }
 
   private final Function<String, ManagedChannelBuilder<?>> builders;
+  private final Duration handshakeTimeout;
   private final Duration pingAfter;
   private final Duration replyTimeout;
   private final Map<String, Cached> channels = new ConcurrentHashMap<>();
@@ -54,20 +60,22 @@ public final class ChannelCache {
    * @param builders returns the channel builder for an address, {@code host:port}
    */
   public ChannelCache(Function<String, ManagedChannelBuilder<?>> builders) {
-    this(builders, PING_AFTER, REPLY_TIMEOUT);
+    this(builders, HANDSHAKE_TIMEOUT, PING_AFTER, REPLY_TIMEOUT);
   }
 
   /**
    * Creates a cache with custom timeouts.
    *
    * @param pingAfter the time without incoming data before a ping; gRPC raises it to at least 10 s
-   * @param replyTimeout the time limit for a handshake, and for the reply to a ping
+   * @param replyTimeout the time limit for the reply to a ping
    */
   ChannelCache(
       Function<String, ManagedChannelBuilder<?>> builders,
+      Duration handshakeTimeout,
       Duration pingAfter,
       Duration replyTimeout) {
     this.builders = builders;
+    this.handshakeTimeout = handshakeTimeout;
     this.pingAfter = pingAfter;
     this.replyTimeout = replyTimeout;
   }
@@ -100,7 +108,7 @@ public final class ChannelCache {
   }
 
   private Cached open(String address, boolean afterTimeout) {
-    ConnectTimeout timeout = new ConnectTimeout(address, replyTimeout, afterTimeout);
+    ConnectTimeout timeout = new ConnectTimeout(address, handshakeTimeout, afterTimeout);
     ManagedChannelBuilder<?> builder =
         builders
             .apply(address)
@@ -108,7 +116,7 @@ public final class ChannelCache {
             .keepAliveTime(pingAfter.toNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(replyTimeout.toNanos(), TimeUnit.NANOSECONDS);
     if (afterTimeout) {
-      builder.defaultServiceConfig(SHUFFLE_ADDRESSES);
+      builder.defaultServiceConfig(ALL_ADDRESSES);
     }
     ManagedChannel channel = builder.build();
     timeout.watch(channel);

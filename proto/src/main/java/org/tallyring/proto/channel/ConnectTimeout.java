@@ -71,7 +71,11 @@ final class ConnectTimeout implements ClientInterceptor {
   }
 
   private void expire(ManagedChannel channel) {
-    if (!logged && !channel.isShutdown()) {
+    boolean log = !logged && !channel.isShutdown();
+    expired = true;
+    // First, because starting the logger can take seconds.
+    channel.shutdownNow();
+    if (log) {
       // Not a constant, because starting the logger would slow down every short CLI command.
       LoggerFactory.getLogger(ConnectTimeout.class)
           .warn(
@@ -80,8 +84,6 @@ final class ConnectTimeout implements ClientInterceptor {
               address,
               reason());
     }
-    expired = true;
-    channel.shutdownNow();
   }
 
   private String reason() {

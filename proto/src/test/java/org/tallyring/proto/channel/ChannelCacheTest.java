@@ -8,8 +8,12 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
+import io.grpc.NameResolverRegistry;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
@@ -36,9 +40,10 @@ final class ChannelCacheTest {
               Grpc.newChannelBuilder(target, InsecureChannelCredentials.create())
                   .directExecutor()
                   .disableRetry(),
+          Duration.ofSeconds(3),
           // gRPC's minimum.
           Duration.ofSeconds(10),
-          Duration.ofSeconds(3));
+          Duration.ofSeconds(1));
 
   ChannelCacheTest() throws IOException {
     server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
@@ -52,7 +57,11 @@ final class ChannelCacheTest {
   }
 
   private Future<?> call() {
-    return TopologyServiceGrpc.newFutureStub(cache.channel(address))
+    return call(address);
+  }
+
+  private Future<?> call(String target) {
+    return TopologyServiceGrpc.newFutureStub(cache.channel(target))
         .getTopology(GetTopologyRequest.getDefaultInstance());
   }
 
@@ -78,6 +87,28 @@ final class ChannelCacheTest {
     // This time the same channel reconnects.
     awaitState(ConnectivityState.IDLE);
     assertFails(call(), TIMED_OUT);
+  }
+
+  @Test
+  void findsTheOnlyAddressOfANameThatResponds() throws IOException {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    Server healthy =
+        NettyServerBuilder.forAddress(new InetSocketAddress(loopback, 0)).build().start();
+    SeveralAddresses name =
+        new SeveralAddresses(
+            List.of(
+                server.getLocalSocketAddress(),
+                new InetSocketAddress(loopback, healthy.getPort())));
+    NameResolverRegistry.getDefaultRegistry().register(name);
+    try {
+      assertFails(call("several:///name"), TIMED_OUT);
+
+      // The server has no services, so UNIMPLEMENTED proves that it was reached.
+      assertFails(call("several:///name"), "UNIMPLEMENTED");
+    } finally {
+      NameResolverRegistry.getDefaultRegistry().deregister(name);
+      healthy.shutdownNow();
+    }
   }
 
   @Test

@@ -332,7 +332,7 @@ final class ClientScenariosIT {
         assertThat(service.outcomes().values()).as(log).hasSize(20).containsOnly("counted");
         service.assertCountsMatchOutcomes(cluster.api());
         if (service.library == Library.JAVA) {
-          assertThat(log).contains("no handshake within 10 s");
+          assertThat(log).contains("no handshake within 8 s");
         }
       }
     } finally {
