@@ -58,7 +58,7 @@ public final class Aggregate {
       offer(sum.getValue().getRule(), sum.getValue().getValue(), sum.getValue().getTimeMillis());
     }
     if (!sum.getUsers().isEmpty()) {
-      add(HllSketch.heapify(sum.getUsers().toByteArray()));
+      add(SketchBytes.read(sum.getUsers().toByteArray()));
     }
   }
 
@@ -73,7 +73,7 @@ public final class Aggregate {
     }
     if (users != null) {
       sum.setUsers(
-          UnsafeByteOperations.unsafeWrap(users.getResult(TgtHllType.HLL_8).toCompactByteArray()));
+          UnsafeByteOperations.unsafeWrap(SketchBytes.compact(users.getResult(TgtHllType.HLL_8))));
     }
     return sum.build();
   }
@@ -102,6 +102,6 @@ public final class Aggregate {
             + (sum.getUsers().isEmpty()
                 ? 0
                 : Math.round(
-                    HllSketch.heapify(sum.getUsers().toByteArray()).getCompositeEstimate())));
+                    SketchBytes.read(sum.getUsers().toByteArray()).getCompositeEstimate())));
   }
 }

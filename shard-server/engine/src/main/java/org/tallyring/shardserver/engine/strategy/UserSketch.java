@@ -5,7 +5,7 @@ import java.util.List;
 import org.apache.datasketches.hll.HllSketch;
 import org.apache.datasketches.hll.TgtHllType;
 import org.apache.datasketches.hll.Union;
-import org.apache.datasketches.memory.Memory;
+import org.tallyring.query.scan.SketchBytes;
 import org.tallyring.query.scan.Users;
 
 /**
@@ -83,7 +83,7 @@ final class UserSketch implements Users {
   }
 
   ByteString toBytes() {
-    return ByteString.copyFrom(sketch.toUpdatableByteArray());
+    return ByteString.copyFrom(SketchBytes.updatable(sketch));
   }
 
   /**
@@ -93,7 +93,7 @@ final class UserSketch implements Users {
    */
   static UserSketch fromBytes(ByteString bytes) {
     try {
-      return new UserSketch(HllSketch.heapify(Memory.wrap(bytes.toByteArray())));
+      return new UserSketch(SketchBytes.read(bytes.toByteArray()));
     } catch (RuntimeException damaged) {
       throw new IllegalArgumentException("cannot decode a distinct-user sketch", damaged);
     }
