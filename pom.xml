@@ -71,6 +71,7 @@
     <!-- Not 4.18.0, in which reads can deadlock a bookie. -->
     <bookkeeper.version>4.18.2</bookkeeper.version>
     <zookeeper.version>3.9.6</zookeeper.version>
+    <servlet-api.version>4.0.1</servlet-api.version>
     <curator.version>5.9.0</curator.version>
     <!-- Parses JWTs and their signing keys. -->
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
@@ -758,6 +759,11 @@
         <groupId>com.dynatrace.hash4j</groupId>
         <artifactId>hash4j</artifactId>
         <version>${hash4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>javax.servlet</groupId>
+        <artifactId>javax.servlet-api</artifactId>
+        <version>${servlet-api.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.datasketches</groupId>
