@@ -38,7 +38,7 @@ final class BenchTest {
         .isEqualTo("tally: created namespace load with the metrics views, clicks\n");
     assertThat(cluster.metrics("load")).containsExactly("views", "clicks");
     JsonNode json = new ObjectMapper().readTree(outcome.out());
-    assertThat(json.path("increments_per_s").asLong()).isBetween(1L, 3_000L);
+    assertThat(json.path("increments_per_s").asLong()).isBetween(1_000L, 3_000L);
     assertThat(json.path("ack_p99_ms").asDouble()).isPositive();
     assertThat(json.path("verified_counts").asLong()).isEqualTo(100);
     assertThat(json.path("differing_counts").asLong()).isZero();

@@ -178,7 +178,7 @@ final class RangeServiceTest {
                 .build());
 
     // Less than the poll's own timeout, which would also return the change.
-    assertThat(response.get(8, SECONDS).getRangesCount()).isEqualTo(2);
+    assertThat(response.get(5, SECONDS).getRangesCount()).isEqualTo(2);
   }
 
   @Test
