@@ -3,7 +3,7 @@ package org.tallyring.query.scan;
 import org.apache.datasketches.hll.HllSketch;
 
 /**
- * Serializes distinct-user sketches, on any Java version.
+ * Serializes distinct-user sketches, also on Java 25.
  *
  * <p>DataSketches' memory library fails to initialize unless {@code java.version} is 8, 11, 17 or
  * 21, and its versions for Java 25 do not run on 17. Only its off-heap memory, which is not used
