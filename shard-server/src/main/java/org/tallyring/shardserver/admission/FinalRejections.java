@@ -5,10 +5,12 @@ import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.BatchRejected;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
@@ -104,11 +106,28 @@ final class FinalRejections {
         submission.namespace(),
         response -> {
           if (response.getInvalidRowsCount() > 0) {
-            reject(submission, response);
+            reject(submission, withIncrements(response, submission.batch()));
           } else {
             submission.reply().accept(response);
           }
         });
+  }
+
+  /** Names the rejected increments of a request, because a retry may put them in other rows. */
+  private static RecordStreamResponse withIncrements(
+      RecordStreamResponse response, ReceivedBatch batch) {
+    try {
+      List<Integer> indexes = RecordBatch.parseFrom(batch.bytes()).getIncrementIndexesList();
+      return response.toBuilder()
+          .addAllInvalidIncrements(
+              response.getInvalidRowsList().stream()
+                  .filter(row -> row < indexes.size())
+                  .map(indexes::get)
+                  .toList())
+          .build();
+    } catch (InvalidProtocolBufferException notFromAShard) {
+      return response;
+    }
   }
 
   private void reject(Submission submission, RecordStreamResponse response) {

@@ -15,15 +15,20 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceBlockingStub;
 import org.tallyring.proto.v1.CreateMetricRequest;
+import org.tallyring.proto.v1.DeleteMetricRequest;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 
@@ -123,6 +128,63 @@ final class RequestRetryTest {
     assertThat(
             List.of(count("clicks", 0), count("clicks", 2), count("revenue", 0), count("stock", 0)))
         .containsExactly(11L, 100L, 0L, 7L);
+  }
+
+  private static Increment.Builder order(int range, long revenue) {
+    return Increment.newBuilder()
+        .setKey(key(range))
+        .putAmounts("clicks", Amount.newBuilder().setInteger(1).build())
+        .putAmounts("revenue", Amount.newBuilder().setInteger(revenue).build());
+  }
+
+  /** An order is one row while its metric is missing, and then one per nonzero amount. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRetryRejectsTheSameEventsAfterTheirMetricIsCreated(boolean returnsCounts) {
+    cluster.upgrade();
+    RecordRequest.Builder request = request(0).setReturnCounts(returnsCounts);
+    List<String> outcomes = new ArrayList<>();
+    // The second range is on another shard.
+    for (int range : List.of(0, 2)) {
+      Stream.of(order(range, 5), order(range, 7), increment("clicks", range, 10), order(range, 0))
+          .forEach(request::addIncrements);
+      outcomes.addAll(
+          List.of("METRIC_NOT_FOUND", "METRIC_NOT_FOUND", "APPLIED", "METRIC_NOT_FOUND"));
+    }
+    assertThat(record(request)).isEqualTo(outcomes);
+    List<RowCount> counts = counters.record(request.build()).getCountsList();
+
+    createMetric(MetricDefinition.newBuilder().setName("revenue"));
+    cluster.abandon(0);
+    cluster.assign(0, SECOND);
+
+    outcomes.replaceAll(outcome -> outcome.replace("APPLIED", "DUPLICATE"));
+    assertThat(record(request)).isEqualTo(outcomes);
+    RecordResponse retry = counters.record(request.build());
+    assertThat(retry.getCountsList()).isEqualTo(counts);
+    assertThat(retry.getFailures(1).getMessage()).contains("metric: revenue");
+    assertThat(List.of(count("clicks", 0), count("clicks", 2), count("revenue", 0)))
+        .containsExactly(10L, 10L, 0L);
+  }
+
+  @Test
+  void aRetryAfterAMetricIsDeletedReportsNothingOfAnotherEvent() {
+    cluster.upgrade();
+    cluster.assign(ShardCluster.UNOWNED, SECOND);
+    createMetric(MetricDefinition.newBuilder().setName("revenue"));
+    RecordRequest.Builder request =
+        request(0, order(0, 5), increment("clicks", 0, 10), increment("typo", 0, 1))
+            .setReturnCounts(true);
+    assertThat(record(request)).containsExactly("APPLIED", "APPLIED", "METRIC_NOT_FOUND");
+
+    AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
+        .deleteMetric(
+            DeleteMetricRequest.newBuilder().setNamespace("default").setMetric("revenue").build());
+    cluster.tell();
+
+    assertThat(record(request)).containsExactly("DUPLICATE", "DUPLICATE", "METRIC_NOT_FOUND");
+    assertThat(counters.record(request.build()).getCountsList()).noneMatch(RowCount::hasCount);
+    assertThat(count("clicks", 0)).isEqualTo(11);
   }
 
   @Test

@@ -33,7 +33,9 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       return new PartResult(response, wasInDoubt, true);
     }
     Status error = response.getError();
-    String message = part.inRequest(error.getMessage(), response.getInvalidRows(0));
+    String message =
+        RangeBatch.inRequest(
+            error.getMessage(), response.getInvalidRows(0), part.invalidIncrement(response, 0));
     return new PartResult(
         response.toBuilder().setError(error.toBuilder().setMessage(message)).build(),
         wasInDoubt,
@@ -78,7 +80,8 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       }
       return;
     }
-    if (response.hasResults()) {
+    // The results of an earlier attempt are those of other rows if a metric was deleted since.
+    if (response.getResults().getCountsCount() == rows.size()) {
       boolean applied = response.getOutcome() == Outcome.OUTCOME_APPLIED || wasInDoubt;
       rows.forEach(row -> outcomes.count(row, !applied));
       new RowCounts(request, namespace, outcomes).write(rows, response.getResults());
@@ -141,7 +144,8 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
           messages.getOrDefault(
               row,
               "rows[" + row + "]: rejected with " + reason.name().replace("ERROR_REASON_", ""));
-      outcomes.reject(part.rows().get(row), reason, part.inRequest(message, row));
+      int increment = part.invalidIncrement(response, i);
+      outcomes.reject(increment, reason, RangeBatch.inRequest(message, row, increment));
     }
     skip(part.rows(), request, outcomes);
   }

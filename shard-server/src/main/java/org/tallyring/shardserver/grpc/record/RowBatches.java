@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.topology.hash.KeyHash;
@@ -43,7 +44,18 @@ final class RowBatches {
 
     /** Rewrites a message about a row of the batch to name the request's increment instead. */
     String inRequest(String text, int row) {
-      return text.replace("rows[" + row + "]", "increments[" + rows.get(row) + "]");
+      return inRequest(text, row, rows.get(row));
+    }
+
+    static String inRequest(String text, int row, int increment) {
+      return text.replace("rows[" + row + "]", "increments[" + increment + "]");
+    }
+
+    /** The increment of a response's i-th invalid row, which may be a row of an earlier attempt. */
+    int invalidIncrement(RecordStreamResponse response, int i) {
+      return i < response.getInvalidIncrementsCount()
+          ? response.getInvalidIncrements(i)
+          : rows.get(response.getInvalidRows(i));
     }
   }
 
@@ -210,6 +222,9 @@ final class RowBatches {
     }
 
     RangeBatch build() {
+      if (request.getPartial() && fingerprint != 0) {
+        batch.addAllIncrementIndexes(rows);
+      }
       batch.addAllQuotas(quotas.keySet());
       if (quotas.isEmpty()) {
         batch.clearQuotaIndexes();

@@ -63,7 +63,7 @@ final class RowUnits {
         changed = units.convert(row, given, outcomes);
       } catch (InvalidIncrement invalid) {
         outcomes.suspect(row, invalid.status);
-        changed = invalid(given);
+        changed = units.invalid(given);
       }
       if (changed != null) {
         converted = converted == null ? request.toBuilder() : converted;
@@ -73,8 +73,14 @@ final class RowUnits {
     return converted == null ? request : converted.build();
   }
 
-  private static Increment.Builder invalid(Increment increment) {
+  private Increment.Builder invalid(Increment increment) {
+    // The range's rejection names this metric, and a retry reports that rejection.
+    Optional<String> missing =
+        increment.getAmountsMap().keySet().stream()
+            .filter(name -> !metrics.containsKey(name))
+            .findFirst();
     return increment.toBuilder()
+        .setMetric(missing.orElse(increment.getMetric()))
         .clearDecimalDelta()
         .clearLimited()
         .clearValue()
