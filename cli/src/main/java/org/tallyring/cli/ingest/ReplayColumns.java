@@ -96,6 +96,21 @@ final class ReplayColumns {
           "debezium: read change events. An update retracts the old row and adds the new one, and a delete retracts.")
   private @Nullable String changes;
 
+  @Option(
+      names = "--decimal-mark",
+      paramLabel = "MARK",
+      description =
+          "point or comma: the decimal mark of amounts, which decides whether 1.250 is 1.25 or 1250."
+              + " Default: detected per column in a file, but not in a stream.")
+  private @Nullable String decimalMark;
+
+  @Option(
+      names = "--default",
+      paramLabel = "COLUMN=VALUE",
+      description =
+          "The value of a column where it is missing, null or empty: discount=0. Repeatable.")
+  private List<String> defaults = new ArrayList<>();
+
   /**
    * Returns the column mapping.
    *
@@ -113,6 +128,8 @@ final class ReplayColumns {
     single.accept("user", user);
     single.accept("event_id", eventId);
     single.accept("changes", changes);
+    single.accept("decimal_mark", decimalMark);
+    values.put("default", defaults);
     return MappingOptions.parse(values, name -> "--" + name.replace('_', '-'));
   }
 

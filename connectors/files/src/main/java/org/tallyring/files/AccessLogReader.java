@@ -3,6 +3,7 @@ package org.tallyring.files;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
@@ -114,7 +115,7 @@ final class AccessLogReader implements RowReader {
       columns.labels().forEach((label, field) -> labels.put(label, field.in(entry)));
       handler.labels(labels);
     }
-    handler.operands(columns.operands().stream().map(field -> field.in(entry)).toList());
+    handler.operands(columns.operands().stream().map(field -> field.in(entry)).toList(), Set.of());
     String metric = valueOf(columns.metric());
     handler.row(
         line,

@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.ColumnRef;
@@ -44,8 +45,8 @@ final class FileRows implements RowHandler {
   }
 
   @Override
-  public void operands(List<String> cells) {
-    parser.operands(cells);
+  public void operands(List<String> cells, Set<String> omitted) {
+    parser.operands(cells, omitted);
   }
 
   @Override

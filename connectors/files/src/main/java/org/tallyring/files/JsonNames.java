@@ -53,7 +53,8 @@ final class JsonNames {
     return columns.spelled(
         column ->
             column.isNamedIn(names)
-                ? new ColumnRef(column.option(), names.get(column.positionIn(names)))
+                ? new ColumnRef(
+                    column.option(), names.get(column.positionIn(names)), column.fallback())
                 : column);
   }
 

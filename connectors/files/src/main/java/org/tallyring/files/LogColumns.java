@@ -43,12 +43,12 @@ record LogColumns(
    * @param name in lower case
    * @param common null for a declared field
    */
-  record Field(String name, @Nullable LogField common) {
+  record Field(String name, @Nullable LogField common, ColumnRef column) {
 
     /** The field's value in an entry; empty if it is absent. */
     String in(LogEntry entry) {
       String value = common == null ? entry.declared(name) : entry.get(common);
-      return value == null ? "" : value;
+      return column.orDefault(value == null ? "" : value);
     }
   }
 
@@ -100,10 +100,10 @@ record LogColumns(
   private static Field field(ColumnRef column, List<String> declared) {
     LogField common = LogField.of(column.text());
     if (common != null) {
-      return new Field(common.text(), common);
+      return new Field(common.text(), common, column);
     }
     if (column.isNamedIn(declared)) {
-      return new Field(declared.get(column.positionIn(declared)), null);
+      return new Field(declared.get(column.positionIn(declared)), null, column);
     }
     throw CliException.usage(
         column.option(),

@@ -5,11 +5,11 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.mapping.AmountColumns;
+import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.Quantity;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
@@ -31,6 +31,7 @@ final class NewScales implements RowHandler {
   private final TextNormalizer normalizer;
   private final Map<String, Digits> digits = new HashMap<>();
   private List<String> operands = List.of();
+  private NumberReader numbers;
   private long fractions;
 
   private static final class Digits {
@@ -47,6 +48,7 @@ final class NewScales implements RowHandler {
   NewScales(ReplayPlan plan, Consumer<String> notes) {
     this.plan = plan;
     this.notes = notes;
+    this.numbers = new NumberReader(plan.columns(), Map.of(), null);
     this.normalizer = new TextNormalizer(plan.exactKeys());
   }
 
@@ -112,7 +114,7 @@ final class NewScales implements RowHandler {
   }
 
   @Override
-  public void operands(List<String> cells) {
+  public void operands(List<String> cells, Set<String> omitted) {
     operands = cells;
   }
 
@@ -128,20 +130,19 @@ final class NewScales implements RowHandler {
     if (delta != null) {
       inspect(
           metric == null ? plan.defaultMetric() : MetricSpelling.of(normalizer.of(metric)),
-          () -> Quantity.parse("delta", delta, 0));
+          List.of(delta));
     }
-    AmountColumns amounts = plan.columns().amounts();
-    amounts.metrics().forEach(name -> inspect(name, () -> amounts.evaluate(name, operands, 0)));
+    plan.columns().amounts().metrics().forEach(name -> inspect(name, operands));
   }
 
-  private void inspect(String metric, Supplier<BigDecimal> amount) {
+  private void inspect(String metric, List<String> cells) {
     if (plan.created().scale(metric) != null
         || (digits.size() == NamespaceMetrics.MAX_METRICS && !digits.containsKey(metric))) {
       return;
     }
     BigDecimal number;
     try {
-      number = amount.get();
+      number = numbers.amount(metric, 0, cells);
     } catch (IllegalArgumentException invalid) {
       // The import reports it.
       return;

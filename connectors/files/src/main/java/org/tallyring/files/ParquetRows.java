@@ -8,11 +8,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.ListAmounts;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.RowHandler;
 
@@ -36,6 +38,7 @@ final class ParquetRows implements RowSource {
   /** The positions of the selected columns that are in the list. */
   private final BitSet listed = new BitSet();
 
+  private final ListAmounts amounts;
   private long number;
 
   private ParquetRows(ParquetFile file, String path, Columns columns) {
@@ -69,6 +72,7 @@ final class ParquetRows implements RowSource {
       }
     }
     selected = Arrays.stream(table.used()).filter(position -> position < stored).toArray();
+    amounts = new ListAmounts(columns, column -> listed.get(column.positionIn(names)) ? 1 : 0);
   }
 
   private static String partitionValue(String text) {
@@ -109,13 +113,18 @@ final class ParquetRows implements RowSource {
     }
     number++;
     int elements = listed.isEmpty() ? 1 : cells.get(listed.nextSetBit(0)).size();
-    if (elements == 0) {
+    int rows = amounts.begin(elements);
+    if (rows == 0) {
       handler.leftOut(number);
     }
-    for (int i = 0; i < elements; i++) {
+    for (int i = 0; i < rows; i++) {
       int element = i;
-      table.emit(
-          number, position -> cells.get(position).get(listed.get(position) ? element : 0), handler);
+      IntFunction<String> row =
+          position ->
+              listed.get(position) && elements == 0
+                  ? ""
+                  : cells.get(position).get(listed.get(position) ? element : 0);
+      table.emit(number, Positions.Fields.of(row, file::isNumber), amounts, handler);
     }
     return true;
   }

@@ -1,13 +1,20 @@
 package org.tallyring.files;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.ListAmounts;
+import org.tallyring.mapping.Quantity;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -23,7 +30,8 @@ record Positions(
     int eventId,
     int user,
     Map<String, Integer> labels,
-    List<Integer> operands) {
+    List<Integer> operands,
+    Columns columns) {
 
   static final int ABSENT = -1;
 
@@ -31,6 +39,25 @@ record Positions(
   interface Fields {
     /** Returns a field, which must exist. */
     String get(int position);
+
+    /** Whether the format has typed a field as a number. */
+    default boolean isNumber(int position) {
+      return false;
+    }
+
+    static Fields of(IntFunction<String> cells, IntPredicate numbers) {
+      return new Fields() {
+        @Override
+        public String get(int position) {
+          return cells.apply(position);
+        }
+
+        @Override
+        public boolean isNumber(int position) {
+          return numbers.test(position);
+        }
+      };
+    }
   }
 
   /**
@@ -55,7 +82,8 @@ record Positions(
         position(columns.eventId(), names),
         position(columns.user(), names),
         labels,
-        columns.amounts().operands().stream().map(column -> position(column, names)).toList());
+        columns.amounts().operands().stream().map(column -> position(column, names)).toList(),
+        columns);
   }
 
   /** The position of one column; {@link #ABSENT} if it is not given. */
@@ -75,23 +103,42 @@ record Positions(
   }
 
   /** Passes a row to {@code handler}. The row must have all mapped fields. */
-  void emit(long line, Fields fields, RowHandler handler) {
+  void emit(long line, Fields fields, @Nullable ListAmounts list, RowHandler handler) {
     if (!labels.isEmpty()) {
       Map<String, String> values = new TreeMap<>();
-      labels.forEach((label, position) -> values.put(label, fields.get(position)));
+      labels.forEach(
+          (label, position) ->
+              values.put(label, text(fields, position, columns.labels().get(label))));
       handler.labels(values);
     }
-    if (!operands.isEmpty()) {
-      handler.operands(operands.stream().map(fields::get).toList());
+    if (columns.hasNumbers()) {
+      List<String> cells = new ArrayList<>(operands.size());
+      for (int i = 0; i < operands.size(); i++) {
+        cells.add(number(fields, operands.get(i), columns.amounts().operands().get(i)));
+      }
+      handler.operands(cells, list == null ? Set.of() : list.nextOmitted(line));
     }
-    String timeText = time == ABSENT ? null : fields.get(time);
+    String keyText = text(fields, key, columns.key());
+    String timeText = time == ABSENT ? null : text(fields, time, columns.time());
+    String id = eventId == ABSENT ? null : fields.get(eventId);
     handler.row(
         line,
-        fields.get(key),
-        timeText == null || clock == ABSENT ? timeText : timeText + " " + fields.get(clock),
-        metric == ABSENT ? null : fields.get(metric),
-        delta == ABSENT ? null : fields.get(delta),
-        eventId == ABSENT ? null : fields.get(eventId),
-        user == ABSENT ? null : fields.get(user));
+        keyText,
+        timeText == null || clock == ABSENT
+            ? timeText
+            : timeText + " " + text(fields, clock, columns.clock()),
+        metric == ABSENT ? null : text(fields, metric, columns.metric()),
+        delta == ABSENT ? null : number(fields, delta, columns.delta()),
+        list == null ? id : list.eventId(keyText, id),
+        user == ABSENT ? null : text(fields, user, columns.user()));
+  }
+
+  private static String text(Fields fields, int position, @Nullable ColumnRef column) {
+    return Objects.requireNonNull(column).orDefault(fields.get(position));
+  }
+
+  private static String number(Fields fields, int position, @Nullable ColumnRef column) {
+    String cell = text(fields, position, column);
+    return fields.isNumber(position) ? Quantity.typed(cell) : cell;
   }
 }

@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.ListAmounts;
 import org.tallyring.mapping.RowCondition;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowOptions;
@@ -34,6 +36,7 @@ final class TableRows {
   /** The last value of each filled column in the current group, by position. */
   private final Map<Integer, String> above = new HashMap<>();
 
+  private final BitSet numbersAbove = new BitSet();
   private final int[] used;
   private String group = "";
 
@@ -71,6 +74,7 @@ final class TableRows {
     for (ColumnRef column : Stream.concat(columns.labels().values().stream(), expected).toList()) {
       int position = Positions.position(column, names);
       if (!contains(fillPositions, position)
+          && column.fallback() == null
           && watched.stream().noneMatch(other -> other.position == position)) {
         watched.add(new WatchedColumn(column, position));
       }
@@ -114,6 +118,11 @@ final class TableRows {
 
   /** Passes on a row that has at least {@link #needed()} fields. */
   void emit(long line, Positions.Fields cells, RowHandler handler) {
+    emit(line, cells, null, handler);
+  }
+
+  /** As above, for a row that may be an element of a list. */
+  void emit(long line, Positions.Fields cells, @Nullable ListAmounts list, RowHandler handler) {
     // Checked before filling, which would turn a summary row into an event.
     if (isSummary(cells)) {
       handler.note("line " + line + " is a summary row without a key or a time, and is skipped");
@@ -134,7 +143,7 @@ final class TableRows {
         return;
       }
     }
-    positions.emit(line, fields, handler);
+    positions.emit(line, fields, list, handler);
   }
 
   /** Whether a row is named like a total and cannot be an event. */
@@ -160,8 +169,12 @@ final class TableRows {
       String cell = cells.get(position);
       if (!TextNormalizer.isBlank(cell)) {
         above.put(position, cell);
+        numbersAbove.set(position, cells.isNumber(position));
       }
     }
-    return position -> above.getOrDefault(position, cells.get(position));
+    return Positions.Fields.of(
+        position -> above.getOrDefault(position, cells.get(position)),
+        position ->
+            above.containsKey(position) ? numbersAbove.get(position) : cells.isNumber(position));
   }
 }

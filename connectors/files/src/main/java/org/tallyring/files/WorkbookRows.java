@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ import org.tallyring.mapping.RowHandler;
 final class WorkbookRows implements RowSource {
 
   /** A row and its number in the sheet. */
-  private record NumberedRow(long number, List<String> fields) {}
+  private record NumberedRow(long number, List<String> fields, BitSet numeric) {}
 
   private final Worksheet sheet;
   private final Columns columns;
@@ -121,7 +122,10 @@ final class WorkbookRows implements RowSource {
       return true;
     }
     // The file omits the trailing empty cells of a row.
-    rows.emit(row.number(), at -> at < fields.size() ? fields.get(at) : "", handler);
+    rows.emit(
+        row.number(),
+        Positions.Fields.of(at -> at < fields.size() ? fields.get(at) : "", row.numeric()::get),
+        handler);
     return true;
   }
 
@@ -131,7 +135,7 @@ final class WorkbookRows implements RowSource {
     while (fields != null && HeaderFinder.values(fields) == 0) {
       fields = sheet.next();
     }
-    return fields == null ? null : new NumberedRow(sheet.number(), fields);
+    return fields == null ? null : new NumberedRow(sheet.number(), fields, sheet.numeric());
   }
 
   @Override

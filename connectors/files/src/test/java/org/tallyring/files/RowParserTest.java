@@ -51,7 +51,7 @@ final class RowParserTest {
           () -> LineSpan.NONE,
           TimeFormat.of("epoch_s", ZoneOffset.UTC),
           new AmountParser(
-              MappingOptions.parse(Map.of(), name -> name),
+              MappingOptions.parse(Map.of("delta", List.of("n")), name -> name),
               "clicks",
               metrics,
               new MetricNames(metrics, note -> {})::find),

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.topology.name.NameRules;
 
@@ -84,16 +86,28 @@ public final class AmountColumns {
     return new AmountColumns(formulas, operands.stream().map(spelling).toList());
   }
 
+  /** Whether the amount of a metric is anything but a plain column. */
+  boolean isComputed(String metric) {
+    Formula formula = formulas.get(metric);
+    return formula != null && !formula.isColumn();
+  }
+
+  /** The indexes of the operands of one metric. */
+  List<Integer> operandsOf(String metric) {
+    return IntStream.range(0, operands.size())
+        .filter(index -> operands.get(index).option().endsWith(" " + metric))
+        .boxed()
+        .toList();
+  }
+
   /**
-   * Computes the amount of a metric.
+   * Computes the amount of a metric from the operands, by index.
    *
-   * @param scale decides whether a number such as 1.250 is ambiguous
-   * @throws IllegalArgumentException with the reason, if a cell is not a number or a divisor is 0
+   * @throws IllegalArgumentException if a divisor is 0
    */
-  public BigDecimal evaluate(String metric, List<String> cells, int scale) {
+  BigDecimal evaluate(String metric, IntFunction<BigDecimal> numbers) {
     try {
-      return Objects.requireNonNull(formulas.get(metric))
-          .evaluate(index -> Quantity.parse(operands.get(index).text(), cells.get(index), scale));
+      return Objects.requireNonNull(formulas.get(metric)).evaluate(numbers);
     } catch (ArithmeticException undefined) {
       throw new IllegalArgumentException(metric + ": " + undefined.getMessage(), undefined);
     }

@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -26,6 +27,8 @@ public final class AmountParser {
   /** By metric, the sum of the rounded amounts minus that of the given ones. */
   private final Map<String, BigDecimal> rounding = new TreeMap<>();
 
+  private NumberReader numbers;
+
   /**
    * Creates a parser.
    *
@@ -41,6 +44,12 @@ public final class AmountParser {
     this.defaultMetric = defaultMetric;
     this.metrics = metrics;
     this.names = names;
+    this.numbers = new NumberReader(columns);
+  }
+
+  /** Sets the reader for the rows of the next file. */
+  public void readWith(NumberReader reader) {
+    numbers = reader;
   }
 
   /** The metrics of all rows that name none. */
@@ -82,13 +91,19 @@ public final class AmountParser {
    * @throws IllegalArgumentException with the reason, if a number is invalid
    */
   List<Row.Amount> parse(
-      String metric, @Nullable String delta, List<String> operands, boolean negated) {
+      String metric,
+      @Nullable String delta,
+      List<String> operands,
+      Set<String> omitted,
+      boolean negated) {
     List<Row.Amount> parsed = new ArrayList<>(1);
     boolean counts = false;
-    if (columns.amounts().isEmpty()) {
+    if (columns.amounts().isEmpty() && omitted.isEmpty()) {
       MetricDefinition definition = metrics.definition(metric);
       BigDecimal number =
-          delta == null ? BigDecimal.ONE : Quantity.parse("delta", delta, scale(definition));
+          delta == null
+              ? BigDecimal.ONE
+              : numbers.amount(metric, scale(definition), List.of(delta));
       counts =
           add(
               parsed,
@@ -98,7 +113,13 @@ public final class AmountParser {
     }
     for (String name : columns.amounts().metrics()) {
       MetricDefinition definition = metrics.definition(name);
-      BigDecimal number = columns.amounts().evaluate(name, operands, scale(definition));
+      boolean isOmitted = omitted.contains(name);
+      if (isOmitted
+          && (columns.labels().isEmpty() || definition == null || Values.areKeptBy(definition))) {
+        continue;
+      }
+      BigDecimal number =
+          isOmitted ? BigDecimal.ZERO : numbers.amount(name, scale(definition), operands);
       counts |=
           add(
               parsed,
@@ -116,15 +137,17 @@ public final class AmountParser {
   /** Adds an amount in the scale of its metric, and returns whether it may change a count. */
   private boolean add(
       List<Row.Amount> parsed, String field, Row.Amount given, @Nullable MetricDefinition metric) {
-    if (metric == null) {
+    String unsuitable = metric == null ? null : violation(columns, metric);
+    if (unsuitable != null) {
+      throw new IllegalArgumentException(unsuitable);
+    }
+    if (metric == null || metrics.shardsConvertAmounts()) {
       parsed.add(given);
       return true;
     }
-    String unsuitable = violation(columns, metric);
     OptionalLong units = Decimals.minorUnits(given.number(), metric);
-    if (unsuitable != null || units.isEmpty()) {
-      throw new IllegalArgumentException(
-          unsuitable == null ? inexact(field, given.number(), metric) : unsuitable);
+    if (units.isEmpty()) {
+      throw new IllegalArgumentException(inexact(field, given.number(), metric));
     }
     BigDecimal stored = BigDecimal.valueOf(units.getAsLong(), metric.getScale());
     if (metric.getRoundValue() != 0 && stored.compareTo(given.number()) != 0) {

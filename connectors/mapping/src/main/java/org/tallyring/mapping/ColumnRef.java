@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param option the option that gave it, for messages
  * @param text a column name, or a 1-based number with an optional {@code #} prefix
+ * @param fallback the value of a missing or empty cell; null for none
  */
-public record ColumnRef(String option, String text) {
+public record ColumnRef(String option, String text, @Nullable String fallback) {
 
   private static final int ABSENT = -1;
   private static final int AMBIGUOUS = -2;
@@ -28,6 +29,15 @@ public record ColumnRef(String option, String text) {
                   .of(name)
                   .toLowerCase(Locale.ROOT)
                   .replaceAll("[\\s_-]", ""));
+
+  public ColumnRef(String option, String text) {
+    this(option, text, null);
+  }
+
+  /** A cell of this column, or the default if it is empty. */
+  public String orDefault(String cell) {
+    return fallback != null && TextNormalizer.isBlank(cell) ? fallback : cell;
+  }
 
   public boolean isNumber() {
     return numberOf(text) > 0 || text.equals("0");

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param rows the options that skip or fill rows
  * @param amounts replace {@code metric} and {@code delta}, unless they are empty
  * @param changes whether the records are Debezium's change events
+ * @param decimalMark that of all numbers in strings; null if it is not given
+ * @param legacy whether to compute amounts as release 0.4.0 did, which undoing its imports needs
  */
 public record Columns(
     @Nullable ColumnRef key,
@@ -37,7 +39,9 @@ public record Columns(
     Map<String, ColumnRef> labels,
     RowOptions rows,
     AmountColumns amounts,
-    boolean changes) {
+    boolean changes,
+    @Nullable DecimalMark decimalMark,
+    boolean legacy) {
 
   /** Creates a mapping without row options. */
   public Columns(
@@ -60,13 +64,34 @@ public record Columns(
         labels,
         RowOptions.NONE,
         AmountColumns.NONE,
-        /* changes= */ false);
+        /* changes= */ false,
+        /* decimalMark= */ null,
+        /* legacy= */ false);
   }
 
   /** The same columns with other row options. */
   public Columns with(RowOptions options) {
     return new Columns(
-        key, time, clock, metric, delta, eventId, user, labels, options, amounts, changes);
+        key,
+        time,
+        clock,
+        metric,
+        delta,
+        eventId,
+        user,
+        labels,
+        options,
+        amounts,
+        changes,
+        decimalMark,
+        legacy);
+  }
+
+  /** The same mapping, read in another way. */
+  public Columns with(@Nullable DecimalMark mark, boolean asLegacy) {
+    return new Columns(
+        key, time, clock, metric, delta, eventId, user, labels, rows, amounts, changes, mark,
+        asLegacy);
   }
 
   /** The same mapping, with the columns as the input spells them. */
@@ -84,12 +109,24 @@ public record Columns(
         new TreeMap<>(Maps.transformValues(labels, spelling::apply)),
         rows.withConditionColumns(spelling),
         amounts.spelled(spelling),
-        changes);
+        changes,
+        decimalMark,
+        legacy);
   }
 
   /** Whether the records have numbers, and do not only count 1 each. */
   public boolean hasNumbers() {
     return delta != null || !amounts.isEmpty();
+  }
+
+  /** The columns that are read as numbers: the delta, or the operands of the amounts. */
+  public List<ColumnRef> numbers() {
+    return delta == null ? amounts.operands() : List.of(delta);
+  }
+
+  /** The indexes of the {@link #numbers} that the amount of a metric reads. */
+  public List<Integer> numbersOf(String name) {
+    return delta == null ? amounts.operandsOf(name) : List.of(0);
   }
 
   /** All columns that the options name. */

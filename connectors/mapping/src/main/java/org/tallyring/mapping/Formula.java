@@ -55,6 +55,13 @@ final class Formula {
     Fraction evaluate(IntFunction<BigDecimal> columns);
   }
 
+  private record Column(int index) implements Term {
+    @Override
+    public Fraction evaluate(IntFunction<BigDecimal> columns) {
+      return Fraction.of(columns.apply(index));
+    }
+  }
+
   private final Term root;
 
   private Formula(Term root) {
@@ -84,6 +91,10 @@ final class Formula {
       throw malformed();
     }
     return new Formula(root);
+  }
+
+  boolean isColumn() {
+    return root instanceof Column;
   }
 
   private static IllegalArgumentException malformed() {
@@ -144,7 +155,7 @@ final class Formula {
               token.startsWith("\"")
                   ? token.substring(1, token.length() - 1).replace("\"\"", "\"")
                   : token);
-      return columns -> Fraction.of(columns.apply(index));
+      return new Column(index);
     }
   }
 }

@@ -2,15 +2,16 @@ package org.tallyring.mapping;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.google.common.collect.HashMultiset;
-import com.google.common.collect.ImmutableMultiset;
-import com.google.common.collect.Multiset;
+import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -54,10 +55,14 @@ final class JsonObjectReader implements JsonEvents {
   /** The values of each array element, buffered until the enclosing fields are known. */
   private final List<@Nullable String[]> elements = new ArrayList<>();
 
-  /** The path of the innermost array that was read; empty if there was none. */
-  private String arrayPath = "";
-
   private int arrayCount;
+
+  /** The paths of the arrays that were read, outermost first. */
+  private final List<String> arrays = new ArrayList<>();
+
+  private final Map<List<String>, ListAmounts> amountsByArrays = new HashMap<>();
+  private final Columns columns;
+  private final @Nullable ColumnRef[] refs;
 
   private final int firstOperand;
   private final boolean optionalColumns;
@@ -74,29 +79,25 @@ final class JsonObjectReader implements JsonEvents {
     labels = List.copyOf(columns.labels().keySet());
     conditions = columns.rows().where();
     firstOperand = FIRST_LABEL + labels.size() + conditions.size();
-    List<ColumnRef> operands = columns.amounts().operands();
-    names = new @Nullable String[firstOperand + operands.size()];
-    for (int i = 0; i < operands.size(); i++) {
-      names[firstOperand + i] = name(operands.get(i));
-    }
-    values = new @Nullable String[names.length];
-    names[KEY] = name(columns.key());
-    names[TIME] = name(columns.time());
-    names[CLOCK] = name(columns.clock());
-    names[METRIC] = name(columns.metric());
-    names[DELTA] = name(columns.delta());
-    names[EVENT_ID] = name(columns.eventId());
-    names[USER] = name(columns.user());
-    for (int i = 0; i < labels.size(); i++) {
-      names[FIRST_LABEL + i] = name(columns.labels().get(labels.get(i)));
-    }
-    for (int i = 0; i < conditions.size(); i++) {
-      names[FIRST_LABEL + labels.size() + i] = name(conditions.get(i).column());
-    }
-  }
 
-  private static @Nullable String name(@Nullable ColumnRef column) {
-    return column == null ? null : column.text();
+    this.columns = columns;
+    List<@Nullable ColumnRef> all =
+        new ArrayList<>(
+            Arrays.asList(
+                columns.key(),
+                columns.time(),
+                columns.clock(),
+                columns.metric(),
+                columns.delta(),
+                columns.eventId(),
+                columns.user()));
+    all.addAll(columns.labels().values());
+    conditions.forEach(condition -> all.add(condition.column()));
+    all.addAll(columns.amounts().operands());
+    refs = all.toArray(new ColumnRef[0]);
+    names =
+        all.stream().map(column -> column == null ? null : column.text()).toArray(String[]::new);
+    values = new @Nullable String[names.length];
   }
 
   @Override
@@ -105,7 +106,7 @@ final class JsonObjectReader implements JsonEvents {
     hasRowImages = false;
     Arrays.fill(values, null);
     elements.clear();
-    arrayPath = "";
+    arrays.clear();
     arrayCount = 0;
     return readFields(parser, "");
   }
@@ -118,32 +119,45 @@ final class JsonObjectReader implements JsonEvents {
   /** Passes on the rows of the last object, which may take back those of an earlier one. */
   void emit(long line, RowHandler handler, boolean retracts) {
     if (arrayCount == 0) {
-      emitRow(line, handler, values, retracts);
-    } else if (elements.isEmpty()) {
-      handler.leftOut(line);
+      emitRow(line, handler, values, retracts, null);
+      return;
     }
-    Multiset<String> events = elements.isEmpty() ? ImmutableMultiset.of() : HashMultiset.create();
+    ListAmounts list =
+        amountsByArrays.computeIfAbsent(
+            List.copyOf(arrays),
+            absent -> new ListAmounts(columns, column -> depth(column.text())));
+    if (list.begin(elements.size()) == 0) {
+      handler.leftOut(line);
+    } else if (elements.isEmpty()) {
+      // The row omits the amounts of the elements, so their operands are not missing.
+      elements.add(
+          Arrays.stream(names)
+              .map(name -> name != null && depth(name) > 0 ? "0" : null)
+              .toArray(String[]::new));
+    }
     for (@Nullable String[] element : elements) {
       inheritEnclosingFields(element);
-      // Two lines of an order can have the same key, and the second is no duplicate of the first.
-      int earlier =
-          isEmpty(element[EVENT_ID]) ? 0 : events.add(element[KEY] + '\n' + element[EVENT_ID], 1);
-      if (earlier > 0 && !isWithinArray(names[EVENT_ID])) {
-        element[EVENT_ID] += "#" + (earlier + 1);
-      }
-      emitRow(line, handler, element, retracts);
+      element[EVENT_ID] = list.eventId(element[KEY], element[EVENT_ID]);
+      emitRow(line, handler, element, retracts, list);
     }
   }
 
-  private boolean isWithinArray(@Nullable String name) {
-    return name != null && (name.equals(arrayPath) || name.startsWith(arrayPath + "."));
+  /** The number of arrays that a path is in. */
+  private int depth(String path) {
+    return (int)
+        arrays.stream().filter(array -> path.equals(array) || path.startsWith(array + ".")).count();
   }
 
   private static boolean isEmpty(@Nullable String value) {
     return value == null || value.isEmpty();
   }
 
-  private void emitRow(long line, RowHandler handler, @Nullable String[] row, boolean retracts) {
+  private void emitRow(
+      long line,
+      RowHandler handler,
+      @Nullable String[] row,
+      boolean retracts,
+      @Nullable ListAmounts list) {
     // Conditions come first, because objects of other kinds need not have the columns.
     for (int i = 0; i < conditions.size(); i++) {
       String value = row[FIRST_LABEL + labels.size() + i];
@@ -168,17 +182,24 @@ final class JsonObjectReader implements JsonEvents {
           && isEmpty(row[i])) {
         throw ChangeEvents.missingRow(line, "has no " + names[i] + " in before");
       }
-      if (names[i] != null && row[i] == null && isRequired) {
-        handler.rejected(line, names[i] + ": missing (expected: a string or a number)");
+      ColumnRef column = refs[i];
+      if (column != null && column.fallback() != null) {
+        row[i] = column.orDefault(Objects.requireNonNullElse(row[i], ""));
+      }
+      if (column != null && row[i] == null && isRequired) {
+        String advice = i == DELTA || i >= firstOperand ? NumberReader.defaultAdvice(column) : "";
+        handler.rejected(
+            line, names[i] + ": missing (expected: a string or a number" + advice + ")");
         return;
       }
       if (names[i] != null && isEmpty(row[i])) {
         row[i] = i > KEY && i < USER && optionalColumns ? null : "";
       }
     }
-    if (names.length > firstOperand) {
+    if (columns.hasNumbers()) {
       handler.operands(
-          Arrays.stream(row, firstOperand, names.length).map(String::valueOf).toList());
+          Arrays.stream(row, firstOperand, names.length).map(String::valueOf).toList(),
+          list == null ? Set.of() : list.nextOmitted(line));
     }
     if (retracts) {
       handler.retracts();
@@ -256,14 +277,16 @@ final class JsonObjectReader implements JsonEvents {
   }
 
   private @Nullable String readArray(JsonParser parser, String path) throws IOException {
-    if (!arrayPath.isEmpty() && !path.equals(arrayPath) && !path.startsWith(arrayPath + ".")) {
+    if (depth(path) < arrays.size()) {
       parser.skipChildren();
       return path
           + ": a second array next to "
-          + arrayPath
+          + Iterables.getLast(arrays)
           + " (expected: columns from one array only)";
     }
-    arrayPath = path;
+    if (!arrays.contains(path)) {
+      arrays.add(path);
+    }
     arrayCount++;
     String violation = null;
     while (parser.nextToken() != JsonToken.END_ARRAY) {
@@ -344,6 +367,6 @@ final class JsonObjectReader implements JsonEvents {
     if (column == TIME && TIMESTAMP_WITH_EXPONENT.matcher(number).matches()) {
       return new BigDecimal(number).toPlainString();
     }
-    return column == DELTA || column >= firstOperand ? Quantity.unambiguous(number) : number;
+    return column == DELTA || column >= firstOperand ? Quantity.typed(number) : number;
   }
 }

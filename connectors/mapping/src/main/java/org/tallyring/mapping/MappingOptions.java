@@ -27,7 +27,9 @@ public final class MappingOptions {
           "event_id",
           "label",
           "where",
-          "changes");
+          "changes",
+          "decimal_mark",
+          "default");
 
   private final Map<String, List<String>> values;
   private final UnaryOperator<String> spelling;
@@ -69,18 +71,77 @@ public final class MappingOptions {
         all("where").stream()
             .map(text -> RowCondition.parse(spelling.apply("where"), text))
             .toList();
-    return new Columns(
-        column("key", 0),
-        column("time", 0),
-        column("time", 1),
-        column("metric_column", 0),
-        column("delta", 0),
-        column("event_id", 0),
-        column("user", 0),
-        labels(),
-        new RowOptions(where, List.of(), null, false, false, false),
-        AmountColumns.parse(spelling.apply("amount"), all("amount")),
-        !all("changes").isEmpty());
+    Columns columns =
+        new Columns(
+            column("key", 0),
+            column("time", 0),
+            column("time", 1),
+            column("metric_column", 0),
+            column("delta", 0),
+            column("event_id", 0),
+            column("user", 0),
+            labels(),
+            new RowOptions(where, List.of(), null, false, false, false),
+            AmountColumns.parse(spelling.apply("amount"), all("amount")),
+            !all("changes").isEmpty(),
+            decimalMark(),
+            /* legacy= */ false);
+    for (String value : all("default")) {
+      columns = withDefault(columns, value);
+    }
+    return columns;
+  }
+
+  private @Nullable DecimalMark decimalMark() {
+    String given = String.join(", ", all("decimal_mark"));
+    return switch (given) {
+      case "" -> null;
+      case "point" -> DecimalMark.POINT;
+      case "comma" -> DecimalMark.COMMA;
+      default ->
+          throw new MappingException(spelling.apply("decimal_mark"), given, "point or comma");
+    };
+  }
+
+  private Columns withDefault(Columns columns, String value) {
+    String option = spelling.apply("default");
+    String[] parts = value.split("=", 2);
+    List<String> names = columns.given().stream().map(ColumnRef::text).distinct().toList();
+    ColumnRef target = new ColumnRef(option, parts[0]);
+    if (parts.length < 2 || parts[1].isBlank() || !target.isNamedIn(names)) {
+      throw new MappingException(
+          option, value, "COLUMN=VALUE, with one of the mapped columns " + ColumnRef.list(names));
+    }
+    String name = names.get(target.positionIn(names));
+    return columns.spelled(
+        column -> {
+          if (!column.text().equals(name)) {
+            return column;
+          }
+          if (column.fallback() != null || column.equals(columns.eventId())) {
+            throw new MappingException(
+                option, value, "one default per column, and none for the event id");
+          }
+          return new ColumnRef(
+              column.option(),
+              name,
+              columns.numbers().contains(column)
+                  ? defaultNumber(target, parts[1], columns.decimalMark())
+                  : parts[1]);
+        });
+  }
+
+  /** A default neither follows nor determines the decimal mark of a file. */
+  private static String defaultNumber(ColumnRef column, String text, @Nullable DecimalMark mark) {
+    Quantity number = Quantity.parse(text);
+    if (number == null) {
+      throw new MappingException(column.option(), column.text() + "=" + text, "a number");
+    }
+    if (number.isAmbiguous() && mark == null) {
+      throw new MappingException(
+          column.option() + ": " + NumberReader.ambiguity(column, text, number));
+    }
+    return Quantity.typed((mark == null ? number.value() : number.with(mark)).toString());
   }
 
   private List<String> all(String name) {

@@ -20,6 +20,11 @@ public interface Metrics {
   /** The definition of a metric that was required; null if only the shards know it. */
   @Nullable MetricDefinition definition(String name);
 
+  /** Whether amounts are sent as given, and the shards scale and round them. */
+  default boolean shardsConvertAmounts() {
+    return false;
+  }
+
   /** The name of the namespace's time zone; null if it is UTC or unknown. */
   default @Nullable String timeZone() {
     return null;

@@ -1,88 +1,90 @@
 package org.tallyring.mapping;
 
+import com.google.common.collect.ImmutableSet;
 import java.math.BigDecimal;
 import java.text.Normalizer;
+import java.util.Currency;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.namespace.Decimals;
 
 /**
- * Parses numbers in common notations: {@code 3}, {@code 3.0}, {@code 4E+00}, {@code 1 250}, {@code
- * 1'250}, {@code 1,250,000}. It rejects {@code 1,250} and {@code 1.250}, whose separator may be a
- * grouping or a decimal one. The exception is {@code 1.250} for a metric with a scale of 3 or more.
+ * A number as programs, shops and spreadsheets write it: {@code 4E+00}, {@code 1 250}, {@code
+ * 1.250,50 EUR} or {@code ($19.99)}.
+ *
+ * @param value the number if its decimal mark is {@code mark}
+ * @param mark null if it reads the same with both marks
+ * @param isAmbiguous whether the mark may be a grouping separator instead, as in {@code 1.250}
+ * @param isFormatted whether it has a currency, an accounting sign or Indian grouping
+ * @param currency its sign or code; empty for none
  */
-public final class Quantity {
+public record Quantity(
+    BigDecimal value,
+    @Nullable DecimalMark mark,
+    boolean isAmbiguous,
+    boolean isFormatted,
+    String currency) {
 
-  private static final int DIGITS_PER_GROUP = 3;
+  static final int DIGITS_PER_GROUP = 3;
 
   /** A long has 19 digits. This leaves room for separators and zeros. */
   private static final int MAX_LENGTH = 60;
 
-  private static final int MAX_EXPONENT_DIGITS = 2;
+  private static final int MAX_EXPONENT = 99;
 
-  private static final Pattern AMBIGUOUS = Pattern.compile("[+-]?[1-9]\\d{0,2}[.,]\\d{3}");
-  private static final Pattern SPACED =
-      Pattern.compile("[+-]?\\d{1,3}([ '\\u2019])\\d{3}(\\1\\d{3})*([.,]\\d+)?");
-  private static final Pattern COMMAS =
-      Pattern.compile("[+-]?\\d{1,3}(,\\d{3}(,\\d{3})+(\\.\\d+)?|,\\d{3}\\.\\d+)");
-  private static final Pattern POINTS =
-      Pattern.compile("[+-]?\\d{1,3}(\\.\\d{3}(\\.\\d{3})+(,\\d+)?|\\.\\d{3},\\d+)");
-  private static final Pattern PLAIN =
+  private static final Pattern UNGROUPED =
+      Pattern.compile("[+-]?(\\d+([.,]\\d*)?|\\.\\d+)([eE][+-]?\\d{1,2})?");
+  private static final Pattern GROUPED =
+      Pattern.compile("[+-]?\\d{1,3}([ '\\u2019.,])\\d{3}(\\1\\d{3})*((?!\\1)[.,]\\d+)?");
+  private static final Pattern INDIAN = Pattern.compile("[+-]?\\d{1,2}(,\\d\\d)+,\\d{3}(\\.\\d+)?");
+
+  /** Omits the cent sign and letters such as the K of K$, which change the magnitude. */
+  private static final Pattern CURRENCY =
       Pattern.compile(
-          "[+-]?(\\d+([.,]\\d*)?|\\.\\d+)([eE][+-]?\\d{1," + MAX_EXPONENT_DIGITS + "})?");
+          "(?:US|CA?|AU?|NZ|HK|MX|NT|[RS])\\$|(?:CN|JP)\\u00A5|[\\p{Sc}\\u5186\\u5143&&[^\\u00A2]]"
+              + "|(?<code>[A-Z]{3})|(?:kr|Fr|Rs|Rp)\\.?|z\\u0142|K\\u010D|Ft|lei");
 
-  /** Debezium's default encoding of a decimal, which is unreadable without the event's schema. */
-  private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]{2,40}==?");
+  private static final ImmutableSet<String> CURRENCY_CODES =
+      Currency.getAvailableCurrencies().stream()
+          .map(Currency::getCurrencyCode)
+          .collect(ImmutableSet.toImmutableSet());
 
-  private static final String BASE64_ADVICE =
-      ", not Base64; set Debezium's decimal.handling.mode=string";
+  /** A trailing minus needs decimals, because 5- may be a misspelling of the price 5.- */
+  private static final Pattern NEGATIVE = Pattern.compile("\\((.*)\\)|-(.*)|(.*[.,]\\d+) ?-");
 
-  private Quantity() {}
+  private static final Pattern DIGIT = Pattern.compile("\\d");
+  private static final Pattern NO_CENTS = Pattern.compile("(?<=\\d[.,])--?$");
 
-  /**
-   * Parses a number.
-   *
-   * @param field names it in the error message
-   * @param scale that of its metric
-   * @throws IllegalArgumentException if it is malformed or ambiguous
-   */
-  public static BigDecimal parse(String field, String text, int scale) {
-    String stripped = text.strip();
-    if (isShortInteger(stripped)) {
-      return BigDecimal.valueOf(Long.parseLong(stripped));
+  /** Parses a cell; null if it is not a number. */
+  public static @Nullable Quantity parse(String cell) {
+    String text = cell.strip();
+    if (text.length() > MAX_LENGTH) {
+      return null;
     }
-    boolean isPlain = PLAIN.matcher(stripped).matches();
-    String number = text.length() > MAX_LENGTH ? "" : isPlain ? stripped : normalized(stripped);
-    if (isAmbiguous(number, scale)) {
-      throw new IllegalArgumentException(
-          field
-              + ": "
-              + text
-              + " (expected: an unambiguous number; this can be "
-              + number.replaceAll("[.,]", "")
-              + " or "
-              + new BigDecimal(number.replace(',', '.')).stripTrailingZeros().toPlainString()
-              + ")");
+    Quantity number = unformatted(text);
+    if (number == null) {
+      text = normalized(text);
+      number = unformatted(text);
     }
-    BigDecimal value = decimal(number);
-    if (value == null) {
-      throw new IllegalArgumentException(
-          field
-              + ": "
-              + (TextNormalizer.isBlank(text) ? "empty" : text)
-              + " (expected: "
-              + Decimals.rule(scale)
-              + Decimals.currencySign(text)
-                  .map(sign -> ", without the currency sign " + sign)
-                  .orElse(BASE64.matcher(text).matches() ? BASE64_ADVICE : "")
-              + ")");
-    }
-    return value;
+    return number == null ? formatted(text.replace('\u2013', '-')) : number;
   }
 
-  /** Spells the number of a JSON or Avro record, whose point is never a grouping separator. */
-  static String unambiguous(String number) {
-    return AMBIGUOUS.matcher(number).matches() ? number + "0" : number;
+  /**
+   * Spells a number that its format has typed without a decimal mark, so that no mark affects it:
+   * 1.250 becomes 1250E-3.
+   */
+  public static String typed(String number) {
+    if (number.indexOf('.') < 0) {
+      return number;
+    }
+    try {
+      BigDecimal value = new BigDecimal(number);
+      return Math.abs(value.scale()) > MAX_EXPONENT
+          ? number
+          : value.movePointRight(value.scale()) + "E" + -value.scale();
+    } catch (NumberFormatException invalid) {
+      return number;
+    }
   }
 
   /** The digits after the point that a number needs. */
@@ -90,39 +92,75 @@ public final class Quantity {
     return number.scale() <= 0 ? 0 : Math.max(0, number.stripTrailingZeros().scale());
   }
 
-  private static boolean isAmbiguous(String number, int scale) {
-    return AMBIGUOUS.matcher(number).matches()
-        && (scale < DIGITS_PER_GROUP || number.contains(","));
+  /** The number with a given decimal mark, which matters only if it is ambiguous. */
+  BigDecimal with(DecimalMark decimalMark) {
+    return isAmbiguous && decimalMark != mark ? value.movePointRight(DIGITS_PER_GROUP) : value;
   }
 
-  private static @Nullable BigDecimal decimal(String number) {
-
-    String digits;
-    if (PLAIN.matcher(number).matches()) {
-      digits = number.replace(',', '.');
-    } else if (SPACED.matcher(number).matches()) {
-      digits = number.replaceAll("[ '\\u2019]", "").replace(',', '.');
-    } else if (COMMAS.matcher(number).matches()) {
-      digits = number.replace(",", "");
-    } else if (POINTS.matcher(number).matches()) {
-      digits = number.replace(".", "").replace(',', '.');
-    } else {
+  private static @Nullable Quantity unformatted(String text) {
+    int start = text.startsWith("-") || text.startsWith("+") ? 1 : 0;
+    int at = endOfDigits(text, start);
+    DecimalMark mark = markAt(text, at);
+    // Most cells must not reach a pattern.
+    boolean isSimple =
+        at > start && (mark == null ? at : endOfDigits(text, at + 1)) == text.length();
+    if (isSimple || UNGROUPED.matcher(text).matches()) {
+      boolean isAmbiguous =
+          isSimple
+              && text.length() == at + 1 + DIGITS_PER_GROUP
+              && at - start <= DIGITS_PER_GROUP
+              && text.charAt(start) != '0';
+      return new Quantity(new BigDecimal(text.replace(',', '.')), mark, isAmbiguous, false, "");
+    }
+    boolean isGrouped = GROUPED.matcher(text).matches();
+    if (!isGrouped && !INDIAN.matcher(text).matches()) {
       return null;
     }
-    return new BigDecimal(digits);
+    String digits = text.replace(text.substring(at, at + 1), "");
+    return new Quantity(
+        new BigDecimal(digits.replace(',', '.')),
+        mark == null ? markAt(digits, endOfDigits(digits, start)) : mark.other(),
+        false,
+        !isGrouped,
+        "");
   }
 
-  private static boolean isShortInteger(String number) {
-    int from = number.startsWith("-") ? 1 : 0;
-    if (number.length() == from || number.length() > 18) {
-      return false;
-    }
-    for (int i = from; i < number.length(); i++) {
-      if (number.charAt(i) < '0' || number.charAt(i) > '9') {
-        return false;
+  private static @Nullable Quantity formatted(String text) {
+    Matcher sign = CURRENCY.matcher(text);
+    String currency = "";
+    String rest = text;
+    if (sign.find()) {
+      String before = text.substring(0, sign.start()).strip();
+      String after = text.substring(sign.end()).strip();
+      if ((sign.group("code") != null && !CURRENCY_CODES.contains(sign.group()))
+          || (DIGIT.matcher(before).find() && DIGIT.matcher(after).find())) {
+        return null;
       }
+      currency = sign.group();
+      // The accounting format of spreadsheets writes 0 as a dash.
+      rest = (before + after).equals("-") ? "0" : before + after;
     }
-    return true;
+    Matcher negative = NEGATIVE.matcher(rest);
+    boolean isNegative = negative.matches();
+    rest = isNegative ? "-" + negative.replaceFirst("$1$2$3").strip() : rest;
+    Quantity number = unformatted(NO_CENTS.matcher(rest).replaceFirst("00"));
+    return number == null
+        ? null
+        : new Quantity(number.value, number.mark, number.isAmbiguous, true, currency);
+  }
+
+  private static int endOfDigits(String text, int from) {
+    int at = from;
+    while (at < text.length() && text.charAt(at) >= '0' && text.charAt(at) <= '9') {
+      at++;
+    }
+    return at;
+  }
+
+  private static @Nullable DecimalMark markAt(String text, int at) {
+    return text.startsWith(".", at)
+        ? DecimalMark.POINT
+        : text.startsWith(",", at) ? DecimalMark.COMMA : null;
   }
 
   /** Strips quotes, and normalizes Unicode variants of digits, spaces and signs. */

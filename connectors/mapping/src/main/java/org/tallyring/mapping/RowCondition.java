@@ -72,7 +72,7 @@ public record RowCondition(
 
   /** Whether a cell meets the condition. A missing value is passed as the empty string. */
   public boolean accepts(String cell) {
-    String value = NORMALIZER.of(cell);
+    String value = NORMALIZER.of(column.orDefault(cell));
     return switch (operator) {
       case EQUALS -> values.contains(value);
       case NOT_EQUALS -> !values.contains(value);

@@ -2,6 +2,7 @@ package org.tallyring.mapping;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the rows and diagnostics of a reader, in line order. */
@@ -31,8 +32,13 @@ public interface RowHandler {
    */
   default void labels(Map<String, String> values) {}
 
-  /** Sets the cells of {@link AmountColumns#operands} for the next row, if there are any. */
-  default void operands(List<String> cells) {}
+  /**
+   * Sets the numbers of the next row, if the mapping has any.
+   *
+   * @param cells those of {@link AmountColumns#operands}
+   * @param omitted the metrics that the row does not count; see {@link ListAmounts}
+   */
+  default void operands(List<String> cells, Set<String> omitted) {}
 
   /** Makes the next row take back an earlier one. */
   default void retracts() {}

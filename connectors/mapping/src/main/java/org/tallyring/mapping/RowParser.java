@@ -6,6 +6,7 @@ import java.time.DateTimeException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.time.TimeFormat;
@@ -53,6 +54,7 @@ public final class RowParser implements RowHandler {
   // Of the next row.
   private Map<String, String> labels = Map.of();
   private List<String> operands = List.of();
+  private Set<String> omitted = Set.of();
   private boolean retracts;
 
   private boolean stopped;
@@ -98,7 +100,8 @@ public final class RowParser implements RowHandler {
   }
 
   @Override
-  public void operands(List<String> cells) {
+  public void operands(List<String> cells, Set<String> omittedMetrics) {
+    omitted = omittedMetrics;
     operands = cells;
   }
 
@@ -174,7 +177,7 @@ public final class RowParser implements RowHandler {
     MetricNames.Resolution resolved = amounts.metric(metric == null ? null : normalizer.of(metric));
     require(ErrorReason.ERROR_REASON_BAD_NAME, resolved.violation());
     try {
-      return amounts.parse(resolved.metric(), delta, operands, retracts);
+      return amounts.parse(resolved.metric(), delta, operands, omitted, retracts);
     } catch (IllegalArgumentException e) {
       throw new InvalidRow(ErrorReason.ERROR_REASON_BAD_DELTA, e.getMessage());
     }

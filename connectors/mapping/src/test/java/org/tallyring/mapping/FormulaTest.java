@@ -61,6 +61,6 @@ final class FormulaTest {
   private static BigDecimal evaluate(String formula) {
     AmountColumns amounts = AmountColumns.parse("--amount", List.of("m=" + formula));
     return amounts.evaluate(
-        "m", amounts.operands().stream().map(column -> CELLS.get(column.text())).toList(), 2);
+        "m", index -> new BigDecimal(CELLS.get(amounts.operands().get(index).text())));
   }
 }

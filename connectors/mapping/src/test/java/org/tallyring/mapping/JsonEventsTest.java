@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.ErrorReason;
@@ -94,6 +95,110 @@ final class JsonEventsTest {
                     "{'op':'u','source':{},'before':{'sku':'a','n':2},'after':{'sku':'a','n':1}}"))
         .isInstanceOf(MappingException.class)
         .hasMessageContaining("debezium");
+  }
+
+  @Test
+  void anAmountFromOutsideAListCountsOncePerRecord() throws IOException {
+    assertThat(
+            map(
+                options("key=who", "amount=revenue=total", "amount=units=items.n"),
+                "{'who':'a','items':[{'n':1},{'n':2}],'total':30.5}",
+                "{'who':'b','total':5,'items':[]}"))
+        .containsExactly("a revenue=30.50 units=1 {}", "a units=2 {}", "b revenue=5.00 {}");
+    assertThat(
+            map(
+                options("key=who", "delta=total", "where=items.n=2"),
+                "{'who':'a','total':7,'items':[{'n':1},{'n':2},{'n':2}]}",
+                "{'who':'b','total':5,'items':[]}"))
+        .containsExactly("a units=7 {}");
+  }
+
+  @Test
+  void anAmountThatBelongsToNoElementIsRejected() {
+    for (Map<String, List<String>> options :
+        List.of(
+            options("key=o.items.sku", "amount=revenue=total", "amount=units=o.items.n"),
+            options("key=who", "delta=total", "label=sku=o.items.sku"),
+            options("key=who", "amount=revenue=o.total", "amount=units=o.items.n"))) {
+      assertThatThrownBy(
+              () ->
+                  map(
+                      options,
+                      "{'who':'a','total':7,'o':[{'total':7,'items':[{'sku':'x','n':1},{'sku':'y','n':2}]}]}"))
+          .isInstanceOf(MappingException.class)
+          .hasMessageContaining("total is outside the list");
+    }
+  }
+
+  @Test
+  void eachKeyOfAListInheritsTheOnlyAmount() throws IOException {
+    assertThat(map(options("key=tags", "delta=views"), "{'tags':['a','b'],'views':7}"))
+        .containsExactly("a units=7 {}", "b units=7 {}");
+  }
+
+  @Test
+  void theDecimalMarkAppliesToStringsOnly() throws IOException {
+    assertThat(
+            map(
+                options("key=k", "amount=revenue=n", "decimal_mark=comma"),
+                "{'k':'a','n':1.250}",
+                "{'k':'b','n':'1.250'}",
+                "{'k':'c','n':'1,250'}",
+                "{'k':'d','n':'1.25'}"))
+        .containsExactly(
+            "a revenue=1.25 {}",
+            "b revenue=1250.00 {}",
+            "c revenue=1.25 {}",
+            "rejected: n: 1.25 (expected: a number with a decimal comma, as --decimal-mark says)");
+  }
+
+  @Test
+  void aMessageDoesNotFollowItsNeighbors() throws IOException {
+    assertThat(
+            map(
+                    options("key=k", "amount=revenue=n"),
+                    "{'k':'a','n':'1,5'}",
+                    "{'k':'b','n':'1.250'}")
+                .get(1))
+        .startsWith("rejected: n: 1.250 (expected: an unambiguous number");
+  }
+
+  @Test
+  void aDefaultReplacesMissingNullAndEmptyValues() throws IOException {
+    assertThat(
+            map(
+                options(
+                    "key=k",
+                    "amount=revenue=9-off",
+                    "label=c",
+                    "default=off=0.5",
+                    "default=c=none"),
+                "{'k':'a'}",
+                "{'k':'b','off':null}",
+                "{'k':'c','off':' '}",
+                "{'k':'d','off':2,'c':'DE'}"))
+        .containsExactly(
+            "a revenue=8.50 {c=none}",
+            "b revenue=8.50 {c=none}",
+            "c revenue=8.50 {c=none}",
+            "d revenue=7.00 {c=DE}");
+  }
+
+  @Test
+  void rejectsInvalidDefaults() {
+    for (String value : List.of("n", "n=", "other=0", "n=none", "n=1.250", "id=1")) {
+      assertThatThrownBy(() -> map(options("key=k", "delta=n", "event_id=id", "default=" + value)))
+          .isInstanceOf(MappingException.class)
+          .hasMessageStartingWith("--default: ");
+    }
+  }
+
+  private static Map<String, List<String>> options(String... pairs) {
+    return Stream.of(pairs)
+        .map(pair -> pair.split("=", 2))
+        .collect(
+            Collectors.groupingBy(
+                pair -> pair[0], Collectors.mapping(pair -> pair[1], Collectors.toList())));
   }
 
   /** Maps JSON objects, which are written with single quotes, and describes the outcomes. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,7 +44,7 @@ final class QuantityTest {
         "-9223372036854775808 | -9223372036854775808",
       })
   void parsesIntegersInCommonNotations(String text, long expected) {
-    assertThat(Quantity.parse("delta", text, 0).longValueExact()).isEqualTo(expected);
+    assertThat(minorUnits(text, 0)).isEqualTo(expected);
   }
 
   @ParameterizedTest
@@ -56,7 +57,20 @@ final class QuantityTest {
         "one",
         "12 pcs",
         "1 25",
-        "1,25,000",
+        "1,2,000",
+        "1.250.00",
+        "(-3)",
+        "(3",
+        "5 PCS",
+        "5K$",
+        "5M\u20AC",
+        "50\u00A2",
+        "19\u20AC99",
+        "$5 EUR",
+        "15%",
+        "-",
+        "$",
+        "$1,250",
         "NaN",
         "1e999999999",
         "9223372036854775808",
@@ -75,10 +89,9 @@ final class QuantityTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "1,250 | delta: 1,250 (expected: an unambiguous number; this can be 1250 or 1.25)",
-        "2.500 | delta: 2.500 (expected: an unambiguous number; this can be 2500 or 2.5)",
-        "''      | delta: empty (expected: a 64-bit integer)",
-        "$19 | delta: $19 (expected: a 64-bit integer, without the currency sign $)",
+        "1,250 | delta: 1,250 (expected: an unambiguous number; this can be 1250 or 1.25. Set decimal_mark to point or comma)",
+        "2.500 | delta: 2.500 (expected: an unambiguous number; this can be 2500 or 2.5. Set decimal_mark to point or comma)",
+        "''      | delta: empty (expected: a 64-bit integer; if it is optional, set default to n=0)",
         "1.5   | delta: 1.5 (expected: a 64-bit integer; it needs a metric created with --scale 1 or --round half-even)",
       })
   void explainsWhyANumberIsRejected(String text, String reason) {
@@ -91,6 +104,21 @@ final class QuantityTest {
       value = {
         "19.99 | 2 | 1999",
         "8 | 2 | 800",
+        "$1,250.50 | 2 | 125050",
+        "1.250,50\u00A0\u20AC | 2 | 125050",
+        "-$5 | 0 | -5",
+        "$-5 | 0 | -5",
+        "($19.99) | 2 | -1999",
+        "$ (1,019.99) | 2 | -101999",
+        "(19,99) EUR | 2 | -1999",
+        "19,99- | 2 | -1999",
+        "1.250,- | 0 | 1250",
+        "Fr. 1\u2019250.\u2013 | 0 | 1250",
+        "R$ 5,50 | 2 | 550",
+        "1 250,50 z\u0142 | 2 | 125050",
+        "\u20B91,25,000 | 0 | 125000",
+        "$ - | 2 | 0",
+        "1.250 \u20AC | 3 |",
         "1.250,5 | 2 | 125050",
         "0.00 | 2 | 0",
         "1.250 | 3 | 1250",
@@ -118,7 +146,7 @@ final class QuantityTest {
     MetricDefinition metric = MetricDefinition.newBuilder().setName("m").setScale(scale).build();
     return new AmountParser(
             columns, "m", new FixedMetrics(metric), name -> new MetricNames.Resolution(name, null))
-        .parse("m", text, List.of(), /* negated= */ false).stream()
+        .parse("m", text, List.of(), Set.of(), /* negated= */ false).stream()
             .mapToLong(amount -> amount.number().unscaledValue().longValueExact())
             .sum();
   }

@@ -21,7 +21,9 @@ import org.apache.parquet.format.converter.ParquetMetadataConverter;
 import org.apache.parquet.hadoop.metadata.BlockMetaData;
 import org.apache.parquet.hadoop.metadata.ParquetMetadata;
 import org.apache.parquet.io.api.PrimitiveConverter;
+import org.apache.parquet.schema.LogicalTypeAnnotation.DecimalLogicalTypeAnnotation;
 import org.apache.parquet.schema.MessageType;
+import org.apache.parquet.schema.PrimitiveType;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,6 +124,18 @@ public final class ParquetFile implements Closeable {
     return columns.stream()
         .map(column -> ELEMENT.matcher(String.join(".", column.getPath())).replaceAll(""))
         .toList();
+  }
+
+  /** Whether the file has a column of decimal or floating-point numbers at a position. */
+  public boolean isNumber(int position) {
+    if (position >= columns.size()) {
+      return false;
+    }
+    PrimitiveType type = columns.get(position).getPrimitiveType();
+    return switch (type.getPrimitiveTypeName()) {
+      case FLOAT, DOUBLE -> true;
+      default -> type.getLogicalTypeAnnotation() instanceof DecimalLogicalTypeAnnotation;
+    };
   }
 
   /** The number of lists and maps that a column is in. */

@@ -51,7 +51,7 @@ final class CellText {
     if (type == CellType.STRING || type == CellType.BOOLEAN) {
       return cell.getText();
     }
-    BigDecimal number = number(raw);
+    BigDecimal number = cell.getValue() instanceof String && raw.contains(".") ? null : number(raw);
     if (number == null) {
       // A formula with a string result.
       return raw;

@@ -4,9 +4,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -34,6 +36,7 @@ public final class Worksheet implements Closeable {
   private final Stream<Row> stream;
   private final Iterator<Row> rows;
   private int number;
+  private BitSet numeric = new BitSet();
 
   private Worksheet(ReadableWorkbook workbook, Sheet sheet, CellText text) throws IOException {
     this.workbook = workbook;
@@ -120,18 +123,25 @@ public final class Worksheet implements Closeable {
       }
       Row row = rows.next();
       number = row.getRowNum();
+      numeric = new BitSet();
       List<String> cells = new ArrayList<>(row.getCellCount());
       for (Cell cell : row) {
         if (cell != null) {
           int column = cell.getColumnIndex();
           cells.addAll(Collections.nCopies(Math.max(0, column - cells.size()), ""));
           cells.add(text.of(cell));
+          numeric.set(column, cell.getValue() instanceof BigDecimal);
         }
       }
       return cells;
     } catch (ExcelReaderException | UncheckedIOException e) {
       throw new IOException(String.valueOf(e.getMessage()), e);
     }
+  }
+
+  /** The positions of the last row's cells that are numbers, and not strings. */
+  public BitSet numeric() {
+    return numeric;
   }
 
   /** The 1-based number of the last row read, as Excel shows it. */

@@ -1,0 +1,149 @@
+package org.tallyring.mapping;
+
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Decimals;
+
+/**
+ * Reads the cells of {@link Columns#numbers} in one input, and resolves ambiguous ones such as
+ * {@code 1.250}. Not thread-safe.
+ */
+public final class NumberReader {
+
+  /** Debezium's default encoding of a decimal, which is unreadable without the event's schema. */
+  private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]{2,40}==?");
+
+  private static final String BASE64_ADVICE =
+      ", not Base64; set Debezium's decimal.handling.mode=string";
+
+  private final Columns columns;
+  private final List<ColumnRef> numbers;
+  private final Map<Integer, DecimalMark> detected;
+  private final @Nullable Consumer<String> notes;
+  private String currency = "";
+  private boolean sawComma;
+  private boolean notedPoint;
+
+  /** Creates a reader for messages, which must not affect each other. */
+  NumberReader(Columns columns) {
+    this(columns, Map.of(), null);
+  }
+
+  /**
+   * Creates a reader.
+   *
+   * @param detected the marks of ambiguous cells, by the index of their column
+   * @param notes receives warnings about a file; null for messages
+   */
+  public NumberReader(
+      Columns columns, Map<Integer, DecimalMark> detected, @Nullable Consumer<String> notes) {
+    this.columns = columns;
+    this.numbers = columns.numbers();
+    this.detected = detected;
+    this.notes = notes;
+  }
+
+  /** Whether an ambiguous number has a decimal point, unless its input shows otherwise. */
+  public static boolean defaultsToPoint(
+      Columns columns, Quantity number, String metric, int scale) {
+    return number.mark() == DecimalMark.POINT
+        && !number.isFormatted()
+        && scale >= Quantity.DIGITS_PER_GROUP
+        && (columns.legacy() || !columns.amounts().isComputed(metric));
+  }
+
+  /** Describes an ambiguous number and its remedy. */
+  public static String ambiguity(ColumnRef column, String cell, Quantity number) {
+    return "%s (expected: an unambiguous number; this can be %s or %s. Set %s to point or comma)"
+        .formatted(
+            cell.strip(),
+            number.value().movePointRight(Quantity.DIGITS_PER_GROUP),
+            number.value().stripTrailingZeros().toPlainString(),
+            spelled(column, "decimal_mark"));
+  }
+
+  /** Spells an option for the surface that gave a column: the command line or REST. */
+  private static String spelled(ColumnRef column, String option) {
+    return column.option().startsWith("--") ? "--" + option.replace('_', '-') : option;
+  }
+
+  /** The end of the message about a missing number. */
+  static String defaultAdvice(ColumnRef column) {
+    return "; if it is optional, set " + spelled(column, "default") + " to " + column.text() + "=0";
+  }
+
+  /**
+   * Computes the amount of a metric.
+   *
+   * @param cells those of {@link Columns#numbers}
+   * @throws IllegalArgumentException with the reason, if a cell is invalid or a divisor is 0
+   */
+  public BigDecimal amount(String metric, int scale, List<String> cells) {
+    return columns.amounts().isEmpty()
+        ? read(0, cells.get(0), metric, scale)
+        : columns.amounts().evaluate(metric, index -> read(index, cells.get(index), metric, scale));
+  }
+
+  private BigDecimal read(int index, String cell, String metric, int scale) {
+    ColumnRef column = numbers.get(index);
+    Quantity number = Quantity.parse(cell);
+    if (number == null || (columns.legacy() && number.isFormatted())) {
+      String expected =
+          " (expected: "
+              + (columns.amounts().isComputed(metric) ? "a number" : Decimals.rule(scale));
+      throw invalid(
+          column,
+          TextNormalizer.isBlank(cell)
+              ? "empty" + expected + defaultAdvice(column) + ")"
+              : cell + expected + (BASE64.matcher(cell).matches() ? BASE64_ADVICE : "") + ")");
+    }
+    noteCurrency(number.currency());
+    DecimalMark given = columns.decimalMark();
+    if (!number.isAmbiguous()) {
+      if (given != null && number.mark() == given.other()) {
+        throw invalid(
+            column,
+            cell
+                + " (expected: a number with a decimal "
+                + given
+                + ", as "
+                + spelled(column, "decimal_mark")
+                + " says)");
+      }
+      sawComma |= notes != null && !columns.legacy() && number.mark() == DecimalMark.COMMA;
+      return number.value();
+    }
+    DecimalMark mark = given == null ? detected.get(index) : given;
+    if (mark != null) {
+      return number.with(mark);
+    }
+    if (sawComma || !defaultsToPoint(columns, number, metric, scale)) {
+      throw invalid(column, ambiguity(column, cell, number));
+    }
+    if (notes != null && !notedPoint) {
+      notedPoint = true;
+      notes.accept(
+          "%s is read with a decimal point, because metric %s has scale %d; --decimal-mark sets the mark"
+              .formatted(cell.strip(), metric, scale));
+    }
+    return number.value();
+  }
+
+  private void noteCurrency(String found) {
+    if (currency.isEmpty()) {
+      currency = found;
+    } else if (notes != null && !found.isEmpty() && !found.equals(currency)) {
+      notes.accept(
+          "has amounts in " + currency + " and in " + found + ", which count without conversion");
+    }
+  }
+
+  private IllegalArgumentException invalid(ColumnRef column, String problem) {
+    return new IllegalArgumentException(
+        (columns.amounts().isEmpty() ? "delta" : column.text()) + ": " + problem);
+  }
+}
