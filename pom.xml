@@ -132,6 +132,7 @@
 
     <!-- Tests and benchmarks -->
     <archunit.version>1.5.0</archunit.version>
+    <debezium.version>3.7.1.Final</debezium.version>
     <!-- Reads Parquet, CSV and JSON: files that we write are read by another program's code. -->
     <duckdb.version>2.0.0.1</duckdb.version>
     <!-- Helm's own code, for tests that render the chart. -->
@@ -886,6 +887,32 @@
             <artifactId>checker-qual</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.debezium</groupId>
+        <artifactId>debezium-embedded</artifactId>
+        <version>${debezium.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.debezium</groupId>
+        <artifactId>debezium-connector-postgres</artifactId>
+        <version>${debezium.version}</version>
+      </dependency>
+      <!-- For Debezium. Kafka Connect uses internal classes of kafka-clients, so their versions must match. -->
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>connect-api</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>connect-json</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>connect-runtime</artifactId>
+        <version>${kafka.version}</version>
       </dependency>
       <dependency>
         <groupId>org.duckdb</groupId>

@@ -35,7 +35,7 @@ public final class PostgresServer {
       cd "$data"
       $as "$programs/initdb" -D server -U tally --pwfile=password --auth=scram-sha-256 \\
         --encoding=UTF8 --locale=C --no-sync
-      $as "$programs/postgres" -D server -h 127.0.0.1 -p "$PORT" -k '' -F &
+      $as "$programs/postgres" -D server -h 127.0.0.1 -p "$PORT" -k '' -F -c wal_level=logical &
       server=$!
       trap 'kill -INT $server; wait $server; rm -rf "$data"' TERM
       wait $server
