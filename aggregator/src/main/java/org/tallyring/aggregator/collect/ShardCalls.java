@@ -20,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Caller;
+import org.tallyring.access.Role;
 import org.tallyring.proto.call.Departure;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
@@ -170,6 +172,22 @@ public final class ShardCalls {
   public @Nullable String anyAddress() {
     List<String> addresses = rotatedAddresses();
     return addresses.isEmpty() ? null : addresses.get(0);
+  }
+
+  /**
+   * Checks that every shard enforces a writer's roles. A shard before 0.5.0 ignores that a write is
+   * blind.
+   *
+   * @throws StatusRuntimeException UPGRADE_REQUIRED
+   */
+  public void checkEnforced(Caller writer) {
+    if (writer.grants().stream().anyMatch(grant -> grant.role() == Role.INGEST)
+        && !cluster.topology().shardsOlderThan("0.5.0").isEmpty()) {
+      throw Errors.of(
+          Status.Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+          "a live shard does not support the role ingest. Upgrade every shard, then retry");
+    }
   }
 
   /** Returns the error for a request that arrives while no live shard is known. */

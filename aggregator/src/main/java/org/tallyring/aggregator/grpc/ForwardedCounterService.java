@@ -3,6 +3,7 @@ package org.tallyring.aggregator.grpc;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.AuthorizationContext;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
@@ -35,6 +36,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
 
   @Override
   public void record(RecordRequest request, StreamObserver<RecordResponse> observer) {
+    checkWriter();
     UnaryReply.of(
         calls.toAny(
             CounterServiceGrpc.getRecordMethod(),
@@ -45,6 +47,13 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
                 ? ownerAddress(request.getNamespace(), request.getIncrements(0).getKey())
                 : null),
         observer);
+  }
+
+  private void checkWriter() {
+    AuthorizationContext authorization = AuthorizationContext.current();
+    if (authorization != null) {
+      calls.checkEnforced(authorization.caller());
+    }
   }
 
   private @Nullable String ownerAddress(String namespace, ByteString key) {
@@ -96,6 +105,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
   @Override
   public StreamObserver<RecordStreamRequest> recordStream(
       StreamObserver<RecordStreamResponse> observer) {
+    checkWriter();
     return new ForwardedStream<>(
             cluster, calls, CounterServiceGrpc.getRecordStreamMethod(), observer, response -> {})
         .start();

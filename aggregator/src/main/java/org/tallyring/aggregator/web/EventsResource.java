@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Authenticator;
+import org.tallyring.access.Caller;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -96,7 +97,7 @@ final class EventsResource {
       }
       RestAuthorizer.setCaller(
           context, authenticator.identify(authorization(request, key), context.sslSession()));
-      RestAuthorizer.require(context, Role.WRITE, key.namespace());
+      RestAuthorizer.require(context, Role.INGEST, key.namespace());
       return record(
           context,
           fields,
@@ -156,6 +157,8 @@ final class EventsResource {
     if (sent.indexes().isEmpty()) {
       return reply.of(RecordResponse.getDefaultInstance());
     }
+    Caller caller = RestAuthorizer.callerOf(context);
+    calls.checkEnforced(caller);
     String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
     // Segment's SDKs batch unrelated events, and drop all of them after a 4xx.
     boolean fromSdk = segment && requestId == null && !partial;
@@ -163,6 +166,7 @@ final class EventsResource {
         EventsDocument.request(namespace, requestId, sent)
             .setPartial(partial || fromSdk)
             .setReturnCounts(returning != null)
+            .setBlind(caller.writesBlind(namespace))
             .setAgeMillis((int) number(parameters, "age_ms", Integer.MAX_VALUE))
             .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
             .build();

@@ -98,7 +98,7 @@ public final class TokenCommand {
         paramLabel = "ROLE:NAMESPACE",
         required = true,
         description =
-            "Grant a role (read, write or admin) in a namespace, or with * in all"
+            "Grant a role (read, ingest, write or admin) in a namespace, or with * in all"
                 + " namespaces. Repeatable.")
     private List<String> roles = new ArrayList<>();
 

@@ -17,6 +17,8 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordStreamRequest;
 
 /**
  * Authenticates and authorizes gRPC calls. Every request message is checked, because the messages
@@ -149,7 +151,21 @@ public final class AuthInterceptor implements ServerInterceptor {
         RequestNamespaces.each(
             message, RequestNamespaces.fallback(permission), authorization::require);
       }
-      return message;
+      if (message instanceof RecordRequest request
+          && authorization.caller().writesBlind(request.getNamespace())) {
+        return (Q) request.toBuilder().setBlind(true).build();
+      }
+      return message instanceof RecordStreamRequest request ? (Q) markBlind(request) : message;
+    }
+
+    /** The mark travels with each batch, because servers forward it under their own role. */
+    private RecordStreamRequest markBlind(RecordStreamRequest request) {
+      RecordStreamRequest.Builder marked = request.toBuilder().clearTogether();
+      if (authorization.caller().writesBlind(request.getBatch().getNamespace())) {
+        marked.getBatchBuilder().setBlind(true);
+      }
+      request.getTogetherList().forEach(each -> marked.addTogether(markBlind(each)));
+      return marked.build();
     }
   }
 }

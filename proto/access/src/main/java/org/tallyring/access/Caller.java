@@ -2,6 +2,7 @@ package org.tallyring.access;
 
 import java.time.Instant;
 import java.util.List;
+import org.tallyring.proto.namespace.Namespaces;
 
 /**
  * An authenticated identity and its roles. Anything not granted is denied.
@@ -30,7 +31,15 @@ public record Caller(String name, List<Grant> grants, Instant until) {
 
   /** Returns whether the caller has any role in a namespace. */
   public boolean knows(String namespace) {
-    return may(Role.READ, namespace) || may(Role.WRITE, namespace);
+    return may(Role.READ, namespace) || may(Role.INGEST, namespace);
+  }
+
+  /**
+   * Returns whether the caller's writes must reveal no count. An empty namespace is the default
+   * one.
+   */
+  public boolean writesBlind(String namespace) {
+    return !may(Role.WRITE, namespace.isEmpty() ? Namespaces.DEFAULT : namespace);
   }
 
   /** Returns the namespaces of the caller's admin grants. */

@@ -17,7 +17,7 @@ public record Grant(Role role, String namespace) {
 
   /** The syntax of grants, for error messages. */
   public static final String RULE =
-      "read, write or admin of a namespace or *, for example write:shop,read:*; or peer";
+      "read, ingest, write or admin of a namespace or *, for example write:shop,read:*; or peer";
 
   /**
    * Parses comma-separated grants.
@@ -36,7 +36,7 @@ public record Grant(Role role, String namespace) {
     int colon = text.indexOf(':');
     if (colon > 0) {
       String namespace = text.substring(colon + 1);
-      for (Role role : List.of(Role.READ, Role.WRITE, Role.ADMIN)) {
+      for (Role role : List.of(Role.READ, Role.INGEST, Role.WRITE, Role.ADMIN)) {
         if (role.text().equals(text.substring(0, colon)) && isNamespace(namespace)) {
           return new Grant(role, namespace);
         }

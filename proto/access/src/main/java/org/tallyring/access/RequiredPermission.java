@@ -93,6 +93,7 @@ public record RequiredPermission(Scope scope, Role role) {
           "caller "
               + caller.name()
               + " lacks the role "
+              + (role == Role.INGEST ? new Grant(Role.WRITE, namespace) + " or " : "")
               + (role == Role.PEER ? role.text() : new Grant(role, namespace)));
     }
   }

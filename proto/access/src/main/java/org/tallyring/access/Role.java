@@ -6,7 +6,9 @@ import java.util.Locale;
 public enum Role {
   /** Query counts, rankings and events. */
   READ,
-  /** Record increments. */
+  /** Record increments as blind writes, which reveal no count. */
+  INGEST,
+  /** Record increments, also with quotas and returned counts. Includes {@link #INGEST}. */
   WRITE,
   /** Change and delete definitions and data. Includes {@link #READ} and {@link #WRITE}. */
   ADMIN,
@@ -15,7 +17,10 @@ public enum Role {
 
   /** Returns whether this role includes another. */
   boolean covers(Role other) {
-    return this == other || this == PEER || (this == ADMIN && other != PEER);
+    return this == other
+        || this == PEER
+        || (this == ADMIN && other != PEER)
+        || (this == WRITE && other == INGEST);
   }
 
   /** Returns the name used in grants, such as {@code read}. */

@@ -25,8 +25,8 @@ public final class RpcPermissions {
   private RpcPermissions() {}
 
   static {
-    put(CounterServiceGrpc.getRecordMethod(), RequiredPermission.of(Role.WRITE));
-    put(CounterServiceGrpc.getRecordStreamMethod(), RequiredPermission.of(Role.WRITE));
+    put(CounterServiceGrpc.getRecordMethod(), RequiredPermission.of(Role.INGEST));
+    put(CounterServiceGrpc.getRecordStreamMethod(), RequiredPermission.of(Role.INGEST));
     put(CounterServiceGrpc.getGetCountsMethod(), RequiredPermission.of(Role.READ));
     put(CounterServiceGrpc.getGetSeriesMethod(), RequiredPermission.of(Role.READ));
     // A producer that imports a log needs its resume position.

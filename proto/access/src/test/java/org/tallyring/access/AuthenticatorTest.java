@@ -132,7 +132,7 @@ final class AuthenticatorTest {
     Caller caller = authenticator.identify("Bearer " + token, null);
     assertThat(caller.name()).isEqualTo("ada@shop.example");
     // The role of another system and the peer role are ignored.
-    assertThat(caller.grants()).isEqualTo(grants("write:shop,read:*"));
+    assertThat(caller.grants()).isEqualTo(grants("write:shop,read:*,ingest:site"));
 
     for (String invalid :
         List.of(
@@ -161,7 +161,12 @@ final class AuthenticatorTest {
                     "access",
                     Map.of(
                         "roles",
-                        List.of("count-write:shop", "billing", "count-peer", "count-read:*")))
+                        List.of(
+                            "count-write:shop",
+                            "billing",
+                            "count-peer",
+                            "count-read:*",
+                            "count-ingest:site")))
                 .expirationTime(Date.from(end))
                 .build());
     token.sign(new ECDSASigner(key));

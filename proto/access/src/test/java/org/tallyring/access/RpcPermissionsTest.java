@@ -68,7 +68,7 @@ final class RpcPermissionsTest {
       AdminService/DrainShard: admin:* peer
       AdminService/ExportSnapshot: admin:* peer
       AdminService/GetMetricStats: read:shop admin:shop read:* admin:* peer
-      AdminService/GetNamespace: read:shop write:shop admin:shop read:* write:* admin:* peer
+      AdminService/GetNamespace: read:shop ingest:shop write:shop admin:shop read:* write:* admin:* peer
       AdminService/GetNamespaceUse: read:shop admin:shop read:* admin:* peer
       AdminService/ImportSnapshot: admin:* peer
       AdminService/ListBookies: read:* admin:* peer
@@ -93,8 +93,8 @@ final class RpcPermissionsTest {
       CounterService/GetCounts: read:shop admin:shop read:* admin:* peer
       CounterService/GetSeries: read:shop admin:shop read:* admin:* peer
       CounterService/GetSourcePositions: write:shop admin:shop write:* admin:* peer
-      CounterService/Record: write:shop admin:shop write:* admin:* peer
-      CounterService/RecordStream: write:shop admin:shop write:* admin:* peer
+      CounterService/Record: ingest:shop write:shop admin:shop write:* admin:* peer
+      CounterService/RecordStream: ingest:shop write:shop admin:shop write:* admin:* peer
       QueryService/Query: read:shop admin:shop read:* admin:* peer
       QueryService/WatchQuery: read:shop admin:shop read:* admin:* peer
       RangeService/AnnounceSnapshot: peer
@@ -137,9 +137,11 @@ final class RpcPermissionsTest {
     for (String role :
         List.of(
             "read:other",
+            "ingest:other",
             "write:other",
             "admin:other",
             "read:shop",
+            "ingest:shop",
             "write:shop",
             "admin:shop",
             "read:*",

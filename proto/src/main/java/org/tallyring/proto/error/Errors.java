@@ -277,6 +277,7 @@ public final class Errors {
       case ERROR_REASON_EVENT_ID_CONFLICT -> Status.Code.ALREADY_EXISTS;
       case ERROR_REASON_METRIC_NOT_FOUND, ERROR_REASON_NAMESPACE_NOT_FOUND -> Status.Code.NOT_FOUND;
       case ERROR_REASON_SNAPSHOT_CONFLICT -> Status.Code.ABORTED;
+      case ERROR_REASON_NOT_PERMITTED -> Status.Code.PERMISSION_DENIED;
       default -> Status.Code.INVALID_ARGUMENT;
     };
   }

@@ -44,7 +44,7 @@ class EventIdsInRangeTest {
   }
 
   private int[] overflowingRows(AcceptedBatch batch) {
-    return engine.dryRun().overflowingRows(batch, Batches.columns(batch));
+    return engine.dryRun().overflowingRows(batch, Batches.columns(batch), () -> 0);
   }
 
   @Test

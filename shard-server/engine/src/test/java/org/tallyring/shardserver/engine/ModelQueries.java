@@ -340,7 +340,7 @@ final class ModelQueries {
     AcceptedBatch unidentified =
         Batches.changed(candidate, batch -> batch.clearEventIds().clearEventIdLengths());
     int[] overflowing =
-        engine.dryRun().overflowingRows(unidentified, Batches.columns(unidentified));
+        engine.dryRun().overflowingRows(unidentified, Batches.columns(unidentified), () -> 0);
     assertThat(Arrays.stream(overflowing).boxed().toList())
         .isEqualTo(model.overflowing(unidentified));
     if (overflowing.length > 0) {

@@ -49,7 +49,7 @@ class RangeEngineTest {
   }
 
   private int[] overflowingRows(AcceptedBatch batch) {
-    return engine.dryRun().overflowingRows(batch, Batches.columns(batch));
+    return engine.dryRun().overflowingRows(batch, Batches.columns(batch), () -> 0);
   }
 
   @Test

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc.record;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Status.Code;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +16,7 @@ import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
@@ -130,11 +132,38 @@ public final class BatchRouter {
       OwnedRange range, ByteString session, ReceivedBatch batch, NamespaceDefinition namespace) {
     CompletableFuture<RecordStreamResponse> response = new CompletableFuture<>();
     range.submit(new Submission(session, batch, namespace, response::complete));
-    return response;
+    return batch.blind() ? response.thenApply(BatchRouter::withoutCounts) : response;
+  }
+
+  /** A retry gets the stored response to its first attempt, which may not have been blind. */
+  private static RecordStreamResponse withoutCounts(RecordStreamResponse response) {
+    RecordStreamResponse.Builder blind = response.toBuilder().clearResults();
+    ErrorReason below = ErrorReason.ERROR_REASON_BELOW_MINIMUM;
+    if (response.getInvalidRowReasonsList().contains(below)) {
+      blind.setError(
+          Errors.toProto(
+              Errors.of(
+                  Errors.codeOfRejection(below),
+                  below,
+                  "an earlier attempt was rejected by a minimum")));
+    }
+    return blind.build();
   }
 
   private CompletableFuture<RecordStreamResponse> forward(
       Member owner, ByteString session, ReceivedBatch batch) {
+    // Such an owner would ignore that the batch is blind.
+    if (batch.blind() && owner.getStorageFormat() <= StorageFormat.V4) {
+      return refused(
+          session,
+          batch,
+          Errors.of(
+              Code.FAILED_PRECONDITION,
+              ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+              "shard "
+                  + owner.getId()
+                  + " does not support the role ingest. Upgrade it, then retry"));
+    }
     return forwarding
         .send(owner.getAddress(), session, batch)
         .thenApply(response -> withBatchId(session, batch, response));

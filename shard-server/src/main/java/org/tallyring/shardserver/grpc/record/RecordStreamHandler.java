@@ -99,7 +99,9 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
   }
 
   private void receive(EncodedStreamRequest request, AtomicInteger remaining) {
-    send(request.getSessionId(), BatchRouter.parse(request.getBatch()))
+    ReceivedBatch batch = BatchRouter.parse(request.getBatch());
+    boolean blind = authorization != null && authorization.caller().writesBlind(batch.namespace());
+    send(request.getSessionId(), blind ? batch.asBlind() : batch)
         .whenComplete(
             (response, failure) ->
                 context.execute(

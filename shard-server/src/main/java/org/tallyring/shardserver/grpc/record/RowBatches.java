@@ -169,6 +169,7 @@ final class RowBatches {
           RecordBatch.newBuilder()
               .setNamespace(namespace.getName())
               .setReturnCounts(request.getReturnCounts())
+              .setBlind(request.getBlind())
               .setRangeId(part.rangeId)
               .setSequence(sequence)
               .setRequestFingerprint(fingerprint)

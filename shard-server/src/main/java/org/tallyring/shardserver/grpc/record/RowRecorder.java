@@ -315,6 +315,10 @@ public final class RowRecorder {
   }
 
   private static StatusRuntimeException toError(RangeBatch part, BatchViolation violation) {
+    if (violation.reason() == ErrorReason.ERROR_REASON_NOT_PERMITTED) {
+      return Errors.of(
+          io.grpc.Status.Code.PERMISSION_DENIED, violation.reason(), violation.message());
+    }
     if (violation.rows().isEmpty()) {
       return Errors.invalid(violation.reason(), violation.field(), violation.message());
     }

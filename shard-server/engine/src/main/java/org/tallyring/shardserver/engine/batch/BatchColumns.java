@@ -80,7 +80,8 @@ public final class BatchColumns {
   /** The rows that had 0 repeats. Decoding replaces that with 1. */
   private final BitSet joined = new BitSet();
 
-  private boolean returnsCounts;
+  boolean returnsCounts;
+  boolean blind;
 
   /** For each row, a 1-based index into {@link #labelSets}, or 0 for no labels. */
   final IntColumn labelSetIndexes = new IntColumn();
@@ -219,6 +220,7 @@ public final class BatchColumns {
     fromValues.clear();
     joined.clear();
     returnsCounts = false;
+    blind = false;
     labelSets.clear();
     labelSetIndexes.clear();
     keyRows.clear();
@@ -304,6 +306,7 @@ public final class BatchColumns {
           RecordBatch.QUOTA_INDEXES_FIELD_NUMBER << 3 | VARINT ->
           quotaIndexes.read(input, tag, bytes);
       case RecordBatch.RETURN_COUNTS_FIELD_NUMBER << 3 | VARINT -> returnsCounts = input.readBool();
+      case RecordBatch.BLIND_FIELD_NUMBER << 3 | VARINT -> blind = input.readBool();
       case RecordBatch.POSITION_ORDINALS_FIELD_NUMBER << 3 | BYTES,
           RecordBatch.POSITION_ORDINALS_FIELD_NUMBER << 3 | VARINT ->
           positionOrdinals.read(input, tag, bytes);

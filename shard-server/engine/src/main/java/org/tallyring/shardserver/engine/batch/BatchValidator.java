@@ -128,7 +128,8 @@ public final class BatchValidator {
               + (table.rangeCount() - 1)
               + ")");
     }
-    return ColumnShapes.violation(columns);
+    BatchViolation denied = BlindRules.violation(columns);
+    return denied == null ? ColumnShapes.violation(columns) : denied;
   }
 
   private List<RowViolation> rowViolations(
@@ -149,6 +150,9 @@ public final class BatchValidator {
               : keyViolation(columns, start, row, violations);
       if (violation == null && metric != null) {
         violation = AmountRules.violation(columns, row, metric, namespace);
+      }
+      if (violation == null && metric != null) {
+        violation = BlindRules.violation(columns, row, metric);
       }
       if (violation == null && metric != null) {
         violation = userViolation(columns.bytes, userStart, userLength, row, metric);

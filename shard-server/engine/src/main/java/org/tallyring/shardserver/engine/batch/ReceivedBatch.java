@@ -20,6 +20,7 @@ import org.tallyring.proto.v1.RecordBatch;
  * @param ageMillis unsigned; see {@code RecordBatch.age_millis}
  * @param requestFingerprint 0 unless the session id is a request id
  * @param rejectionIsFinal whether a rejection of rows also applies to delayed attempts
+ * @param blind whether the response must reveal no count
  */
 public record ReceivedBatch(
     ByteString bytes,
@@ -30,15 +31,25 @@ public record ReceivedBatch(
     long increments,
     int ageMillis,
     long requestFingerprint,
-    boolean rejectionIsFinal) {
+    boolean rejectionIsFinal,
+    boolean blind) {
 
   private static final int VARINT = WireFormat.WIRETYPE_VARINT;
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   /** Serializes a batch that this process built. */
   public static ReceivedBatch of(RecordBatch batch) {
+    return wellFormed(batch.toByteString());
+  }
+
+  /** The same batch as a blind one. The last occurrence of a field overrides the producer's. */
+  public ReceivedBatch asBlind() {
+    return wellFormed(bytes.concat(RecordBatch.newBuilder().setBlind(true).build().toByteString()));
+  }
+
+  private static ReceivedBatch wellFormed(ByteString bytes) {
     try {
-      return read(batch.toByteString());
+      return read(bytes);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("Cannot parse a serialized batch", e);
     }
@@ -68,6 +79,7 @@ public record ReceivedBatch(
     int ageMillis = 0;
     long requestFingerprint = 0;
     boolean rejectionIsFinal = false;
+    boolean blind = false;
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
       switch (tag) {
         case RecordBatch.NAMESPACE_FIELD_NUMBER << 3 | BYTES ->
@@ -90,6 +102,7 @@ public record ReceivedBatch(
             requestFingerprint = input.readFixed64();
         case RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER << 3 | VARINT ->
             rejectionIsFinal = input.readBool();
+        case RecordBatch.BLIND_FIELD_NUMBER << 3 | VARINT -> blind = input.readBool();
         default -> BatchColumns.skipField(input, tag);
       }
     }
@@ -102,7 +115,8 @@ public record ReceivedBatch(
         increments,
         ageMillis,
         requestFingerprint,
-        rejectionIsFinal);
+        rejectionIsFinal,
+        blind);
   }
 
   private static int countValues(CodedInputStream input) throws IOException {

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.dryrun;
 
 import com.google.protobuf.ByteString;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.BatchRejected;
@@ -117,9 +118,11 @@ public final class DryRun {
    * Returns the rows, in ascending order, that would overflow a count in a retained bucket if the
    * other rows were applied in order. Slow. Exact only for the applied state, so no other batch may
    * be in flight.
+   *
+   * @param headroom supplies, for each comparison, how far a count must stay from the 64-bit limits
    */
-  public int[] overflowingRows(AcceptedBatch batch, BatchColumns columns) {
-    return new OverflowSimulation(state, columns).overflowingRows(batch);
+  public int[] overflowingRows(AcceptedBatch batch, BatchColumns columns, LongSupplier headroom) {
+    return new OverflowSimulation(state, columns, headroom).overflowingRows(batch);
   }
 
   /** Simulates a batch against the minimums of its metrics; null if they have none. */

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
@@ -37,11 +38,13 @@ final class OverflowSimulation {
 
   private final EngineState state;
   private final BatchColumns columns;
+  private final LongSupplier headroom;
   private final Map<Cell, Long> simulated = new HashMap<>();
   private final Set<Event> counted = new HashSet<>();
 
-  OverflowSimulation(EngineState state, BatchColumns columns) {
+  OverflowSimulation(EngineState state, BatchColumns columns, LongSupplier headroom) {
     this.state = state;
+    this.headroom = headroom;
     this.columns = columns;
   }
 
@@ -115,8 +118,11 @@ final class OverflowSimulation {
     long count = simulated.computeIfAbsent(cell, this::count);
     long sum = count + delta;
     sums.put(cell, sum);
+    long reserved = headroom.getAsLong();
     // The sum overflowed if its sign differs from that of both operands.
-    return ((count ^ sum) & (delta ^ sum)) >= 0;
+    return ((count ^ sum) & (delta ^ sum)) >= 0
+        && sum <= Long.MAX_VALUE - reserved
+        && sum >= Long.MIN_VALUE + reserved;
   }
 
   private @Nullable LabelledCounts labelled(long namespaceUid, String metric) {

@@ -265,7 +265,8 @@ class LabelledCountsTest {
             .labels("country", "FR")
             .accepted();
 
-    assertThat(engine.dryRun().overflowingRows(more, Batches.columns(more))).containsExactly(0);
+    assertThat(engine.dryRun().overflowingRows(more, Batches.columns(more), () -> 0))
+        .containsExactly(0);
   }
 
   @Test
