@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
@@ -201,14 +202,14 @@ public final class ReplayCommand implements Callable<Integer> {
           "--undo needs --source and regular files, and cannot be used with --follow or --preview");
     }
     long undone;
-    try (ReplayUndo importer = new ReplayUndo(target, source)) {
-      long counted = silently(plan, inputs, importer::check);
+    try (ReplayUndo importer = new ReplayUndo(target, source, plan)) {
+      long counted = silently(inputs, importer::check);
       if (counted == 0) {
         note("nothing from these files is counted under source " + source + " in their metrics");
       }
       confirmation.require(
           console, () -> counted == 0 ? null : "Undoing " + counted + " increments.");
-      undone = confirmation.isDryRun() ? counted : silently(plan, inputs, importer::takeBack);
+      undone = confirmation.isDryRun() ? counted : silently(inputs, importer::takeBack);
     }
     PrintWriter out = console.out();
     switch (output.format()) {
@@ -227,13 +228,16 @@ public final class ReplayCommand implements Callable<Integer> {
   }
 
   /** Reads the files without the notes and rejected lines that their import has reported. */
-  private long silently(ReplayPlan plan, List<InputFile> inputs, ToLongFunction<Replay> pass) {
+  private long silently(List<InputFile> inputs, ToLongFunction<Function<ReplayPlan, Replay>> pass) {
     try (Progress progress =
         console.terminal().err() ? Progress.bar(inputs, System.err) : Progress.SILENT) {
-      Rejections unreported = new Rejections(new PrintWriter(Writer.nullWriter()), "");
-      Replay replay = new Replay(plan, unreported, progress, Instant.now(), note -> {});
-      replay.check(inputs);
-      return pass.applyAsLong(replay);
+      return pass.applyAsLong(
+          plan -> {
+            Rejections unreported = new Rejections(new PrintWriter(Writer.nullWriter()), "");
+            Replay replay = new Replay(plan, unreported, progress, Instant.now(), note -> {});
+            replay.check(inputs);
+            return replay;
+          });
     }
   }
 

@@ -11,13 +11,20 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
 import java.util.zip.ZipException;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.content.Content;
+import org.tallyring.mapping.DecimalMark;
+import org.tallyring.mapping.Metrics;
+import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.time.DateHours;
 import org.tallyring.topology.name.LabelRules;
@@ -40,6 +47,9 @@ final class CheckedFiles {
 
   /** The start of a file is read twice, and must not produce its notes twice. */
   private final Map<InputFile, Set<String>> noted = new HashMap<>();
+
+  /** The decimal marks of ambiguous numbers, by the index of their column. */
+  private final Map<InputFile, Map<Integer, DecimalMark>> marks = new HashMap<>();
 
   CheckedFiles(ReplayPlan plan, Instant now, Consumer<String> notes) {
     this.plan = plan;
@@ -162,25 +172,82 @@ final class CheckedFiles {
   }
 
   /**
+   * Decides the decimal marks of each file from all its rows. This also finds the lists that the
+   * mapping would count wrongly.
+   *
+   * @param positions those of the source; null if there is none
+   * @throws CliException if a number stays ambiguous
+   */
+  void detectMarks(NamespaceMetrics metrics, @Nullable LogPositions positions) {
+    boolean isGiven = plan.columns().decimalMark() != null;
+    if (plan.columns().numbers().isEmpty()) {
+      return;
+    }
+    ToIntFunction<String> scales =
+        metric ->
+            metrics.existed(metric)
+                ? metrics.definition(metric).getScale()
+                : Objects.requireNonNullElse(plan.created().scale(metric), 0);
+    forEachFile(
+        (file, form, content) -> {
+          if ((isGiven && !form.format().isJson() && content.parquet() == null)
+              || (positions != null && positions.skips(file))) {
+            return;
+          }
+          CountedLines counted = positions == null ? null : positions.resumed(file, content.head());
+          try (RowSource rows = open(file, form, content)) {
+            // A line that is cut off within 1.250 would show a decimal point.
+            rows.holdBackLastLine(line -> positions != null && file.isBeingWritten());
+            DecimalMarkDetector detector =
+                new DecimalMarkDetector(
+                    plan,
+                    file.name(),
+                    scales,
+                    () -> counted != null && !counted.isNew(rows.span()));
+            readAll(rows, detector, /* whole= */ false, read -> false);
+            if (!isGiven) {
+              marks.put(file, detector.decide(!file.isRegular(), note -> noteOnce(file, note)));
+            }
+          }
+        });
+  }
+
+  /** Reads all ambiguous numbers with one mark. */
+  void assumeMark(DecimalMark mark) {
+    Map<Integer, DecimalMark> all = new HashMap<>();
+    IntStream.range(0, plan.columns().numbers().size()).forEach(index -> all.put(index, mark));
+    forms.keySet().forEach(file -> marks.put(file, all));
+  }
+
+  /** Creates the reader for one pass over a file. */
+  NumberReader newNumberReader(InputFile file) {
+    return new NumberReader(
+        plan.columns(),
+        marks.getOrDefault(file, Map.of()),
+        note -> noteOnce(file, file.name() + ": " + note));
+  }
+
+  /**
    * Inspects the deltas of the checked files, before a metric is created. A file is read to its
    * end, a stream only at its start.
    *
-   * @throws CliException if a stream has decimals
+   * @throws CliException if a stream has decimals, or amounts fit no scale
    */
-  void inspectDeltas(NewScales scales) {
+  void inspectDeltas(NewScales scales, Metrics metrics) {
     if (!scales.dependOnRows()) {
       return;
     }
     forEachFile(
         (file, form, content) -> {
           long before = scales.fractions();
-          inspect(file, form, content, scales, () -> false);
+          inspect(file, form, content, scales.reading(newNumberReader(file)), () -> false);
           if (!file.isRegular() && scales.fractions() > before) {
             throw CliException.usage(
                 (plan.columns().amounts().isEmpty() ? "--delta" : "--amount")
                     + " has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
           }
         });
+    scales.requireFit(metrics);
   }
 
   /** Whether the rows of some file have event times. */
@@ -225,14 +292,18 @@ final class CheckedFiles {
         });
   }
 
+  private static RowSource open(InputFile file, FileForm form, Content content) throws IOException {
+    return form.opener()
+        .open(
+            file.isRegular()
+                ? content.in()
+                : new ByteArrayInputStream(FileFormatDetector.head(content)));
+  }
+
   private static void inspect(
       InputFile file, FileForm form, Content content, RowHandler handler, BooleanSupplier done)
       throws IOException {
-    InputStream in =
-        file.isRegular()
-            ? content.in()
-            : new ByteArrayInputStream(FileFormatDetector.head(content));
-    try (RowSource rows = form.opener().open(in)) {
+    try (RowSource rows = open(file, form, content)) {
       // The import reports a file that cannot be read to its end.
       readAll(rows, handler, /* whole= */ false, read -> done.getAsBoolean());
     }

@@ -49,6 +49,8 @@ final class ClientSink implements IncrementSink {
   private final AtomicLong unfinished = new AtomicLong();
   private final AtomicReference<@Nullable TallyringException> failure = new AtomicReference<>();
   private final Runnable onAbort;
+  private final NamespaceMetrics metrics;
+  private final Consumer<Row> beforeRecord;
   private final Consumer<String> notes;
   private final Set<String> warnedMetrics = new HashSet<>();
 
@@ -63,6 +65,7 @@ final class ClientSink implements IncrementSink {
    *
    * @param source the name of the source whose files resume at their stored positions; null for
    *     none
+   * @param beforeRecord creates the metrics that a row needs
    * @param onAbort called, from any thread, when the sink stops accepting rows
    */
   ClientSink(
@@ -71,12 +74,16 @@ final class ClientSink implements IncrementSink {
       String namespace,
       @Nullable String source,
       LogPositions positions,
+      NamespaceMetrics metrics,
+      Consumer<Row> beforeRecord,
       Duration deadline,
       InstantSource clock,
       RejectionListener rejections,
       Consumer<String> notes,
       Runnable onAbort) {
     this.notes = notes;
+    this.metrics = metrics;
+    this.beforeRecord = beforeRecord;
     this.onAbort = onAbort;
     this.clock = clock;
     this.rejections = rejections;
@@ -103,7 +110,7 @@ final class ClientSink implements IncrementSink {
   }
 
   private void recordWithPosition(String name, Row row, Increment increment) {
-    Increments.requirePosition(row, name);
+
     SourceRecorder open = recorder;
     if (open == null) {
       open = client.source(name);
@@ -134,6 +141,10 @@ final class ClientSink implements IncrementSink {
     if (failure.get() != null) {
       return false;
     }
+    if (source != null) {
+      Increments.requirePosition(row, source);
+    }
+    beforeRecord.accept(row);
     Long time = row.timeMillis();
     Increment increment = Increments.of(row, null);
     boolean suspicious =
@@ -166,7 +177,7 @@ final class ClientSink implements IncrementSink {
     }
     Increment increment = failed.increment();
     Row row = suspects.remove(increment);
-    String where = row == null ? increment.toString() : row.where();
+    String where = row == null ? Increments.describe(increment, metrics) : row.where();
     rejections.rejected(where, String.valueOf(cause.getMessage()));
   }
 

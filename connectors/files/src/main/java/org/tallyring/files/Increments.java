@@ -1,5 +1,8 @@
 package org.tallyring.files;
 
+import java.math.BigDecimal;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.console.failure.CliException;
@@ -36,6 +39,28 @@ final class Increments {
     }
     row.labels().forEach(builder::label);
     return builder.user(row.user()).build();
+  }
+
+  /** Describes a converted row for a message, with amounts as its input had them. */
+  static String describe(Increment increment, NamespaceMetrics metrics) {
+    BiFunction<String, Number, BigDecimal> decimal =
+        (metric, units) ->
+            BigDecimal.valueOf(units.longValue(), metrics.definition(metric).getScale());
+    Increment.Builder shown;
+    if (!increment.amounts().isEmpty()) {
+      shown = Increment.forKey(increment.keyBytes());
+      increment
+          .amounts()
+          .forEach((metric, units) -> shown.amount(metric, decimal.apply(metric, units)));
+    } else {
+      BigDecimal number = decimal.apply(increment.metric(), increment.delta());
+      Increment.Builder single = Increment.builder(increment.metric(), increment.keyBytes());
+      shown = increment.isValue() ? single.value(number) : single.delta(number);
+    }
+    increment.eventTimeMillis().ifPresent(shown::eventTimeMillis);
+    Stream.ofNullable(increment.eventId()).forEach(shown::eventId);
+    increment.labels().forEach(shown::label);
+    return shown.user(increment.user()).build().toString();
   }
 
   /**

@@ -58,6 +58,17 @@ final class LogPositions {
     skipped.add(file);
   }
 
+  boolean skips(InputFile file) {
+    return skipped.contains(file);
+  }
+
+  /** The lines that earlier imports have counted from a file; null if it is new. */
+  @Nullable CountedLines resumed(InputFile file, byte[] start) {
+    return added.containsKey(file)
+        ? null
+        : LogPart.find(files.keySet(), start).map(this::counted).orElse(null);
+  }
+
   /** See {@link IncrementSink#begin}. */
   boolean begin(InputFile file, Supplier<byte[]> start) {
     head = start;

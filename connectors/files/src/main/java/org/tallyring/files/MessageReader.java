@@ -32,6 +32,7 @@ public final class MessageReader {
   private static final int FRAME_BYTES = 5;
 
   private final ReplayPlan plan;
+  private final NamespaceMetrics metrics;
   private final AmountParser amounts;
   private final TextNormalizer normalizer;
   private final Rejections rejections;
@@ -55,7 +56,7 @@ public final class MessageReader {
     this.plan = plan;
     this.rejections = rejections;
     object = JsonEvents.of(plan.columns());
-    NamespaceMetrics metrics = target.metrics(connection, plan);
+    metrics = target.metrics(connection, plan);
     amounts = plan.newAmountParser(metrics, notes);
     normalizer = new TextNormalizer(plan.exactKeys());
     if (plan.columns().metric() == null) {
@@ -89,6 +90,11 @@ public final class MessageReader {
     return rows.stream()
         .map(row -> Increments.of(row, timeMillis < 0 ? null : timeMillis))
         .toList();
+  }
+
+  /** Describes one of its increments for an error message. Any thread may call it. */
+  public String describe(Increment increment) {
+    return Increments.describe(increment, metrics);
   }
 
   /** Reports the effects of rounding and similar label values so far. */

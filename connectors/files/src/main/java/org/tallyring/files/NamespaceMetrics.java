@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -17,15 +18,15 @@ import org.tallyring.topology.name.NameRules;
 
 /**
  * The metrics of a namespace at the start of an import, plus those that it creates. Results are
- * cached, so a metric costs at most one request. Not thread-safe.
+ * cached, so a metric costs at most one request. Only {@link #definition} is thread-safe.
  */
 final class NamespaceMetrics implements Metrics {
 
   interface Creator {
     /**
-     * Creates a metric unless it exists.
+     * Creates a metric, at once or before its first row is recorded.
      *
-     * @return its definition, which another process may have chosen
+     * @return its definition
      * @throws org.tallyring.console.failure.CliException if that fails
      */
     MetricDefinition create(String metric);
@@ -40,7 +41,7 @@ final class NamespaceMetrics implements Metrics {
   private static final String USABLE = "";
 
   private final Set<String> existing = new LinkedHashSet<>();
-  private final Map<String, MetricDefinition> definitions = new HashMap<>();
+  private final Map<String, MetricDefinition> definitions = new ConcurrentHashMap<>();
   private final @Nullable Creator creator;
   private final @Nullable String timeZone;
 

@@ -1,5 +1,6 @@
 package org.tallyring.files;
 
+import com.google.common.collect.Lists;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -9,6 +10,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.Quantity;
 import org.tallyring.mapping.RowHandler;
@@ -50,6 +53,31 @@ final class NewScales implements RowHandler {
     this.notes = notes;
     this.numbers = new NumberReader(plan.columns(), Map.of(), null);
     this.normalizer = new TextNormalizer(plan.exactKeys());
+  }
+
+  /** Starts a file. */
+  NewScales reading(NumberReader reader) {
+    numbers = reader;
+    return this;
+  }
+
+  /**
+   * Checks that each new metric can take all its amounts. Rounding cannot be added later.
+   *
+   * @throws CliException if one cannot
+   */
+  void requireFit(Metrics metrics) {
+    digits.forEach(
+        (metric, seen) -> {
+          long tooPrecise = seen.above(Decimals.MAX_SCALE);
+          if (tooPrecise > 0
+              && plan.created().round().getNumber() == 0
+              && !metrics.existed(metric)) {
+            throw CliException.usage(
+                "new metric %s cannot take %d of %d amounts, which have more than %d decimals. Add --round half-even to round them, or --scale to reject them. Nothing was counted"
+                    .formatted(metric, tooPrecise, seen.above(-1), Decimals.MAX_SCALE));
+          }
+        });
   }
 
   /** Whether the rows have to be inspected. */
@@ -115,7 +143,8 @@ final class NewScales implements RowHandler {
 
   @Override
   public void operands(List<String> cells, Set<String> omitted) {
-    operands = cells;
+    // A row that lacks an operand may be imported later, with --default.
+    operands = Lists.transform(cells, cell -> cell.isEmpty() ? "0" : cell);
   }
 
   @Override

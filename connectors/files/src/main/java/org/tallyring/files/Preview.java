@@ -78,7 +78,7 @@ public final class Preview implements IncrementSink {
   public Replay.Totals of(Replay replay) {
     Set<String> labels = replay.plan().columns().labels().keySet();
     NewScales scales = replay.newScales();
-    replay.files().inspectDeltas(scales);
+
     NamespaceMetrics metrics =
         new NamespaceMetrics(
             NamespaceDefinition.getDefaultInstance(),
@@ -92,6 +92,8 @@ public final class Preview implements IncrementSink {
               }
               return scales.define(metric);
             });
+    replay.files().detectMarks(metrics, null);
+    replay.files().inspectDeltas(scales, metrics);
     replay.requireMetric(metrics);
     return replay.run(metrics, this);
   }

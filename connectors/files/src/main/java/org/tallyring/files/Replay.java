@@ -31,6 +31,8 @@ public final class Replay {
   private final LabelSpellings spellings = new LabelSpellings();
   private final Map<String, List<String>> emptyFiles = new LinkedHashMap<>();
 
+  private final RepeatedEventIds repeatedIds;
+
   private long leftOut;
 
   /**
@@ -50,6 +52,7 @@ public final class Replay {
     this.rejections = rejections;
     this.progress = progress;
     this.notes = notes;
+    this.repeatedIds = new RepeatedEventIds(notes);
     this.files = new CheckedFiles(plan, now, notes);
     this.times = new EventTimes(now);
     this.normalizer = new TextNormalizer(plan.exactKeys());
@@ -229,6 +232,7 @@ public final class Replay {
                 amounts,
                 normalizer,
                 rejections.sink(file.name(), mayHaveTotal ? total : recording(form, sink)));
+        amounts.readWith(files.newNumberReader(file));
         handler.passTo(parser);
         rows.begin(handler);
         while (rows.readNext(handler)) {
@@ -268,6 +272,9 @@ public final class Replay {
         times.add(time);
       }
       spellings.add(row.labels());
+      if (!plan.columns().changes()) {
+        repeatedIds.add(row);
+      }
       return sink.record(row);
     };
   }

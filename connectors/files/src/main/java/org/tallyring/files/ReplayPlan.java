@@ -57,6 +57,23 @@ public record ReplayPlan(
     }
   }
 
+  /** The same options with another mapping. */
+  ReplayPlan with(Columns mapping) {
+    return new ReplayPlan(
+        format,
+        mapping,
+        delimiter,
+        header,
+        timeFormat,
+        timeZone,
+        metric,
+        charset,
+        sheet,
+        logFormat,
+        exactKeys,
+        created);
+  }
+
   /** The zone in which times without an offset are read. */
   ZoneId zone() {
     return timeZone == null ? ZoneOffset.UTC : timeZone;

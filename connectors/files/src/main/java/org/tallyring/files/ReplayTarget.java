@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -25,6 +26,7 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -63,7 +65,7 @@ public record ReplayTarget(
    * @throws CliException if nothing could be recorded
    */
   public Replay.Totals replay(Replay replay) {
-    return replay(replay, () -> {}, this::noteUnmatchedFiles);
+    return replay(replay, () -> {}, /* follows= */ false);
   }
 
   /**
@@ -72,11 +74,10 @@ public record ReplayTarget(
    * @param onAbort called, from any thread, when no more rows are accepted
    */
   public Replay.Totals replay(Replay replay, Runnable onAbort) {
-    // A followed file is new after every rotation.
-    return replay(replay, onAbort, positions -> {});
+    return replay(replay, onAbort, /* follows= */ true);
   }
 
-  private Replay.Totals replay(Replay replay, Runnable onAbort, Consumer<LogPositions> finished) {
+  private Replay.Totals replay(Replay replay, Runnable onAbort, boolean follows) {
     try (ServerConnection connection = connection()) {
       NamespaceDefinition existing = definition(connection);
       LogPositions positions =
@@ -85,14 +86,25 @@ public record ReplayTarget(
               : new SourceCheck(source, positions(connection, source), notes).check(replay);
       ImportRetention retention = new ImportRetention(this, connection, Instant.now());
       NewScales scales = replay.newScales();
+      NamespaceDefinition.Builder template = NamespaceDefinition.newBuilder();
+      PendingMetrics pending =
+          new PendingMetrics(missing -> createMetrics(connection, template.build(), missing));
       NamespaceMetrics metrics =
-          metrics(connection, replay.plan(), scales, existing, retention.prepare(replay, existing));
+          metrics(replay.plan(), existing, metric -> pending.add(scales.define(metric)));
+      // The rotated files of a followed log must be read as they were before the rotation.
+      if (!follows) {
+        replay.files().detectMarks(metrics, source == null ? null : positions);
+      }
       if (create
           && !(replay.files().hasOneMetric()
               && replay.plan().fixedMetrics().stream().allMatch(metrics::existed))) {
-        replay.files().inspectDeltas(scales);
+        replay.files().inspectDeltas(scales, metrics);
       }
       replay.requireMetric(metrics);
+      template.mergeFrom(retention.prepare(replay, existing));
+      if (follows && !scales.dependOnRows()) {
+        pending.create(pending.names());
+      }
       noteUncountedUsers(replay, metrics.distinct());
       try (ClientSink sink =
           new ClientSink(
@@ -101,13 +113,27 @@ public record ReplayTarget(
               namespace,
               source,
               positions,
+              metrics,
+              pending::createFor,
               deadline,
               InstantSource.system(),
               replay.rejections()::add,
               notes,
               onAbort)) {
         Replay.Totals totals = replay.run(metrics, sink);
-        finished.accept(positions);
+        // A followed file is new after every rotation.
+        if (!follows) {
+          noteUnmatchedFiles(positions);
+        }
+        if (totals.failure() == null
+            && replay.rejections().count() == 0
+            && (totals.recorded() > 0 || !scales.dependOnRows())) {
+          pending.create(pending.names());
+        } else if (!pending.names().isEmpty()) {
+          notes.accept(
+              "metrics without a counted row were not created: "
+                  + String.join(", ", pending.names()));
+        }
         // After a failure the cluster may be unreachable, and the totals must still be reported.
         if (totals.failure() == null) {
           retention.finish(sink.times());
@@ -228,57 +254,56 @@ public record ReplayTarget(
 
   /** Loads the namespace's metrics. With {@code create}, missing ones are created on demand. */
   NamespaceMetrics metrics(ServerConnection connection, ReplayPlan plan) {
+    NewScales scales = new NewScales(plan, notes);
     return metrics(
-        connection,
         plan,
-        new NewScales(plan, notes),
         definition(connection),
-        NamespaceDefinition.getDefaultInstance());
+        name -> {
+          MetricDefinition metric = scales.define(name);
+          createMetrics(connection, NamespaceDefinition.getDefaultInstance(), List.of(metric));
+          return metric;
+        });
   }
 
   private NamespaceMetrics metrics(
-      ServerConnection connection,
-      ReplayPlan plan,
-      NewScales scales,
-      @Nullable NamespaceDefinition existing,
-      NamespaceDefinition template) {
-    if (existing != null) {
-      return new NamespaceMetrics(
-          existing,
-          plan.requiredLabels(),
-          create ? metric -> createMetric(connection, scales.define(metric)) : null);
-    }
-    if (!create) {
+      ReplayPlan plan, @Nullable NamespaceDefinition existing, NamespaceMetrics.Creator creator) {
+    if (existing == null && !create) {
       throw CliException.failed(
           "namespace "
               + namespace
               + " does not exist; create it with `tally namespace create`, or add --create");
     }
-    // Create the namespace together with the first metric, so that it gets no default metric.
-    boolean[] namespaceCreated = {false};
     return new NamespaceMetrics(
-        NamespaceDefinition.getDefaultInstance(),
+        Objects.requireNonNullElse(existing, NamespaceDefinition.getDefaultInstance()),
         plan.requiredLabels(),
-        metric -> {
-          MetricDefinition definition = scales.define(metric);
-          MetricDefinition stored =
-              namespaceCreated[0]
-                  ? createMetric(connection, definition)
-                  : createNamespace(connection, template, definition);
-          namespaceCreated[0] = true;
-          return stored;
-        });
+        create ? creator : null);
   }
 
-  private MetricDefinition createNamespace(
-      ServerConnection connection, NamespaceDefinition template, MetricDefinition firstMetric) {
+  /** Creates a missing namespace together with the metrics, so that it gets no default metric. */
+  private void createMetrics(
+      ServerConnection connection, NamespaceDefinition template, List<MetricDefinition> metrics) {
     CreateNamespaceRequest request =
         CreateNamespaceRequest.newBuilder()
-            .setNamespace(template.toBuilder().setName(namespace).addMetrics(firstMetric))
+            .setNamespace(template.toBuilder().setName(namespace).addAllMetrics(metrics))
             .build();
-    return callWithRetries(connection, stub -> createIfAbsent(stub, request))
-        .flatMap(stored -> Namespaces.metric(stored, firstMetric.getName()))
-        .orElseGet(() -> createMetric(connection, firstMetric));
+    Optional<NamespaceDefinition> created =
+        definition(connection) == null
+            ? callWithRetries(connection, stub -> createIfAbsent(stub, request))
+            : Optional.empty();
+    for (MetricDefinition metric : metrics) {
+      MetricDefinition stored =
+          created
+              .flatMap(all -> Namespaces.metric(all, metric.getName()))
+              .orElseGet(() -> createMetric(connection, metric));
+      if (stored.getScale() != metric.getScale()
+          || stored.getRound() != metric.getRound()
+          || Values.areKeptBy(stored) != Values.areKeptBy(metric)) {
+        throw CliException.failed(
+            "another process has just created metric "
+                + metric.getName()
+                + " with another definition. Run the command again");
+      }
+    }
   }
 
   /** Returns empty if another process has concurrently created the namespace with other metrics. */

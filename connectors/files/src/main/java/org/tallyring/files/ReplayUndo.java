@@ -1,7 +1,14 @@
 package org.tallyring.files;
 
+import com.google.common.collect.Sets;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
@@ -10,18 +17,35 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.mapping.DecimalMark;
+import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.Row;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 
 /**
  * Undoes the import of some files. It reads them twice: to verify their rows, then to send them.
+ *
+ * <p>The file may have grown, or its import was a stream or an earlier release. So the undo tries
+ * each way to read numbers, and the fingerprints of the counted rows identify the right one.
  */
 public final class ReplayUndo implements AutoCloseable {
 
   private final String source;
   private final ReplayTarget target;
   private final TallyringClient client;
-  private final SourceUndo undo;
+  private final ReplayPlan plan;
+  private @Nullable Match match;
+
+  private enum Reading {
+    DETECTED,
+    LEGACY,
+    STREAM,
+    POINT,
+    COMMA
+  }
+
+  private record Match(Reading reading, SourceUndo undo, long increments, Set<String> parts) {}
 
   /** Queried once, so that both passes give a row the same position. */
   private @Nullable Map<String, Set<Long>> stored;
@@ -35,52 +59,95 @@ public final class ReplayUndo implements AutoCloseable {
    *
    * @param target the import's target, without {@code create}
    */
-  public ReplayUndo(ReplayTarget target, String source) {
+  public ReplayUndo(ReplayTarget target, String source, ReplayPlan plan) {
+    this.plan = plan;
     this.source = source;
     this.target = target;
     this.client = target.client().build();
-    try {
-      this.undo = withCliErrors(() -> client.undo(source));
-    } catch (RuntimeException e) {
-      client.close();
-      throw e;
-    }
   }
 
   /**
    * Compares the rows with those that were counted, and changes nothing.
    *
+   * @param replays returns the checked files for a plan
    * @return the number of increments that were counted from them
    * @throws CliException if they cannot be undone
    */
-  public long check(Replay replay) {
-    return withCliErrors(
-        () -> {
-          read(replay, undo::check);
-          return undo.verify();
-        });
+  public long check(Function<ReplayPlan, Replay> replays) {
+    List<RuntimeException> failures = new ArrayList<>();
+    Set<String> mismatched = new HashSet<>();
+    for (Reading reading :
+        plan.columns().hasNumbers() ? EnumSet.allOf(Reading.class) : Set.of(Reading.DETECTED)) {
+      SourceUndo undo = withCliErrors(() -> client.undo(source));
+      Set<String> parts = new HashSet<>();
+      try {
+        long rejected =
+            read(
+                replays,
+                reading,
+                (part, position, increment) -> {
+                  parts.add(part);
+                  undo.check(part, position, increment);
+                });
+        long increments = undo.verify();
+        // A reading that rejects all rows of a file matches trivially, so the best match wins.
+        if (match == null || increments > match.increments) {
+          match = new Match(reading, undo, increments, parts);
+        }
+        if (rejected == 0) {
+          break;
+        }
+      } catch (TallyringException e) {
+        CliException failure = CliException.failed(String.valueOf(e.getMessage()), e);
+        if (e.reason() != ErrorReason.ERROR_REASON_CANNOT_UNDO) {
+          throw failure;
+        }
+        failures.add(failure);
+        mismatched.addAll(Sets.intersection(parts, undo.parts()));
+      } catch (CliException | MappingException e) {
+        failures.add(e);
+      }
+    }
+    if (match == null || !match.parts.containsAll(mismatched)) {
+      throw failures.get(0);
+    }
+    return match.increments;
   }
 
   /** Undoes the checked rows, and returns how many of them still counted. */
-  public long takeBack(Replay replay) {
+  public long takeBack(Function<ReplayPlan, Replay> replays) {
+    Match checked = Objects.requireNonNull(match);
     return withCliErrors(
         () -> {
-          read(replay, undo::takeBack);
-          return undo.finish();
+          read(replays, checked.reading, checked.undo::takeBack);
+          return checked.undo.finish();
         });
   }
 
-  private void read(Replay replay, Step step) {
+  /** Returns the number of rejected rows. */
+  private long read(Function<ReplayPlan, Replay> replays, Reading reading, Step step) {
+    Replay replay =
+        replays.apply(
+            reading == Reading.DETECTED
+                ? plan
+                : plan.with(plan.columns().with(null, reading == Reading.LEGACY)));
     try (ServerConnection connection = target.connection()) {
       if (stored == null) {
         stored = target.positions(connection, source);
       }
       NamespaceMetrics metrics = target.metrics(connection, replay.plan());
       replay.requireMetric(metrics);
+      switch (reading) {
+        case DETECTED -> replay.files().detectMarks(metrics, new LogPositions(stored));
+        case POINT -> replay.files().assumeMark(DecimalMark.POINT);
+        case COMMA -> replay.files().assumeMark(DecimalMark.COMMA);
+        case LEGACY, STREAM -> {}
+      }
       String failure = replay.run(metrics, new Sink(step, new LogPositions(stored))).failure();
       if (failure != null) {
         throw CliException.failed(failure);
       }
+      return replay.rejections().count();
     }
   }
 
