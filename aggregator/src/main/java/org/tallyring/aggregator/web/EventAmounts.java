@@ -23,7 +23,7 @@ import org.tallyring.topology.name.NameRules;
 record EventAmounts(String prefix, JsonNode event) {
 
   private static final double EXACT_DOUBLE_LIMIT = 1L << 53;
-  private static final List<String> QUOTA = List.of("maximum", "per", "last");
+  static final List<String> QUOTA = List.of("maximum", "per", "last");
 
   void addTo(Increment.Builder increment) {
     JsonNode amounts = field("amounts");
@@ -36,7 +36,7 @@ record EventAmounts(String prefix, JsonNode event) {
       exclude("value", "delta", "maximum", "per", "last");
       increment.setDelta(0).setValue(Decimals.amount(number("value", value)));
     } else if (QUOTA.stream().anyMatch(name -> field(name) != null)) {
-      increment.setDelta(0).setLimited(limited(delta == null ? BigDecimal.ONE : delta(delta)));
+      increment.setDelta(0).setLimited(limited());
     } else if (delta != null) {
       Decimals.setDelta(increment, delta(delta));
     }
@@ -73,6 +73,11 @@ record EventAmounts(String prefix, JsonNode event) {
           amount.getKey(),
           Decimals.amount(number("amounts." + amount.getKey(), amount.getValue())));
     }
+  }
+
+  LimitedDelta limited() {
+    JsonNode delta = field("delta");
+    return limited(delta == null ? BigDecimal.ONE : delta(delta));
   }
 
   LimitedDelta limited(BigDecimal delta) {

@@ -15,17 +15,20 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
+import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RowFailure;
@@ -42,11 +45,17 @@ final class EventsResource {
           .toList();
 
   private final ShardCalls calls;
+  private final NamespaceDirectory namespaces;
   private final Authenticator authenticator;
   private final MeterRegistry registry;
 
-  EventsResource(ShardCalls calls, Authenticator authenticator, MeterRegistry registry) {
+  EventsResource(
+      ShardCalls calls,
+      NamespaceDirectory namespaces,
+      Authenticator authenticator,
+      MeterRegistry registry) {
     this.calls = calls;
+    this.namespaces = namespaces;
     this.authenticator = authenticator;
     this.registry = registry;
   }
@@ -65,15 +74,9 @@ final class EventsResource {
     Parameters fields = new Parameters(context, PARAMETERS);
     try {
       EventsBody events = EventsBody.of(body);
-      ForeignEvents foreign = new ForeignEvents(fields);
-      return record(
-          context,
-          fields,
-          namespace,
-          foreign.isForeign(events)
-              ? foreign.read(events, /* allSegment= */ false)
-              : EventsDocument.read(events),
-          ForeignEvents.isSegment(events.objects().get(0)));
+      return ForeignEvents.isForeign(fields, events)
+          ? recordMapped(context, fields, namespace, events, /* allSegment= */ false)
+          : record(context, fields, namespace, EventsDocument.read(events), /* segment= */ false);
     } catch (StatusRuntimeException rejection) {
       return RecordedEvents.nothing(context, rejection);
     }
@@ -98,12 +101,7 @@ final class EventsResource {
       RestAuthorizer.setCaller(
           context, authenticator.identify(authorization(request, key), context.sslSession()));
       RestAuthorizer.require(context, Role.INGEST, key.namespace());
-      return record(
-          context,
-          fields,
-          key.namespace(),
-          new ForeignEvents(fields).read(body, /* allSegment= */ true),
-          true);
+      return recordMapped(context, fields, key.namespace(), body, /* allSegment= */ true);
     } catch (StatusRuntimeException rejection) {
       return RecordedEvents.nothing(context, rejection);
     }
@@ -139,6 +137,51 @@ final class EventsResource {
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
         "writeKey",
         "writeKey: " + problem + " (expected: NAMESPACE or NAMESPACE:TOKEN)");
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // Nested, because a sent request may have counted.
+  private CompletableFuture<HttpResponse> recordMapped(
+      ServiceRequestContext context,
+      Parameters parameters,
+      String namespace,
+      EventsBody body,
+      boolean allSegment) {
+    boolean segment = allSegment || ForeignEvents.isSegment(body.objects().get(0));
+    return map(
+            context,
+            parameters,
+            namespace,
+            metrics -> new ForeignEvents(parameters, metrics).read(body, allSegment))
+        .thenApply(sent -> record(context, parameters, namespace, sent, segment))
+        .exceptionally(failure -> RecordedEvents.nothing(context, Errors.unwrap(failure)))
+        .thenCompose(Function.identity());
+  }
+
+  /** Maps events by the cached definitions, and again by the stored ones if a metric may be new. */
+  private CompletableFuture<SentEvents> map(
+      ServiceRequestContext context,
+      Parameters parameters,
+      String namespace,
+      Function<MappedMetrics, SentEvents> mapping) {
+    // Events that count 1 each mean the same for every metric.
+    if (Stream.of("delta", "amount", "changes").noneMatch(parameters.all()::containsKey)) {
+      return CompletableFuture.completedFuture(
+          mapping.apply(new MappedMetrics(NamespaceDefinition.getDefaultInstance())));
+    }
+    return namespaces
+        .resolve(namespace, "")
+        .thenApply(MappedMetrics::new)
+        .thenComposeAsync(
+            cached -> {
+              SentEvents sent = mapping.apply(cached);
+              return cached.missed()
+                  ? namespaces
+                      .reload(namespace)
+                      .thenApply(MappedMetrics::new)
+                      .thenApplyAsync(mapping, context.eventLoop())
+                  : CompletableFuture.completedFuture(sent);
+            },
+            context.eventLoop());
   }
 
   private CompletableFuture<HttpResponse> record(

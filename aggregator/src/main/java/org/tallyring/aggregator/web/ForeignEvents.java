@@ -12,17 +12,23 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.mapping.AmountParser;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.JsonEvents;
 import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.MappingOptions;
+import org.tallyring.mapping.MetricNames;
+import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.mapping.TextNormalizer;
 import org.tallyring.mapping.time.TimeFormat;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.name.EventIdRules;
+import org.tallyring.topology.name.MetricSpelling;
 
 /**
  * Maps third-party events with the mapping that imports use: CloudEvents, Segment calls, and any
@@ -42,7 +48,10 @@ final class ForeignEvents {
 
   /** The parameters that map fields; {@code a.b} is field b of the object in field a. */
   static final ImmutableList<String> PARAMETERS =
-      ImmutableList.<String>builder().addAll(MappingOptions.NAMES).add("time_format").build();
+      ImmutableList.<String>builder()
+          .addAll(MappingOptions.NAMES)
+          .add("time_format", "quota")
+          .build();
 
   /** A field that is added to a CloudEvent. No attribute can have its name. */
   private static final String SCOPED_ID = "@id";
@@ -51,20 +60,25 @@ final class ForeignEvents {
   private static final Map<String, String> CLOUD_EVENT =
       Map.of("key", "subject", "metric_column", "type", "time", "time", "event_id", SCOPED_ID);
 
+  private static final Pattern OPTION =
+      Pattern.compile("--(" + String.join("|", PARAMETERS).replace('_', '-') + ")(?![\\w-])( ?)");
+
   private final Parameters parameters;
+  private final Metrics metrics;
   private final MappedEvents events = new MappedEvents();
 
   /** By the default fields of a kind of object. */
   private final Map<Map<String, String>, Mapping> mappings = new HashMap<>();
 
-  private record Mapping(JsonEvents reader, RowParser parser) {}
+  private record Mapping(Columns columns, JsonEvents reader, RowParser parser) {}
 
-  ForeignEvents(Parameters parameters) {
+  ForeignEvents(Parameters parameters, Metrics metrics) {
+    this.metrics = metrics;
     this.parameters = parameters;
   }
 
   /** Whether a body needs a mapping. */
-  boolean isForeign(EventsBody body) {
+  static boolean isForeign(Parameters parameters, EventsBody body) {
     JsonNode first = body.objects().get(0);
     return PARAMETERS.stream().anyMatch(name -> parameters.text(name) != null)
         || isCloudEvent(first)
@@ -100,19 +114,29 @@ final class ForeignEvents {
     try {
       for (int index = 0; index < objects.size(); index++) {
         JsonNode object = objects.get(index);
-        events.begin(index, body.alone() && objects.size() == 1, object);
-        read(index, object, allSegment || (isSegment(object) && !isCloudEvent(object)));
+        read(
+            index,
+            body.alone() && objects.size() == 1,
+            object,
+            allSegment || (isSegment(object) && !isCloudEvent(object)));
       }
     } catch (MappingException invalid) {
-      // Advice names options as the command line spells them.
-      String message = String.valueOf(invalid.getMessage()).replaceAll("--([a-z]+) ", "$1=");
+      String message = withParameterNames(String.valueOf(invalid.getMessage()));
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER, message.split("[: ]", 2)[0], message);
     }
     return events.finish(objects.size());
   }
 
-  private void read(int index, JsonNode object, boolean isSegment) {
+  /** Rewrites the advice of a mapping, which names options as the command line spells them. */
+  static String withParameterNames(String message) {
+    return OPTION
+        .matcher(message)
+        .replaceAll(
+            option -> option.group(1).replace('-', '_') + option.group(2).replace(' ', '='));
+  }
+
+  private void read(int index, boolean alone, JsonNode object, boolean isSegment) {
     if (isSegment && !object.path("type").asText("track").equals("track")) {
       return;
     }
@@ -124,6 +148,7 @@ final class ForeignEvents {
       ((ObjectNode) object).put(SCOPED_ID, "0x" + HexFormat.of().formatHex(id));
     }
     Mapping mapping = mappings.computeIfAbsent(defaults, this::mapping);
+    events.begin(index, alone, quotaFields(object, mapping.columns));
     try (JsonParser json = (object.isObject() ? object : Json.object()).traverse()) {
       json.nextToken();
       String violation = mapping.reader.read(json);
@@ -135,6 +160,24 @@ final class ForeignEvents {
     } catch (IOException e) {
       throw new AssertionError("a tree is read from memory", e);
     }
+  }
+
+  /**
+   * Returns the object with an event's quota, or null. Unless the parameter names one, nested
+   * fields, mapped amounts and the columns of a changed row are the sender's data.
+   */
+  private @Nullable JsonNode quotaFields(JsonNode event, Columns columns) {
+    String path = parameters.text("quota");
+    if (path != null) {
+      return path.equals("none") ? null : event.at("/" + path.replace('.', '/'));
+    }
+    boolean hasQuota =
+        event.hasNonNull("maximum")
+            && (event.hasNonNull("per") || event.hasNonNull("last"))
+            && !columns.changes()
+            && columns.numbers().stream()
+                .noneMatch(column -> EventAmounts.QUOTA.contains(column.text()));
+    return hasQuota ? event : null;
   }
 
   private static Map<String, String> segmentFields(JsonNode call) {
@@ -164,6 +207,7 @@ final class ForeignEvents {
     Columns columns = MappingOptions.parse(options, name -> name);
     String timeFormat = parameters.text("time_format");
     return new Mapping(
+        columns,
         JsonEvents.of(columns, /* optionalColumns= */ true),
         new RowParser(
             "body",
@@ -171,8 +215,13 @@ final class ForeignEvents {
             timeFormat == null
                 ? TimeFormat.any(ZoneOffset.UTC, null)
                 : TimeFormat.of(timeFormat, ZoneOffset.UTC),
-            events.amountParser(columns, metric == null ? "" : metric),
+            new AmountParser(columns, metric == null ? "" : metric, metrics, this::metric),
             new TextNormalizer(/* exact= */ true),
             events));
+  }
+
+  private MetricNames.Resolution metric(String cell) {
+    String name = MetricSpelling.of(cell);
+    return new MetricNames.Resolution(name, metrics.require(name));
   }
 }

@@ -27,7 +27,7 @@ import org.tallyring.query.text.QueryForm;
 final class Parameters {
 
   private static final Set<String> LISTS =
-      Sets.union(QueryForm.REPEATABLE, Set.of("kinds", "amount", "label", "time"));
+      Sets.union(QueryForm.REPEATABLE, Set.of("kinds", "amount", "label", "time", "default"));
 
   /** Accepted by every GET request. */
   private static final String NUMBERS = "numbers";

@@ -2,6 +2,8 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.MultimapBuilder;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.linecorp.armeria.common.HttpData;
@@ -9,16 +11,17 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.time.ProtoTimes;
@@ -37,6 +40,9 @@ final class RecordedEvents {
 
   private static final String REASON_PREFIX = "ERROR_REASON_";
   private static final String OUTCOME_PREFIX = "ROW_OUTCOME_";
+  private static final Pattern INCREMENT =
+      Pattern.compile(
+          "(?<=^increments\\[|^skipped because another increment was rejected: increments\\[)\\d{1,4}(?=])");
 
   private final ServiceRequestContext context;
   private final Reply reply;
@@ -80,6 +86,7 @@ final class RecordedEvents {
         context,
         Errors.fromProto(result.getError()),
         document -> {
+          document.put("message", renumbered(document.path("message").asText(), sent.indexes()));
           putSuccessCounts(document, result.getApplied(), result.getDuplicate());
           putFailureCounts(
               document, result.getRejected(), result.getLeftOut(), result.getInDoubt());
@@ -88,20 +95,37 @@ final class RecordedEvents {
         });
   }
 
-  /** Adds arrays with one element per event, which is null if the event has none. */
+  /**
+   * Adds arrays with one element per event, which is null if the event has none. An event with line
+   * items has one for each, and {@code indexes} then gives the event of every element.
+   */
   private void putCounts(ObjectNode document, RecordResponse result) {
+    if (!returnsCounts && result.getCountsCount() == 0) {
+      return;
+    }
+    ListMultimap<Integer, RowCount> byEvent = MultimapBuilder.treeKeys().arrayListValues().build();
+    for (int row = 0; row < result.getCountsCount(); row++) {
+      byEvent.put(sent.indexes().get(row), result.getCounts(row));
+    }
+    for (int index = 0; index < sent.objects(); index++) {
+      if (!byEvent.containsKey(index)) {
+        byEvent.put(index, RowCount.getDefaultInstance());
+      }
+    }
+    if (byEvent.size() > sent.objects()) {
+      ArrayNode indexes = document.putArray("indexes");
+      byEvent.forEach((index, count) -> indexes.add(index));
+    }
+    Collection<RowCount> elements = byEvent.values();
     if (returnsCounts) {
       ArrayNode counts = document.putArray("counts");
-      result
-          .getCountsList()
-          .forEach(
-              row ->
-                  counts.addPOJO(
-                      row.hasCount() ? Decimals.of(row.getCount(), row.getScale()) : null));
+      elements.forEach(
+          row ->
+              counts.addPOJO(row.hasCount() ? Decimals.of(row.getCount(), row.getScale()) : null));
     }
-    if (result.getCountsList().stream().anyMatch(RowCount::hasRemaining)) {
+    if (elements.stream().anyMatch(RowCount::hasRemaining)) {
       ArrayNode quotas = document.putArray("quotas");
-      for (RowCount row : result.getCountsList()) {
+      for (RowCount row : elements) {
         if (row.hasRemaining()) {
           quotas
               .addObject()
@@ -121,7 +145,7 @@ final class RecordedEvents {
 
   /** Builds the response to a request that was rejected before any event was sent to a shard. */
   static CompletableFuture<HttpResponse> nothing(
-      ServiceRequestContext context, StatusRuntimeException rejection) {
+      ServiceRequestContext context, Throwable rejection) {
     return error(context, rejection, document -> putSuccessCounts(document, 0, 0));
   }
 
@@ -206,12 +230,16 @@ final class RecordedEvents {
       event.put("reason", name(reason.name(), REASON_PREFIX));
       String message = messages.get(row);
       if (message != null) {
-        // The shard numbers only the events that it was sent.
-        event.put(
-            "message",
-            message.replace("increments[" + row + "]", "increments[" + indexes.get(row) + "]"));
+        event.put("message", renumbered(message, indexes));
       }
     }
+  }
+
+  /** The shard numbers only the increments that it was sent. */
+  private static String renumbered(String message, List<Integer> indexes) {
+    return INCREMENT
+        .matcher(message)
+        .replaceFirst(row -> indexes.get(Integer.parseInt(row.group())).toString());
   }
 
   /**

@@ -20,17 +20,22 @@ import org.tallyring.proto.v1.Increment;
  *
  * @param indexes for each increment, the zero-based index of its object in the request
  * @param malformed the errors of the malformed events, by the index of their increment
- * @param ignored the number of objects that have no increment
+ * @param objects the number of objects in the request
  * @param requestId the field {@code request_id} of a single event; null if there is none
  */
 record SentEvents(
     List<Increment> increments,
     List<Integer> indexes,
     SortedMap<Integer, Status> malformed,
-    int ignored,
+    int objects,
     @Nullable JsonNode requestId) {
 
   private static final Increment MALFORMED = Increment.newBuilder().setDelta(0).build();
+
+  /** The number of objects that have no increment. */
+  int ignored() {
+    return objects - new HashSet<>(indexes).size();
+  }
 
   static final class Builder {
     private final List<Increment> increments = new ArrayList<>();
@@ -57,8 +62,7 @@ record SentEvents(
     }
 
     SentEvents build(int objects, @Nullable JsonNode requestId) {
-      return new SentEvents(
-          increments, indexes, malformed, objects - new HashSet<>(indexes).size(), requestId);
+      return new SentEvents(increments, indexes, malformed, objects, requestId);
     }
   }
 }

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.topology.name.EventIdRules;
 
 /** Tests the conversion of CloudEvents, Segment calls and objects with mapped fields. */
@@ -40,10 +41,12 @@ class ForeignEventsTest {
       builder.add(headers[i], headers[i + 1]);
     }
     ServiceRequestContext context = ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, path));
-    ForeignEvents mapping = new ForeignEvents(new Parameters(context, ForeignEvents.PARAMETERS));
+    Parameters parameters = new Parameters(context, ForeignEvents.PARAMETERS);
+    ForeignEvents mapping =
+        new ForeignEvents(parameters, new MappedMetrics(NamespaceDefinition.getDefaultInstance()));
     EventsBody parsed =
         EventsBody.of(AggregatedHttpRequest.of(builder.build(), HttpData.wrap(body)));
-    return mapping.isForeign(parsed)
+    return ForeignEvents.isForeign(parameters, parsed)
         ? mapping.read(parsed, /* allSegment= */ false)
         : EventsDocument.read(parsed);
   }

@@ -115,7 +115,7 @@ public final class AmountParser {
       MetricDefinition definition = metrics.definition(name);
       boolean isOmitted = omitted.contains(name);
       if (isOmitted
-          && (columns.labels().isEmpty() || definition == null || Values.areKeptBy(definition))) {
+          && (columns.labels().isEmpty() || (definition != null && Values.areKeptBy(definition)))) {
         continue;
       }
       BigDecimal number =
