@@ -3,6 +3,7 @@ package org.tallyring.client;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.stream.Stream;
+import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
@@ -139,6 +140,33 @@ public final class Namespaces {
     return deleteKeys(
         namespace,
         DeleteKeysRequest.newBuilder().addAllKeys(Stream.of(keys).map(Arguments::key).toList()));
+  }
+
+  /**
+   * Deletes 1 to 100 keys from the windows, labels and totals of one metric.
+   *
+   * @return the number of these keys that the namespace has
+   */
+  public long deleteKeysFromMetric(String namespace, String metric, String... keys) {
+    return deleteFrom(
+        namespace,
+        metric,
+        DeleteKeysRequest.newBuilder().addAllKeys(Stream.of(keys).map(Arguments::key).toList()));
+  }
+
+  /** As {@link #deleteKeysFromMetric}, for all keys that start with a prefix. */
+  public long deletePrefixFromMetric(String namespace, String metric, String prefix) {
+    return deleteFrom(
+        namespace, metric, DeleteKeysRequest.newBuilder().setPrefix(Arguments.key(prefix)));
+  }
+
+  private long deleteFrom(String namespace, String metric, DeleteKeysRequest.Builder keys) {
+    DeleteKeysResponse deleted =
+        call(
+            "delete_metric_keys",
+            AdminServiceStub::deleteMetricKeys,
+            KeyDeletions.from(metric, keys.setNamespace(checked(namespace)).build()));
+    return deleted.getKeys();
   }
 
   /** Deletes all keys that start with a prefix, and returns their number. */

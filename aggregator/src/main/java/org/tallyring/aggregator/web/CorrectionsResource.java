@@ -13,10 +13,12 @@ import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
+import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.namespace.NamespaceFields;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.proto.v1.DeleteMetricRequest;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
 
@@ -25,6 +27,7 @@ final class CorrectionsResource {
 
   private static final String DRY_RUN = "dry_run";
   private static final String PREFIX = "prefix";
+  private static final String METRIC = "metric";
 
   private final ForwardedAdminService admin;
 
@@ -37,7 +40,7 @@ final class CorrectionsResource {
   @PermissionOf("AdminService/DeleteKeys")
   public CompletableFuture<HttpResponse> deleteKey(
       ServiceRequestContext context, @Param("namespace") String namespace) {
-    Parameters parameters = new Parameters(context, List.of(DRY_RUN));
+    Parameters parameters = new Parameters(context, List.of(METRIC, DRY_RUN));
     return delete(
         parameters,
         DeleteKeysRequest.newBuilder().setNamespace(namespace).addKeys(PathKey.of(context)));
@@ -51,7 +54,7 @@ final class CorrectionsResource {
     if (PathKey.isInQuery(context)) {
       return deleteKey(PathKey.fromQuery(context), namespace);
     }
-    Parameters parameters = new Parameters(context, List.of(PREFIX, "key", DRY_RUN));
+    Parameters parameters = new Parameters(context, List.of(PREFIX, "key", METRIC, DRY_RUN));
     return delete(
         parameters,
         DeleteKeysRequest.newBuilder()
@@ -61,18 +64,21 @@ final class CorrectionsResource {
 
   private CompletableFuture<HttpResponse> delete(
       Parameters parameters, DeleteKeysRequest.Builder request) {
-    return admin
-        .call(
-            AdminServiceGrpc.getDeleteKeysMethod(),
-            request.setDryRun(parameters.flag(DRY_RUN)).build())
-        .thenApply(
-            deleted -> {
-              ObjectNode document =
-                  Json.object().put(DRY_RUN, request.getDryRun()).put("keys", deleted.getKeys());
-              ArrayNode examples = document.putArray("examples");
-              deleted.getExamplesList().forEach(key -> examples.add(key.toStringUtf8()));
-              return parameters.reply().with(document);
-            });
+    DeleteKeysRequest keys = request.setDryRun(parameters.flag(DRY_RUN)).build();
+    String metric = parameters.text(METRIC);
+    CompletableFuture<DeleteKeysResponse> response =
+        metric != null
+            ? admin.call(
+                AdminServiceGrpc.getDeleteMetricKeysMethod(), KeyDeletions.from(metric, keys))
+            : admin.call(AdminServiceGrpc.getDeleteKeysMethod(), keys);
+    return response.thenApply(
+        deleted -> {
+          ObjectNode document =
+              Json.object().put(DRY_RUN, request.getDryRun()).put("keys", deleted.getKeys());
+          ArrayNode examples = document.putArray("examples");
+          deleted.getExamplesList().forEach(key -> examples.add(key.toStringUtf8()));
+          return parameters.reply().with(document);
+        });
   }
 
   /** Changes the retention, lateness, event id horizon or key TTL. */

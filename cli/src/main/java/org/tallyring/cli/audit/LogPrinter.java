@@ -150,6 +150,9 @@ final class LogPrinter {
     } else {
       details.put("prefix", deletion.getPrefix().toStringUtf8());
     }
+    if (!deletion.getMetric().isEmpty()) {
+      details.put("metric", deletion.getMetric());
+    }
     return line("keys_deleted", "", details);
   }
 

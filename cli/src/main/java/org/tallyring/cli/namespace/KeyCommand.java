@@ -14,6 +14,7 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
 import picocli.CommandLine;
@@ -37,13 +38,14 @@ public final class KeyCommand {
   @Command(
       name = "delete",
       description = {
-        "Deletes keys from all metrics, windows, labels and totals.",
+        "Deletes keys from the windows, labels and totals of all metrics, or of one.",
         "If the command is interrupted, run it again."
       },
       footer = {
         "",
         "Examples:",
         "  tally key delete spam.example --namespace shop",
+        "  tally key delete ada --namespace game --metric best",
         "  tally key delete --prefix /test/ --dry-run"
       })
   private static final class Delete extends AdminCommand {
@@ -59,6 +61,12 @@ public final class KeyCommand {
         paramLabel = "PREFIX",
         description = "Delete all keys that start with this.")
     private @Nullable String prefix;
+
+    @Option(
+        names = "--metric",
+        paramLabel = "NAME",
+        description = "Delete the keys from this metric only. Default: all metrics.")
+    private @Nullable String metric;
 
     Delete(Console console) {
       super(console);
@@ -85,7 +93,12 @@ public final class KeyCommand {
     }
 
     private DeleteKeysResponse delete(DeleteKeysRequest.Builder request, boolean dryRun) {
-      return callAdmin(stub -> stub.deleteKeys(request.setDryRun(dryRun).build()));
+      DeleteKeysRequest named = request.setDryRun(dryRun).build();
+      return callAdmin(
+          stub ->
+              metric == null
+                  ? stub.deleteKeys(named)
+                  : stub.deleteMetricKeys(KeyDeletions.from(metric, named)));
     }
 
     private void print(DeleteKeysResponse deleted) {
@@ -118,6 +131,7 @@ public final class KeyCommand {
           + (count == 1 ? " key" : " keys")
           + " of "
           + namespace.name()
+          + (metric == null ? "" : " from the metric " + metric)
           + (count == 0 ? "" : ": " + String.join(", ", examples(deleted)))
           + (count > deleted.getExamplesCount() ? ", …" : "");
     }

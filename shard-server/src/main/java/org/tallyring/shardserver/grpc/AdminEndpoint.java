@@ -90,6 +90,7 @@ final class AdminEndpoint implements BindableService {
     var stats = new MetricStatsReader(fanOut, namespaces);
     unary(AdminServiceGrpc.getGetMetricStatsMethod(), stats::stats);
     guarded(AdminServiceGrpc.getDeleteKeysMethod(), corrections::deleteKeys);
+    guarded(AdminServiceGrpc.getDeleteMetricKeysMethod(), corrections::deleteMetricKeys);
     guarded(AdminServiceGrpc.getResetUndoneSourceMethod(), corrections::reset);
 
     unary(AdminServiceGrpc.getSetWebhookMethod(), webhooks::set);

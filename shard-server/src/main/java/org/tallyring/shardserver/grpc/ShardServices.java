@@ -181,7 +181,7 @@ final class ShardServices implements AutoCloseable {
                 coordination.watch(),
                 namespaces,
                 editor,
-                new Corrections(table, namespaces, ownerCalls, snapshotCalls),
+                new Corrections(table, namespaces, ownerCalls, formats, snapshotCalls),
                 new WebhookEditor(editor, namespaces, coordination.deliveries(), formats, clock),
                 ranges,
                 peers,

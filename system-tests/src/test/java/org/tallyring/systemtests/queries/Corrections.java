@@ -62,7 +62,9 @@ final class Corrections {
     admin.createMetric(namespace, "sales");
     admin.deleteKeys(namespace, "rug", "/shop/Sofa");
     admin.deleteKeysWithPrefix(namespace, "/blog/lamp");
+    admin.deletePrefixFromMetric(namespace, "views", "/shop/");
     List<Fact> remaining = new ArrayList<>(early);
+    remaining.removeIf(fact -> fact.metric().equals("views") && fact.key().startsWith("/shop/"));
     remaining.removeIf(
         fact ->
             fact.metric().equals("sales")

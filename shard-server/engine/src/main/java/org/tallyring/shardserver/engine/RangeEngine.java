@@ -184,7 +184,7 @@ public final class RangeEngine {
   /** Events name their namespace, so those of a successor with the same name must stay. */
   private void eraseEvents(String namespace) {
     if (state.namespaces.values().stream().noneMatch(other -> other.name().equals(namespace))) {
-      state.events.removeThresholdEvents(namespace, key -> true);
+      state.events.removeThresholdEvents(namespace, metric -> true, key -> true);
     }
   }
 
@@ -218,7 +218,7 @@ public final class RangeEngine {
     if (namespace != null) {
       KeySelection keys = KeySelection.of(namespace, entry);
       lastDeleted = KeyMatches.of(namespace, keys);
-      removal.delete(namespace, keys);
+      removal.delete(namespace, keys, entry.getMetric());
     }
   }
 

@@ -16,11 +16,14 @@ public final class StorageFormat {
   /** Changes how deletions, key TTLs and strategy swaps apply, and journals final rejections. */
   public static final int V4 = 4;
 
+  /** Adds deletions of keys from one metric. */
+  public static final int V5 = 5;
+
   /** The oldest format that this release writes. Every supported live shard reads it. */
   public static final int OLDEST_WRITTEN = V3;
 
   /** The newest format that this release reads. */
-  public static final int LATEST = V4;
+  public static final int LATEST = V5;
 
   private StorageFormat() {}
 }

@@ -106,6 +106,7 @@ class AllOperationsModelTest {
             this::importFile,
             this::undo,
             this::deleteKeys,
+            this::deleteFromMetric,
             this::swap,
             this::changeTtl,
             this::changeMetric,
@@ -345,6 +346,15 @@ class AllOperationsModelTest {
       boolean asPrefix = random.nextInt(3) == 0;
       cluster.applyEverywhere(Rows.deleted(now, named, asPrefix), now);
       model.delete(key -> asPrefix ? key.startsWith(named) : key.equals(named));
+    }
+
+    private void deleteFromMetric() {
+      String metric = pick(METRICS);
+      String named = random.nextInt(3) == 0 ? "k" : key();
+      cluster.applyEverywhere(Rows.deletedFrom(metric, now, named, true), now);
+      model.counted.removeIf(hit -> hit.metric.equals(metric) && hit.key.startsWith(named));
+      // A key that only heavy hitters held has left the namespace.
+      model.activeDays.keySet().removeIf(key -> !model.hasCounts(key) && !cluster.holds(key));
     }
 
     private void swap() {

@@ -69,6 +69,10 @@ class AmountsModelTest {
     private final List<Counted> counted = new ArrayList<>();
     private final Set<String> usedIds = new HashSet<>();
     private final List<List<Counted>> events = new ArrayList<>();
+
+    /** The indexes of the events that are not retried. */
+    private final Set<Integer> retired = new HashSet<>();
+
     private ModelCluster cluster;
     private long now = Batches.NOON;
     private int order;
@@ -95,6 +99,7 @@ class AmountsModelTest {
               this::passTime,
               this::flush,
               this::deleteKey,
+              this::correctValue,
               this::addLabel,
               this::restore);
       define();
@@ -136,6 +141,39 @@ class AmountsModelTest {
       String key = key();
       cluster.applyEverywhere(Rows.deleted(now, key, false), now);
       counted.removeIf(row -> row.key.equals(key));
+    }
+
+    /** Deletes a key from a metric of values, and sends one of its values again, with a retry. */
+    private void correctValue() {
+      Counted valid =
+          new Counted(pick(METRICS.subList(0, 3)), key(), random.nextInt(7), now, "DE", 0);
+      String id = "valid" + ++order;
+      assertThat(duplicatesOf(valid, id)).isEmpty();
+      for (int round = 0; round < 2; round++) {
+        cluster.applyEverywhere(Rows.deletedFrom(valid.metric, now, valid.key, false), now);
+        counted.removeIf(row -> row.metric.equals(valid.metric) && row.key.equals(valid.key));
+        check(valid.metric, valid.key);
+        assertThat(duplicatesOf(valid, id)).isEmpty();
+        count(valid);
+        assertThat(duplicatesOf(valid, id)).containsExactly(0);
+      }
+      // Other single values of the key could count again too, unless a restore intervenes.
+      for (int i = 0; i < events.size(); i++) {
+        Counted first = events.get(i).get(0);
+        if (events.get(i).size() == 1
+            && first.key.equals(valid.key)
+            && first.metric.equals(valid.metric)) {
+          retired.add(i);
+        }
+      }
+    }
+
+    private List<Integer> duplicatesOf(Counted value, String id) {
+      int range = cluster.rangeOf(value.key);
+      IntStream.range(0, 3).forEach(step -> cluster.owner(range).step());
+      Batches batch = Batches.batch().acceptedAt(now);
+      addRows(batch, List.of(value), row -> row.eventId(id));
+      return cluster.record(range, batch.accepted());
     }
 
     private void addLabel() {
@@ -201,7 +239,7 @@ class AmountsModelTest {
         events.add(drawEvent(key()));
         int id = events.size() - 1 - (random.nextInt(4) == 0 ? random.nextInt(events.size()) : 0);
         List<Counted> event = events.get(id);
-        if (cluster.rangeOf(event.get(0).key) == range) {
+        if (cluster.rangeOf(event.get(0).key) == range && !retired.contains(id)) {
           boolean isNew = usedIds.add("e" + id);
           int first = counts.size();
           addRows(

@@ -45,6 +45,13 @@ final class Rows {
         .build();
   }
 
+  static JournalEntry deletedFrom(
+      String metric, long acceptedAtMillis, String key, boolean asPrefix) {
+    JournalEntry.Builder entry = deleted(acceptedAtMillis, key, asPrefix).toBuilder();
+    entry.getKeysDeletedBuilder().setMetric(metric);
+    return entry.build();
+  }
+
   static JournalEntry entry(long acceptedAtMillis, List<Row> rows) {
     List<String> metrics = rows.stream().map(Row::metric).distinct().toList();
     RecordBatch.Builder batch =

@@ -104,6 +104,7 @@ final class AuditMessages {
               LoggedKeyDeletion.newBuilder()
                   .setNamespaceUid(entry.getKeysDeleted().getNamespaceUid())
                   .addAllKeys(entry.getKeysDeleted().getKeysList())
+                  .setMetric(entry.getKeysDeleted().getMetric())
                   .setPrefix(entry.getKeysDeleted().getPrefix()));
       case SOURCE_RESET ->
           message.setSourceReset(

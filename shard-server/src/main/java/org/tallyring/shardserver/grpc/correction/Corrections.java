@@ -8,23 +8,29 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
 import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
 import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
 import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.namespace.KeyDeletions;
+import org.tallyring.proto.namespace.MetricErrors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
+import org.tallyring.proto.v1.DeleteMetricKeysRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ResetUndoneSourceRequest;
 import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.KeyMatches;
+import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.range.RangeTable;
@@ -41,6 +47,7 @@ public final class Corrections {
   private final RangeTable table;
   private final NamespaceDirectory namespaces;
   private final OwnerCalls owners;
+  private final FormatGate formats;
   private final Executor executor;
 
   /**
@@ -49,17 +56,30 @@ public final class Corrections {
    * @param executor must provide a thread per call
    */
   public Corrections(
-      RangeTable table, NamespaceDirectory namespaces, OwnerCalls owners, Executor executor) {
+      RangeTable table,
+      NamespaceDirectory namespaces,
+      OwnerCalls owners,
+      FormatGate formats,
+      Executor executor) {
     this.table = table;
     this.namespaces = namespaces;
     this.owners = owners;
+    this.formats = formats;
     this.executor = executor;
   }
 
   public CompletableFuture<DeleteKeysResponse> deleteKeys(DeleteKeysRequest request) {
     check(request);
     return find(request.getNamespace())
-        .thenApplyAsync(namespace -> deleteKeys(namespace, request), executor);
+        .thenApplyAsync(namespace -> deleteKeys(namespace, request, null), executor);
+  }
+
+  public CompletableFuture<DeleteKeysResponse> deleteMetricKeys(DeleteMetricKeysRequest request) {
+    DeleteKeysRequest keys = KeyDeletions.keysOf(request);
+    check(keys);
+    formats.require(StorageFormat.V5, "deleting keys from one metric");
+    return find(request.getNamespace())
+        .thenApplyAsync(namespace -> deleteKeys(namespace, keys, request.getMetric()), executor);
   }
 
   /** Bypasses the cache: after a restore, a stale uid would match nothing. */
@@ -95,7 +115,11 @@ public final class Corrections {
     }
   }
 
-  private DeleteKeysResponse deleteKeys(NamespaceDefinition namespace, DeleteKeysRequest request) {
+  private DeleteKeysResponse deleteKeys(
+      NamespaceDefinition namespace, DeleteKeysRequest request, @Nullable String metric) {
+    if (metric != null && Namespaces.metric(namespace, metric).isEmpty()) {
+      throw MetricErrors.notFound(metric, namespace.getMetricsList().stream());
+    }
     KeyHash hash = new KeyHash(namespace.getName());
     Map<Integer, List<ByteString>> byRange =
         request.getKeysList().stream()
@@ -105,17 +129,23 @@ public final class Corrections {
         table.rangeCount(),
         rangeId -> {
           if (byRange.isEmpty() || byRange.containsKey(rangeId)) {
-            DeleteRangeKeysRequest part =
+            DeleteKeysRequest keys =
+                request.toBuilder()
+                    .clearKeys()
+                    .addAllKeys(byRange.getOrDefault(rangeId, List.of()))
+                    .build();
+            DeleteRangeKeysRequest.Builder part =
                 DeleteRangeKeysRequest.newBuilder()
                     .setRangeId(rangeId)
-                    .setNamespaceUid(namespace.getUid())
-                    .setKeys(
-                        request.toBuilder()
-                            .clearKeys()
-                            .addAllKeys(byRange.getOrDefault(rangeId, List.of())))
-                    .build();
+                    .setNamespaceUid(namespace.getUid());
+            if (metric == null) {
+              part.setKeys(keys);
+            } else {
+              part.setMetricKeys(KeyDeletions.from(metric, keys));
+            }
             results.put(
-                rangeId, owners.call(rangeId, stub -> stub.deleteRangeKeys(part)).getDeleted());
+                rangeId,
+                owners.call(rangeId, stub -> stub.deleteRangeKeys(part.build())).getDeleted());
           }
         });
     return DeleteKeysResponse.newBuilder()

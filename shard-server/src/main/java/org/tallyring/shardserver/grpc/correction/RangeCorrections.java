@@ -11,7 +11,9 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
 import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
+import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.v1.CountedRows;
+import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -37,17 +39,23 @@ public final class RangeCorrections {
   public CompletableFuture<DeleteRangeKeysResponse> delete(DeleteRangeKeysRequest request) {
     int rangeId = request.getRangeId();
     OwnedRange range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
+    DeleteKeysRequest named =
+        request.hasMetricKeys() ? KeyDeletions.keysOf(request.getMetricKeys()) : request.getKeys();
     KeysDeleted keys =
         KeysDeleted.newBuilder()
             .setNamespaceUid(request.getNamespaceUid())
-            .addAllKeys(request.getKeys().getKeysList())
-            .setPrefix(request.getKeys().getPrefix())
+            .addAllKeys(named.getKeysList())
+            .setPrefix(named.getPrefix())
+            .setMetric(request.getMetricKeys().getMetric())
             .setAcceptedAtMillis(clock.millis())
             .build();
     JournalEntry entry =
-        JournalEntry.newBuilder().setKeysDeleted(keys).setStorageFormat(StorageFormat.V3).build();
+        JournalEntry.newBuilder()
+            .setKeysDeleted(keys)
+            .setStorageFormat(request.hasMetricKeys() ? StorageFormat.V5 : StorageFormat.V3)
+            .build();
     CompletableFuture<@Nullable KeyMatches> result =
-        request.getKeys().getDryRun()
+        named.getDryRun()
             ? range.read(engine -> engine.reads().matches(keys))
             : range.append(entry, RangeEngine::lastDeleted);
     return result.thenApply(

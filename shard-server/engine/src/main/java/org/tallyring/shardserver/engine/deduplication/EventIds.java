@@ -202,12 +202,12 @@ public final class EventIds {
   }
 
   /**
-   * Marks an id as undone, so that it can be counted again. The marker keeps the tick, so that it
-   * expires with the entry that it hides.
+   * Marks an id as undone if it was accepted before a tick, so that it can be counted again. The
+   * marker keeps the tick, so that it expires with the entry that it hides.
    */
-  public void forget(EventId id, int slot, @Nullable EventIdLookup lookup) {
+  public void forget(EventId id, int slot, int beforeTick, @Nullable EventIdLookup lookup) {
     KnownId known = find(id, slot, lookup);
-    if (known != null && known.tick() >= expiredBefore()) {
+    if (known != null && known.tick() >= expiredBefore() && known.tick() < beforeTick) {
       newestTick = Math.max(newestTick, known.tick());
       head.add(id, slot, UNDONE, known.tick());
     }

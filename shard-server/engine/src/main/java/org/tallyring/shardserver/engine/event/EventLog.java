@@ -207,10 +207,13 @@ public final class EventLog {
   }
 
   /** Removes the threshold events of deleted keys, which snapshots would otherwise retain. */
-  public void removeThresholdEvents(String namespace, Predicate<ByteString> keys) {
+  public void removeThresholdEvents(
+      String namespace, Predicate<String> metrics, Predicate<ByteString> keys) {
     for (Iterator<Event> events = thresholds.events.iterator(); events.hasNext(); ) {
       Event event = events.next();
-      if (event.getNamespace().equals(namespace) && keys.test(event.getKey())) {
+      if (event.getNamespace().equals(namespace)
+          && metrics.test(event.getMetric())
+          && keys.test(event.getKey())) {
         events.remove();
         thresholds.bytes -= event.getSerializedSize();
         retained.remove(event.getNumber());

@@ -2,11 +2,16 @@ package org.tallyring.shardserver.engine.snapshot;
 
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
+import java.util.Iterator;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotKeys;
+import org.tallyring.proto.internal.v1.SnapshotMetricDeletions;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.Tombstone;
@@ -88,6 +93,28 @@ final class KeyPieces {
     if (contentBytes > 0) {
       emit(piece, bytes, pieces);
     }
+    if (withDeletions) {
+      deleted.byMetric().forEach((metric, of) -> write(metric, of, maxContentBytes, pieces));
+    }
+  }
+
+  private void write(
+      String metric, DeletedKeys.OfMetric of, int maxContentBytes, Consumer<SnapshotPiece> pieces) {
+    Iterator<List<Integer>> parts =
+        Iterators.partition(
+            IntStream.range(0, slots).filter(slot -> of.numbers().get(slot) > 0).iterator(),
+            (maxContentBytes - metric.length()) / (3 * NUMBER_BYTES));
+    while (parts.hasNext()) {
+      SnapshotMetricDeletions.Builder piece =
+          SnapshotMetricDeletions.newBuilder().setMetric(metric);
+      for (int slot : parts.next()) {
+        piece
+            .addSlots(slot)
+            .addDeletedIn(of.numbers().get(slot))
+            .addIdsBefore(of.idsBefore().get(slot));
+      }
+      pieces.accept(SnapshotPiece.newBuilder().setMetricDeletions(piece).build());
+    }
   }
 
   private static void emit(
@@ -138,6 +165,18 @@ final class KeyPieces {
       start += length;
     }
     SnapshotChecks.requireEqual("keys", start, bytes.length);
+  }
+
+  static void read(NamespaceCounts namespace, SnapshotMetricDeletions piece) {
+    SnapshotChecks.requireEqual("deletedIn", piece.getDeletedInCount(), piece.getSlotsCount());
+    SnapshotChecks.requireEqual("idsBefore", piece.getIdsBeforeCount(), piece.getSlotsCount());
+    for (int i = 0; i < piece.getSlotsCount(); i++) {
+      int slot = piece.getSlots(i);
+      require(slot >= 0 && slot < namespace.keys().size(), "the snapshot deletes an unknown key");
+      namespace
+          .deletedKeys()
+          .noteDeleted(piece.getMetric(), slot, piece.getDeletedIn(i), piece.getIdsBefore(i));
+    }
   }
 
   /** Rejects a piece whose column lengths are inconsistent. */

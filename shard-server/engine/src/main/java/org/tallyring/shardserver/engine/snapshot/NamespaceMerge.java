@@ -89,6 +89,7 @@ public final class NamespaceMerge {
           REJECTION,
           EVENTS,
           LAYERS,
+          METRIC_DELETIONS,
           EVENT_ID_RUN,
           LABEL_DICTIONARY,
           CONTENT_NOT_SET ->

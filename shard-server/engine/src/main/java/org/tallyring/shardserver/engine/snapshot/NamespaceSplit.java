@@ -146,6 +146,7 @@ public final class NamespaceSplit {
           REJECTION,
           EVENTS,
           LAYERS,
+          METRIC_DELETIONS,
           EVENT_ID_RUN,
           LABEL_DICTIONARY,
           CONTENT_NOT_SET ->

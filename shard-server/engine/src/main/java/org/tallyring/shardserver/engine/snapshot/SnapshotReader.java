@@ -94,6 +94,7 @@ public final class SnapshotReader {
       case REJECTION -> state.rejections.add(piece.getRejection());
       case NAMESPACE -> namespace = readNamespace(piece.getNamespace());
       case KEYS -> KeyPieces.read(currentNamespace(), piece.getKeys(), state.ttlStartMillis());
+      case METRIC_DELETIONS -> KeyPieces.read(currentNamespace(), piece.getMetricDeletions());
       case EVENT_IDS -> readEventIds(currentNamespace(), piece.getEventIds());
       case SOURCES ->
           piece.getSources().getPositionsList().forEach(currentNamespace().sources()::restore);
@@ -166,6 +167,7 @@ public final class SnapshotReader {
         new NamespaceCounts(header.getUid(), header.getName(), state.history);
     restored.restore(
         header.hasDefinition() ? header.getDefinition() : null, header.getWatermarkMillis());
+    restored.deletedKeys().restoreCount(header.getDeletions());
     restored.restoreValueOrder(header.getNextValueOrder());
     for (int i = 0; i < RetentionCutoffs.LEVELS.length; i++) {
       restored.edges().restore(RetentionCutoffs.LEVELS[i], header.getKeptFromMillis(i));
@@ -272,7 +274,8 @@ public final class SnapshotReader {
     if (bucket == null) {
       throw new IllegalArgumentException("the snapshot has layers of an unknown bucket");
     }
-    Deletions deletions = namespace.deletedKeys().frozen().deletions();
+    Deletions deletions =
+        namespace.deletedKeys().of(metric(namespace, piece.getMetricIndex()).name());
     for (LayerReference reference : piece.getLayersList()) {
       int before =
           reference.hasDeletionsBefore() ? reference.getDeletionsBefore() : deletions.count();

@@ -31,6 +31,7 @@ import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.CellStrategy;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -209,6 +210,9 @@ public final class SnapshotWriter {
             .setNextValueOrder(namespace.nextValueOrder());
     if (namespace.definitionRevision() != NamespaceCounts.UNDEFINED) {
       header.setDefinition(namespace.definition());
+    }
+    if (wholeRange && namespace.history().isAtLeast(StorageFormat.V5)) {
+      header.setDeletions(namespace.deletedKeys().count());
     }
     if (restore != null) {
       header.setRestore(restore);

@@ -106,7 +106,7 @@ final class Deduplicator {
     int kept = 0;
     for (int i = 0; i < rows.size; i++) {
       isKnownEvent &= columns.isJoined(firstRow + i);
-      if (shouldCount(rows, i)) {
+      if (shouldCount(rows, i, firstRow + i)) {
         rows.move(i, kept++);
       } else {
         duplicates.set(firstRow + i);
@@ -115,7 +115,7 @@ final class Deduplicator {
     rows.size = kept;
   }
 
-  private boolean shouldCount(RowBlock rows, int i) {
+  private boolean shouldCount(RowBlock rows, int i, int row) {
     EventId id = ids == null ? null : ids.next();
     if (positions != null
         && positions.nextIsCounted(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i))) {
@@ -126,7 +126,7 @@ final class Deduplicator {
     if (undone.isPresent()) {
       return resolveUndo(rows, i, id, undone.getAsInt());
     }
-    isKnownEvent = isKnownEvent || !addId(rows, i, id);
+    isKnownEvent = isKnownEvent || !addId(rows, i, row, id);
     if (isKnownEvent) {
       return false;
     }
@@ -137,21 +137,41 @@ final class Deduplicator {
   }
 
   /** Stores the id of a row, if it has one; false if the id was known. */
-  private boolean addId(RowBlock rows, int i, @Nullable EventId id) {
+  private boolean addId(RowBlock rows, int i, int row, @Nullable EventId id) {
     long payload = ids == null || id == null ? 0 : ids.payload();
     if (oneByOne && !findSlot(rows, i, id, payload)) {
       return false;
     }
-    if (id != null && slotlessChecksSlots && rows.slots[i] == KeyTable.NO_SLOT) {
+    if (id == null) {
+      return true;
+    }
+    if (slotlessChecksSlots && rows.slots[i] == KeyTable.NO_SLOT) {
       int slot = slotOfEventIds(rows, i);
       if (slot != KeyTable.NO_SLOT && isRetry(rows, i, id, slot, payload)) {
         return false;
       }
     }
-    return id == null
-        || namespace
-            .eventIdsForWriting()
-            .add(id, rows.slots[i], () -> rows.key(i).toByteArray(), payload, tick, lookup);
+    EventIds known = namespace.eventIdsForWriting();
+    // Deleting a key from a metric of values also removes its valid values, and only sending them
+    // again can restore them. The other amounts of an event would count twice.
+    int deletedBefore =
+        columns.hasValue(row) && !columns.isJoined(row + 1) && rows.slots[i] != KeyTable.NO_SLOT
+            ? namespace.deletedKeys().idsBefore(metric(rows, i), rows.slots[i])
+            : 0;
+    if (deletedBefore > 0) {
+      known.forget(id, rows.slots[i], deletedBefore, lookup);
+    }
+    return known.add(
+        id,
+        rows.slots[i],
+        () -> rows.key(i).toByteArray(),
+        payload,
+        Math.max(tick, deletedBefore),
+        lookup);
+  }
+
+  private String metric(RowBlock rows, int i) {
+    return columns.metric(rows.metricIndexes[i]);
   }
 
   /**
@@ -203,9 +223,10 @@ final class Deduplicator {
       return false;
     }
     if (id != null) {
-      namespace.eventIdsForWriting().forget(id, slot, lookup);
+      namespace.eventIdsForWriting().forget(id, slot, Integer.MAX_VALUE, lookup);
     }
     rows.slots[i] = slot;
-    return keys.isLive(slot) && namespace.deletedKeys().addedAfter(slot) <= deletionsBefore;
+    return keys.isLive(slot)
+        && namespace.deletedKeys().countedAfter(metric(rows, i), slot) <= deletionsBefore;
   }
 }

@@ -1,6 +1,9 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.BitSet;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.key.SlotInts;
@@ -19,12 +22,21 @@ public final class DeletedKeys {
   private final SlotInts numbers = new SlotInts();
   private final SlotInts ticks = new SlotInts();
   private final SlotInts addedAfter = new SlotInts();
+  private final Map<String, OfMetric> byMetric = new TreeMap<>();
 
   /** No reserved slot was deleted before this tick. */
   private int oldestTick = Integer.MAX_VALUE;
 
   /** The deletions up to now. Immutable. */
-  public record Frozen(Deletions deletions, IntUnaryOperator tickOf) {}
+  public record Frozen(
+      Deletions deletions, IntUnaryOperator tickOf, SortedMap<String, OfMetric> byMetric) {}
+
+  /**
+   * Each slot's last deletion from one metric alone.
+   *
+   * @param idsBefore a tick that separates the slot's earlier event ids from its later ones
+   */
+  public record OfMetric(SlotInts numbers, SlotInts idsBefore) {}
 
   DeletedKeys(KeyTable keys) {
     this.keys = keys;
@@ -38,23 +50,44 @@ public final class DeletedKeys {
     }
   }
 
-  /** The number of deletions that preceded a slot's current key. */
-  int addedAfter(int slot) {
-    return addedAfter.get(slot);
+  /** The number of deletions that preceded all counts of a slot in a metric. */
+  int countedAfter(String metric, int slot) {
+    OfMetric deleted = byMetric.get(metric);
+    return Math.max(addedAfter.get(slot), deleted == null ? 0 : deleted.numbers.get(slot));
   }
 
-  /** A frozen view of {@link #addedAfter(int)}, which any thread may read. */
+  /** See {@link OfMetric}; 0 unless the slot's current key was deleted from the metric. */
+  int idsBefore(String metric, int slot) {
+    OfMetric deleted = byMetric.get(metric);
+    return deleted != null && deleted.numbers.get(slot) > numbers.get(slot)
+        ? deleted.idsBefore.get(slot)
+        : 0;
+  }
+
+  /** The number of deletions that preceded each slot's current key. Any thread may read it. */
   public IntUnaryOperator frozenAddedAfter() {
     return addedAfter.frozen()::get;
   }
 
-  int count() {
+  public int count() {
     return count;
   }
 
   /** The deletions up to now, to be read on any thread. */
   public Frozen frozen() {
-    return new Frozen(new Deletions(count, numbers.frozen()), ticks.frozen()::get);
+    SortedMap<String, OfMetric> metrics = new TreeMap<>();
+    byMetric.forEach(
+        (metric, of) ->
+            metrics.put(metric, new OfMetric(of.numbers.frozen(), of.idsBefore.frozen())));
+    return new Frozen(
+        new Deletions(count, numbers.frozen(), new SlotInts()), ticks.frozen()::get, metrics);
+  }
+
+  /** The deletions that the layers of a metric must hide. */
+  public Deletions of(String metric) {
+    OfMetric deleted = byMetric.get(metric);
+    return new Deletions(
+        count, numbers.frozen(), deleted == null ? new SlotInts() : deleted.numbers.frozen());
   }
 
   /**
@@ -63,7 +96,7 @@ public final class DeletedKeys {
    * @param reserve whether they may have event ids
    * @param tick an upper bound of the ticks of their event ids
    */
-  Deletions delete(BitSet slots, boolean reserve, int tick) {
+  void delete(BitSet slots, boolean reserve, int tick) {
     count++;
     slots.stream().forEach(slot -> numbers.set(slot, count));
     if (reserve) {
@@ -71,7 +104,31 @@ public final class DeletedKeys {
       oldestTick = Math.min(oldestTick, tick);
     }
     keys.remove(slots, reserve);
-    return new Deletions(count, numbers.frozen());
+  }
+
+  /** Records a deletion from one metric. The keys keep their slots. */
+  void deleteFrom(String metric, BitSet slots, int tick) {
+    count++;
+    slots.stream()
+        .forEach(
+            slot -> noteDeleted(metric, slot, count, Math.max(tick, idsBefore(metric, slot)) + 1));
+  }
+
+  /** Sets a slot's entry in {@link OfMetric}. */
+  public void noteDeleted(String metric, int slot, int number, int idsBefore) {
+    OfMetric deleted =
+        byMetric.computeIfAbsent(metric, absent -> new OfMetric(new SlotInts(), new SlotInts()));
+    deleted.numbers.set(slot, number);
+    deleted.idsBefore.set(slot, idsBefore);
+  }
+
+  void dropMetric(String metric) {
+    byMetric.remove(metric);
+  }
+
+  /** Restores {@link #count}, which no slot shows if the last deletion's metric was dropped. */
+  public void restoreCount(int restored) {
+    count = restored;
   }
 
   /** Frees the reserved slots whose event ids have all expired. */
@@ -102,6 +159,10 @@ public final class DeletedKeys {
   }
 
   long bytes() {
-    return numbers.bytes() + ticks.bytes() + addedAfter.bytes();
+    long bytes = numbers.bytes() + ticks.bytes() + addedAfter.bytes();
+    for (OfMetric deleted : byMetric.values()) {
+      bytes += deleted.numbers.bytes() + deleted.idsBefore.bytes();
+    }
+    return bytes;
   }
 }

@@ -1,7 +1,9 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.BitSet;
+import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
@@ -9,8 +11,8 @@ import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /**
- * Deletes keys from all counts of a namespace, on request or when their TTL expires. It reads no
- * history file. Event ids and source positions are retained.
+ * Deletes keys from one or all metrics of a namespace, on request or when their TTL expires. It
+ * reads no history file. Event ids and source positions are retained.
  */
 public final class KeyRemoval {
 
@@ -47,45 +49,61 @@ public final class KeyRemoval {
     KeyActivity activity = namespace.activity();
     int day = expiryDay(namespace);
     if (activity != null && day > expiryDayBefore && state.history.isEnabled()) {
-      delete(namespace, KeySelection.idleBefore(day, activity, namespace.keys()));
+      delete(namespace, KeySelection.idleBefore(day, activity, namespace.keys()), "");
     }
   }
 
-  public void delete(NamespaceCounts namespace, KeySelection keys) {
+  /**
+   * Deletes keys.
+   *
+   * @param only the metric that loses them; empty to remove them from the namespace
+   */
+  public void delete(NamespaceCounts namespace, KeySelection keys, String only) {
+    Predicate<String> affected = metric -> only.isEmpty() || only.equals(metric);
+    List<MetricCounts> metrics =
+        namespace.metrics().stream().filter(metric -> affected.test(metric.name())).toList();
     if (keys.size() == 0) {
       return;
     }
     deletions++;
     long batch = nextBatch.getAsLong();
     long latenessMillis = Namespaces.latenessMillis(namespace.definition());
-    state.events.removeThresholdEvents(namespace.name(), keys.matches());
-    for (MetricCounts metric : namespace.metrics()) {
+    state.events.removeThresholdEvents(namespace.name(), affected, keys.matches());
+    for (MetricCounts metric : metrics) {
       metric.buckets().sorted().forEach(bucket -> bucket.removeKeys(keys.matches()));
       metric.revise(
           batch, keys.beforeMillis(), state.journalTimeMillis, latenessMillis, state.events);
     }
-    if (!keys.slots().isEmpty()) {
-      free(namespace, keys.slots());
+    BitSet slots = keys.slots();
+    if (slots.isEmpty()) {
+      return;
     }
+    state.head.freezeCompressed(namespace);
+    if (only.isEmpty()) {
+      free(namespace, slots);
+    } else {
+      namespace.deletedKeys().deleteFrom(only, slots, EventIdTable.tickOf(state.journalTimeMillis));
+    }
+    for (MetricCounts metric : metrics) {
+      Deletions hidden = namespace.deletedKeys().of(metric.name());
+      metric.remove(slots, hidden);
+      LabelledCounts labelled = namespace.labelled(metric.name());
+      if (labelled != null) {
+        labelled.remove(slots, hidden);
+      }
+    }
+    namespace.thresholds().forget(affected, slots);
   }
 
   private void free(NamespaceCounts namespace, BitSet slots) {
-    state.head.freezeCompressed(namespace);
+
     EventIds ids = namespace.eventIds();
     int tick = EventIdTable.tickOf(state.journalTimeMillis);
     if (ids != null && state.history.isAtLeast(StorageFormat.V4)) {
       // Restored ids carry the times of another journal, which can be ahead of this one.
       tick = Math.max(tick, ids.latestTick());
     }
-    Deletions all = namespace.deletedKeys().delete(slots, ids != null, tick);
-    for (MetricCounts metric : namespace.metrics()) {
-      metric.remove(slots, all);
-      LabelledCounts labelled = namespace.labelled(metric.name());
-      if (labelled != null) {
-        labelled.remove(slots, all);
-      }
-    }
-    namespace.thresholds().forget(slots);
+    namespace.deletedKeys().delete(slots, ids != null, tick);
     KeyActivity activity = namespace.activity();
     if (activity != null) {
       activity.forget(slots);

@@ -204,6 +204,7 @@ public final class NamespaceCounts {
   private void dropMetric(String metric) {
     sources.remove(metric);
     thresholds.drop(metric);
+    deletedKeys.dropMetric(metric);
     MetricCounts counts = metricsByName.remove(metric);
     if (counts != null) {
       metrics.remove(counts);

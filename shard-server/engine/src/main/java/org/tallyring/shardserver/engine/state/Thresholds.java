@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
@@ -115,9 +116,11 @@ public final class Thresholds {
     }
   }
 
-  /** Drops the state of deleted keys. */
-  void forget(BitSet slots) {
-    evaluators.forEach(evaluator -> evaluator.forget(slots));
+  /** Drops the state of keys that were deleted from some metrics. */
+  void forget(Predicate<String> metrics, BitSet slots) {
+    evaluators.stream()
+        .filter(evaluator -> metrics.test(evaluator.rule().getMetric()))
+        .forEach(evaluator -> evaluator.forget(slots));
   }
 
   /** Drops the rules of a deleted metric. {@link #define} must follow. */
