@@ -188,6 +188,28 @@ final class RequestRetryTest {
   }
 
   @Test
+  void aRejectedEventLeavesItsOtherAmountsToLaterEvents() {
+    cluster.upgrade();
+    createMetric(MetricDefinition.newBuilder().setName("a").setMinimum(0));
+    createMetric(MetricDefinition.newBuilder().setName("b").setMinimum(0));
+    record(request(0, increment("a", 0, 1)));
+
+    assertThat(record(request(1, both(-1), increment("a", 0, -1))))
+        .containsExactly("BELOW_MINIMUM", "APPLIED");
+    assertThat(count("a", 0)).isZero();
+
+    record(request(2, increment("a", 0, Long.MAX_VALUE - 1), increment("b", 0, Long.MAX_VALUE)));
+    assertThat(record(request(3, both(1), increment("a", 0, 1))))
+        .containsExactly("COUNT_OVERFLOW", "APPLIED");
+    assertThat(count("a", 0)).isEqualTo(Long.MAX_VALUE);
+  }
+
+  private static Increment.Builder both(long delta) {
+    Amount amount = Amount.newBuilder().setInteger(delta).build();
+    return Increment.newBuilder().setKey(key(0)).putAmounts("a", amount).putAmounts("b", amount);
+  }
+
+  @Test
   void aFailedRequestCanBeRetriedAsAPartialOne() {
     cluster.upgrade();
     createMetric(MetricDefinition.newBuilder().setName("stock").setMinimum(0));

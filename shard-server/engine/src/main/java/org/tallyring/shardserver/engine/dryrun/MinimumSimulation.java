@@ -107,7 +107,7 @@ public final class MinimumSimulation {
   }
 
   /**
-   * Returns the rows to reject, in order. Duplicates and rejected rows do not affect later rows.
+   * Returns the rows to reject, in order. Duplicates and rejected events do not affect later rows.
    * The result is exact only if no batch in flight affects these rows.
    */
   public List<RowViolation> violations(long acceptedAtMillis, @Nullable EventIdLookup lookup) {
@@ -117,8 +117,11 @@ public final class MinimumSimulation {
     Set<Event> counted = new HashSet<>();
     Map<Counter, Long> counts = new HashMap<>();
     List<RowViolation> violations = new ArrayList<>();
+    // An event counts as a whole, so its amounts take effect only after the last has passed.
+    Map<Counter, Long> ofEvent = new HashMap<>();
     Event event = null;
     boolean isKnown = false;
+    boolean passes = true;
     for (int row = 0; row < columns.rows(); row++) {
       EventId id = ids == null ? null : ids.next();
       boolean alreadyCounted =
@@ -140,21 +143,22 @@ public final class MinimumSimulation {
                                 acceptedAtMillis,
                                 lookup)
                             != EventIdTable.Verdict.NEW));
+        ofEvent.clear();
+        // A quota may still reject its row, so no decrement can rely on it.
+        passes = columns.quota(row) == null;
       }
-      // A quota may still reject its row, so no decrement can rely on it.
-      if (alreadyCounted
-          || isKnown
-          || !bounded.containsKey(metric(row))
-          || columns.quota(row) != null) {
-        continue;
+      if (!alreadyCounted && !isKnown && bounded.containsKey(metric(row))) {
+        Counter counter = counter(row);
+        long count = ofEvent.getOrDefault(counter, counts.computeIfAbsent(counter, this::count));
+        long after = LongMath.saturatedAdd(count, columns.amount(row));
+        ofEvent.put(counter, after);
+        if (columns.amount(row) < 0 && isBelow(counter, after)) {
+          violations.add(violation(row, counter, count));
+          passes = false;
+        }
       }
-      Counter counter = counter(row);
-      long count = counts.computeIfAbsent(counter, this::count);
-      long after = LongMath.saturatedAdd(count, columns.amount(row));
-      if (columns.amount(row) < 0 && isBelow(counter, after)) {
-        violations.add(violation(row, counter, count));
-      } else {
-        counts.put(counter, after);
+      if (passes && !columns.isJoined(row + 1)) {
+        counts.putAll(ofEvent);
         if (event != null) {
           counted.add(event);
         }

@@ -48,7 +48,7 @@ final class OverflowSimulation {
     this.columns = columns;
   }
 
-  /** Returns the rows to reject, in ascending order. Rejected rows do not affect later rows. */
+  /** Returns the rows to reject, in ascending order. Rejected events do not affect later rows. */
   int[] overflowingRows(AcceptedBatch accepted) {
     if (state.deletedNamespaceUids.contains(accepted.getNamespaceUid())) {
       return new int[0];
@@ -57,18 +57,27 @@ final class OverflowSimulation {
     EventIdColumn ids = EventIdColumn.isIn(columns) ? new EventIdColumn(columns) : null;
     Event event = null;
     boolean duplicate = false;
+    boolean passes = true;
+    Map<Cell, Long> sums = new HashMap<>();
     for (int row = 0; row < columns.rows(); row++) {
       ByteString key = columns.key(row);
       EventId id = ids == null ? null : ids.next();
       if (!columns.isJoined(row)) {
         event = id == null ? null : new Event(key, id);
         duplicate = ids != null && event != null && isDuplicate(accepted, event, ids.payload());
+        passes = true;
+        sums.clear();
       }
       // Neither a duplicate nor a value adds anything.
-      if (!duplicate && !columns.hasValue(row) && !addIfFits(accepted, row, key)) {
+      if (!duplicate && !columns.hasValue(row) && !fits(accepted, row, key, sums)) {
         rejected.add(row);
-      } else if (event != null && columns.quota(row) == null) {
-        counted.add(event);
+        passes = false;
+      }
+      if (passes && !columns.isJoined(row + 1)) {
+        simulated.putAll(sums);
+        if (event != null && columns.quota(row) == null) {
+          counted.add(event);
+        }
       }
     }
     return rejected.build().toArray();
@@ -87,11 +96,11 @@ final class OverflowSimulation {
                 == EventIdTable.Verdict.REPEAT);
   }
 
-  private boolean addIfFits(AcceptedBatch accepted, int row, ByteString key) {
+  /** Adds a row to the sums of its event, and returns whether they fit. */
+  private boolean fits(AcceptedBatch accepted, int row, ByteString key, Map<Cell, Long> sums) {
     String metric = columns.metric(columns.metricIndex(row));
     long delta = columns.amount(row);
     long timeMillis = columns.baseTimeMillis(accepted) + columns.timeOffsetMillis(row);
-    Map<Cell, Long> sums = new HashMap<>();
     LabelledCounts labelled = labelled(accepted.getNamespaceUid(), metric);
     ByteString set =
         labelled == null
@@ -110,12 +119,11 @@ final class OverflowSimulation {
         return false;
       }
     }
-    simulated.putAll(sums);
     return true;
   }
 
   private boolean fits(Cell cell, long delta, Map<Cell, Long> sums) {
-    long count = simulated.computeIfAbsent(cell, this::count);
+    long count = sums.getOrDefault(cell, simulated.computeIfAbsent(cell, this::count));
     long sum = count + delta;
     sums.put(cell, sum);
     long reserved = headroom.getAsLong();
