@@ -1,9 +1,11 @@
 import { TallyringError } from "./error.js";
-import type { Increment, Outcome } from "./increment.js";
+import { type Increment, needsOrder, type Outcome } from "./increment.js";
 import type { Attempt } from "./transport.js";
 
 /** The longest time between two increments of a batch, and so the error of its one `age_ms`. */
 export const MAX_SPAN = 100;
+/** Batches with values are sent one at a time, so each must cover a round trip. */
+const MAX_VALUE_SPAN = 1_000;
 const MAX_INCREMENTS = 5_000;
 /** At 3 bytes per character, this stays below the server's limit of 4 MiB. */
 const MAX_CHARACTERS = 1_000_000;
@@ -40,24 +42,34 @@ export class Batch {
   /** Assigned for the first attempt. */
   identity: RequestIdentity | undefined;
   attempts = 0;
+  hasValues = false;
+  /** The time from which its age is measured. */
+  origin: number;
+  firstAge: number | undefined;
   #characters = 0;
 
   /** Times are from the monotonic clock. */
   constructor(
     readonly created: number,
     public notBefore: number,
-  ) {}
+  ) {
+    this.origin = created;
+  }
 
   isSealed(now: number): boolean {
     return (
       this.attempts > 0 ||
-      now >= this.created + MAX_SPAN ||
+      now >= this.created + (this.hasValues ? MAX_VALUE_SPAN : MAX_SPAN) ||
       this.entries.length >= MAX_INCREMENTS ||
       this.#characters >= MAX_CHARACTERS
     );
   }
 
-  add(entry: Entry): void {
+  add(entry: Entry, now: number): void {
+    if (needsOrder(entry.increment)) {
+      this.hasValues = true;
+      this.origin = now;
+    }
     this.entries.push(entry);
     this.pending.add(entry);
     this.#characters += entry.json.length;

@@ -13,7 +13,7 @@ import type { MetricOptions, NamespaceOptions } from "./definitions.js";
 import { invalid, TallyringError } from "./error.js";
 import { hasExited } from "./exit.js";
 import { FailureReporter } from "./failure-reporter.js";
-import { type IncrementOptions, type Outcome, serialize } from "./increment.js";
+import { type IncrementOptions, needsOrder, type Outcome, serialize } from "./increment.js";
 import { type CallOptions, type ClientOptions, inRange, MAX_TIMER } from "./options.js";
 import type { Count, Query, QueryParameters, Result } from "./queries.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
@@ -103,7 +103,8 @@ export class Client {
   /** Records an increment at once, and returns the key's all-time count right after it. */
   async recordAndCount(metric: string, key: string, options: IncrementOptions & CallOptions = {}): Promise<Count> {
     const [call, fields] = split(options);
-    return countOf(await this.#decide(decisionBody(serialize(metric, key, fields)), call));
+    const earlier = needsOrder(fields) ? this.#recorder.pendingValues() : undefined;
+    return countOf(await this.#decide(decisionBody(serialize(metric, key, fields)), call, earlier));
   }
 
   /**
@@ -225,8 +226,8 @@ export class Client {
     }
   }
 
-  #decide(body: string, call: CallOptions): Promise<Decision> {
-    return this.#call({ path: this.#settings.path + DECISION_ROUTE, body }, call, true);
+  #decide(body: string, call: CallOptions, after?: Promise<void>): Promise<Decision> {
+    return this.#call({ path: this.#settings.path + DECISION_ROUTE, body }, call, true, after);
   }
 
   async #get(metric: string, route: string, options: Query & CallOptions = {}): Promise<Result> {
@@ -257,10 +258,15 @@ export class Client {
     request: Request,
     { signal, timeout = this.#settings.deadline }: CallOptions,
     isWrite = false,
+    after?: Promise<void>,
   ): Promise<T> {
     const cancellation = new AbortController();
     let lastError: TallyringError | undefined;
     const retry = async (): Promise<T> => {
+      if (after) {
+        await after;
+        cancellation.signal.throwIfAborted();
+      }
       for (let failures = 1; !this.#closed; failures++) {
         const { document, error, retryable, retryAfter } = await this.#transport.send(request, cancellation.signal);
         if (!error) {

@@ -22,6 +22,9 @@ export interface RecorderSettings {
  * All sending starts from one unreferenced timer, so `add` does no I/O. If the server as a whole
  * fails, sending pauses, and then one batch probes it. If only some ranges fail, only the batch
  * backs off.
+ *
+ * Batches with values are sent one at a time. A batch counts at its arrival minus its age, which is
+ * late by its time in transit, so the next one measures its age from no earlier than that.
  */
 export class Recorder implements ExitHook {
   readonly #transport: Transport;
@@ -41,6 +44,7 @@ export class Recorder implements ExitHook {
   /** Consecutive failures of the server as a whole. */
   #failures = 0;
   #pausedUntil = 0;
+  #valuesUntil = 0;
   #lastError: TallyringError | undefined;
   #exitTimer: NodeJS.Timeout | undefined;
   /** Prevents endless flushing at exit if the failure handler records. */
@@ -66,7 +70,7 @@ export class Recorder implements ExitHook {
       this.#batches.add(batch);
       setExitHook(this, true);
     }
-    batch.add(entry);
+    batch.add(entry, now);
     this.#buffered++;
     if (batch.entries.length === 1 || (entry.waiter && batch.notBefore > now)) {
       batch.notBefore = entry.waiter ? now : batch.notBefore;
@@ -83,6 +87,12 @@ export class Recorder implements ExitHook {
       this.#sendNow();
     }
     return () => this.#flushes.delete(done);
+  }
+
+  /** Resolves when the buffered values have a result; undefined if there are none. */
+  pendingValues(): Promise<void> | undefined {
+    const batches = new Set([...this.#batches].filter((batch) => batch.hasValues));
+    return batches.size === 0 ? undefined : new Promise((resolve) => this.#flushes.set(resolve, batches));
   }
 
   /** Fails every buffered increment, synchronously. */
@@ -130,6 +140,7 @@ export class Recorder implements ExitHook {
   #dispatch(): void {
     const { deadline } = this.#settings;
     let next = Infinity;
+    let earlierValues = false;
     for (const batch of [...this.#batches]) {
       const now = performance.now();
       if (now >= batch.created + deadline) {
@@ -137,7 +148,9 @@ export class Recorder implements ExitHook {
         continue;
       }
       next = Math.min(next, batch.created + deadline);
-      if (batch.inFlight || this.#inFlight >= (this.#failures > 0 ? 1 : MAX_IN_FLIGHT)) {
+      const waits = batch.hasValues && earlierValues;
+      earlierValues ||= batch.hasValues;
+      if (waits || batch.inFlight || this.#inFlight >= (this.#failures > 0 ? 1 : MAX_IN_FLIGHT)) {
         continue;
       }
       // While a request is in flight, an open batch continues to fill.
@@ -161,7 +174,11 @@ export class Recorder implements ExitHook {
       requestId: randomUUID(),
       sequence: 0,
     });
-    const age = Math.floor(now - batch.created);
+    if (batch.hasValues && batch.attempts === 1) {
+      batch.origin = Math.max(batch.origin, this.#valuesUntil);
+    }
+    const age = Math.floor(now - batch.origin);
+    const firstAge = (batch.firstAge ??= age);
     const path = `${this.#settings.path}/events?partial=true&sequence=${sequence}&age_ms=${age}`;
     const request = { path, body: batch.body(), requestId, onSent: () => (inFlight.sent = true) };
     const attempt = await this.#transport.send(request, signal);
@@ -170,6 +187,11 @@ export class Recorder implements ExitHook {
     this.#wake(0);
     if (signal.aborted) {
       return;
+    }
+    const { applied = 0, duplicate = 0 } = attempt.document;
+    if (batch.hasValues && applied + duplicate > 0) {
+      // Any attempt may have counted a duplicate, and the first had the lowest age.
+      this.#valuesUntil = Math.max(this.#valuesUntil, performance.now() - (duplicate > 0 ? firstAge : age));
     }
     this.#scheduleRetry(batch, attempt);
     batch.update(attempt);

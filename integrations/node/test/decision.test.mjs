@@ -1,9 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { connect, disconnect, fakeServer, hang, respond } from "./fake-server.mjs";
+import { accept, connect, disconnect, fakeServer, hang, respond } from "./fake-server.mjs";
 
 const quotas = [{ count: "10", remaining: "0", reset: "2026-12-01T00:00:00Z" }];
 const rejected = (reason, fields) => respond(200, { rows: [{ index: 0, outcome: "rejected", reason }], ...fields });
+
+test("values wait for the retry of an earlier value", async (t) => {
+  const server = await fakeServer(t, [disconnect, accept, accept, respond(200, { counts: ["3"] })]);
+  const { client } = connect(t, server);
+  client.record("level", "tank", { value: 1 });
+  await server.nextRequest();
+  client.record("level", "tank", { value: 2 });
+  assert.equal(await client.recordAndCount("level", "tank", { value: 3 }), "3");
+  const values = server.requests.flatMap((request) => request.body).map((event) => event.value);
+  assert.deepEqual(values, ["1", "1", "2", "3"]);
+});
 
 test("a retry for a count has the same request id, and a rejection throws", async (t) => {
   const server = await fakeServer(t, [disconnect, respond(200, { counts: ["7"] }), rejected("BELOW_MINIMUM")]);

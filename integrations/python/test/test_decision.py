@@ -23,6 +23,16 @@ class DecisionTest(ClientTestCase):
         self.assertEqual(first, retry)
         self.assertEqual(set(first), {"request_id", "metric", "key", "delta", "event_id"})
 
+    def test_values_wait_for_the_retry_of_an_earlier_value(self):
+        self.server.script += LOSE_RESPONSE, None, None, (200, {"counts": [3]})
+        client = self.client()
+        client.record("level", "tank", value=1)
+        self.await_request()
+        client.record("level", "tank", value=2)
+        self.assertEqual(client.record_and_count("level", "tank", value=3), 3)
+        *batches, last = (request.body for request in self.server.requests)
+        self.assertEqual([int(batch[0]["value"]) for batch in (*batches, [last])], [1, 1, 2, 3])
+
     def test_a_rejected_count_raises(self):
         self.server.default = rejected("BELOW_MINIMUM", counts=[None])
         with self.assertRaises(TallyringError) as raised:

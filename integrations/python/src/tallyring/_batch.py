@@ -11,6 +11,8 @@ from ._transport import Response
 
 # All events of a request share one age, which is accurate to this many seconds.
 MAX_SPAN = 0.1
+# Batches with values are sent one at a time, so each must cover a round trip.
+_MAX_VALUE_SPAN = 1.0
 _MAX_EVENTS = 5_000
 _MAX_BYTES = 1 << 20
 
@@ -32,6 +34,10 @@ class Batch:
         self.request_id: RequestId | None = None
         self.created = created
         self.due = created
+        # The time from which its age is measured.
+        self.origin = created
+        self.first_age: int | None = None
+        self.has_values = False
         self.failures = 0
         self.claimed = False
         self.in_flight = False
@@ -48,12 +54,17 @@ class Batch:
 
     def accepts(self, called: float) -> bool:
         return (
-            abs(called - self.created) <= MAX_SPAN
+            abs(called - self.created) <= (_MAX_VALUE_SPAN if self.has_values else MAX_SPAN)
             and len(self.events) < _MAX_EVENTS
             and self._bytes < _MAX_BYTES
         )
 
-    def add(self, increment: Increment, event: bytes, future: OutcomeFuture | None) -> None:
+    def add(
+        self, increment: Increment, event: bytes, future: OutcomeFuture | None, called: float
+    ) -> None:
+        if needs_order(increment):
+            self.has_values = True
+            self.origin = max(self.origin, called)
         self._unsettled[len(self.events)] = increment, future
         self.events.append(event)
         self._bytes += len(event)
@@ -115,6 +126,11 @@ class Batch:
             future.set_exception(error)
         else:
             self._reporter.report(increment, error)
+
+
+def needs_order(increment: Increment) -> bool:
+    """Whether an increment may set a `last` metric, whose values must arrive in order."""
+    return increment.value is not None or (increment.amounts is not None and increment.time is None)
 
 
 def _changed_nothing(response: Response) -> bool:

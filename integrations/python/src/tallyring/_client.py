@@ -15,6 +15,7 @@ from typing import Any
 from uuid import UUID
 
 from ._batch import MAX_SPAN
+from ._batch import needs_order
 from ._callbacks import FailureHandler, OutcomeFuture
 from ._decision import Decision, Period, QuotaResult
 from ._model import Increment, Outcome, TallyringError
@@ -163,7 +164,10 @@ class Client(Queries[Result, dict[str, Any]]):
 
         `fields` are the other arguments of `record`. Raises a `TallyringError`.
         """
-        decision = Decision(Increment(metric, key, delta, **fields))
+        increment = Increment(metric, key, delta, **fields)
+        decision = Decision(increment)
+        if needs_order(increment):
+            timeout = self._recorder.await_values(timeout)
         return decision.count(self._decide(decision, timeout))
 
     def try_acquire(
@@ -279,7 +283,10 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
         **fields: Any,
     ) -> Number:
         """See `Client.record_and_count`."""
-        decision = Decision(Increment(metric, key, delta, **fields))
+        increment = Increment(metric, key, delta, **fields)
+        decision = Decision(increment)
+        if needs_order(increment):
+            timeout = await asyncio.to_thread(self._client._recorder.await_values, timeout)
         return decision.count(await self._decide(decision, timeout))
 
     async def try_acquire(

@@ -35,6 +35,9 @@ class Recorder:
 
     The threads start with the first increment. No thread holds the lock during network I/O. The
     lock is reentrant, so that a signal handler can call `close`.
+
+    Batches with values are sent one at a time. A batch counts at its arrival minus its age, which
+    is late by its time in transit, so the next one measures its age from no earlier than that.
     """
 
     def __init__(self, settings: Settings, transport: Transport) -> None:
@@ -53,6 +56,7 @@ class Recorder:
         self._buffered = 0
         self._failures = 0
         self._paused_until = 0.0
+        self._values_until = float("-inf")
         self._last_error: TallyringError | None = None
         self._started = False
         self._closed = False
@@ -79,7 +83,7 @@ class Recorder:
                     batch = self._open = Batch(called, self.reporter)
                     self._batches[batch] = None
                     self._work.notify()
-                batch.add(increment, event, future)
+                batch.add(increment, event, future, called)
                 self._buffered += 1
         except TallyringError as error:
             self._fail(increment, future, error.with_traceback(None))
@@ -100,6 +104,14 @@ class Recorder:
         done = self._await_batches(deadline) and self._await_callbacks(deadline)
         self.reporter.log_suppressed()
         return done
+
+    def await_values(self, timeout: float) -> float:
+        """Waits for the buffered values, and returns the rest of the timeout."""
+        deadline = monotonic() + timeout
+        if not self._await_batches(deadline, only_values=True):
+            message = f"earlier values were not acknowledged within {timeout:g} s"
+            raise TallyringError("DEADLINE", message)
+        return max(0, deadline - monotonic())
 
     def close(self, timeout: float) -> None:
         with self._lock:
@@ -148,11 +160,11 @@ class Recorder:
             if multiprocessing.parent_process():
                 multiprocessing_util.Finalize(None, _close_all, exitpriority=0)
 
-    def _await_batches(self, deadline: float) -> bool:
+    def _await_batches(self, deadline: float, only_values: bool = False) -> bool:
         with self._lock:
             self._open = None
             self._work.notify()
-            earlier = set(self._batches)
+            earlier = {batch for batch in self._batches if batch.has_values or not only_values}
             return self._progress.wait_for(
                 lambda: earlier.isdisjoint(self._batches), deadline - monotonic()
             )
@@ -169,7 +181,12 @@ class Recorder:
         with self._lock:
             while self._batches or not self._closed:
                 now = monotonic()
-                waiting = [batch for batch in self._batches if not batch.claimed]
+                first = next((batch for batch in self._batches if batch.has_values), None)
+                waiting = [
+                    batch
+                    for batch in self._batches
+                    if not batch.claimed and (batch is first or not batch.has_values)
+                ]
                 if not waiting:
                     self._work.wait()
                     continue
@@ -209,14 +226,23 @@ class Recorder:
                 connection.http.close()
                 return
             batch.in_flight = True
+            if batch.has_values and not batch.request_id:
+                batch.origin = max(batch.origin, self._values_until)
             request_id = batch.request_id = batch.request_id or self._take_id()
         body = b"[" + b",".join(batch.events) + b"]"
-        age = round((monotonic() - batch.created) * 1000)
+        age = int((monotonic() - batch.origin) * 1000)
+        if batch.first_age is None:
+            batch.first_age = age
         query = f"partial=true&age_ms={age}&sequence={request_id.sequence}"
         path = f"{self.settings.path}/events?{query}"
         connection.headers["tallyring-request-id"] = request_id.uuid
         response = self._transport.exchange(connection, "POST", path, body, deadline)
         with self._lock:
+            duplicate = response.document.get("duplicate")
+            if batch.has_values and (duplicate or response.document.get("applied")):
+                # Any attempt may have counted a duplicate, and the first had the lowest age.
+                counted = monotonic() - (batch.first_age if duplicate else age) / 1000
+                self._values_until = max(self._values_until, counted)
             self._conclude(batch, response, batch.apply(response))
 
     def _take_id(self) -> RequestId:

@@ -47,6 +47,10 @@ final class AmountColumn {
         : null;
   }
 
+  boolean hasValues() {
+    return !valueRows.isEmpty();
+  }
+
   boolean hasQuotas() {
     return !quotas.isEmpty();
   }

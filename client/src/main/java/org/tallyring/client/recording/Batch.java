@@ -37,6 +37,12 @@ final class Batch {
   /** When that attempt was sent. */
   long pendingSince;
 
+  /** For {@link ValueOrder}: the age of the latest attempt. */
+  long latestAgeMillis;
+
+  /** The lowest age of the attempts that may count. */
+  long lowestAgeMillis;
+
   /** Whether the latest attempt was sent while the lane had nothing else in flight. */
   boolean leading;
 

@@ -202,6 +202,10 @@ final class Columns {
     return amounts != null && amounts.hasQuotas();
   }
 
+  boolean hasUntimedValues() {
+    return !timed && amounts != null && amounts.hasValues();
+  }
+
   /** Sets the user of the last row. A length of 0 means none. */
   void setUser(byte[] user, int offset, int length) {
     if (length == 0) {

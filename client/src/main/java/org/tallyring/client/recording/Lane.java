@@ -52,6 +52,7 @@ final class Lane {
   private final NumberedBatches batches;
   private final LaneFailures failures;
   private final OwnerResolver owner;
+  private final ValueOrder valueOrder;
 
   private LaneState state = LaneState.FLOWING;
   private @Nullable ShardStream stream;
@@ -96,6 +97,7 @@ final class Lane {
     batches = new NumberedBatches(random, results::release);
     failures = new LaneFailures(rangeId, batches, results);
     owner = new OwnerResolver(rangeId, topology);
+    valueOrder = new ValueOrder(loop.nanoTime());
   }
 
   Intake intake() {
@@ -175,7 +177,7 @@ final class Lane {
                     rangeId,
                     batch.sequence,
                     rejectionIsFinal,
-                    batch.ageMillis(batch.pendingSince),
+                    valueOrder.ageMillis(batch, batches.sent(), batch.pendingSince),
                     compact))
             .build());
   }
@@ -197,7 +199,7 @@ final class Lane {
       return;
     }
     switch (response.getOutcome()) {
-      case OUTCOME_APPLIED, OUTCOME_DUPLICATE -> settle(batch, response);
+      case OUTCOME_APPLIED, OUTCOME_DUPLICATE -> settle(from, batch, response);
       default -> {
         if (batch.pendingOn != from) {
           return;
@@ -255,7 +257,9 @@ final class Lane {
     return duplicate;
   }
 
-  private void settle(Batch batch, RecordStreamResponse response) {
+  private void settle(ShardStream from, Batch batch, RecordStreamResponse response) {
+    boolean applied = response.getOutcome() == RecordStreamResponse.Outcome.OUTCOME_APPLIED;
+    valueOrder.acknowledged(batch, applied && batch.pendingOn == from, loop.nanoTime());
     batches.remove(batch);
     results.succeed(
         batch,

@@ -14,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -186,6 +187,48 @@ final class ClientScenariosIT {
               cluster.api().counts(service.namespace, "clicks", List.of("plan", "ticket", "order")))
           .isEqualTo(Map.of("plan", 2L, "ticket", 17L, "order", 1L));
     }
+  }
+
+  @Test
+  void aGaugeEndsOnItsLastValueAfterAServerPause() {
+    createNamespaces("gauge");
+    List<Service> services = start("gauge", Settings.PATIENT);
+    for (Service service : services) {
+      cluster
+          .api()
+          .post(
+              "/v1/namespaces/" + service.namespace + "/metrics",
+              "{\"name\":\"level\",\"strategy\":\"last\"}");
+      service.send("value", "level", "tank", "0", "");
+      service.flush();
+    }
+    cluster.process().pause();
+    try {
+      // The first batches wait in the server's sockets, and the others age in the clients.
+      AtomicInteger ticks = new AtomicInteger();
+      await()
+          .pollInterval(Duration.ofMillis(110))
+          .until(
+              () -> {
+                int level = ticks.incrementAndGet();
+                if (level <= 20) {
+                  services.forEach(
+                      service -> service.send("value", "level", "tank", "" + level, ""));
+                }
+                return level == 25;
+              });
+    } finally {
+      cluster.process().resume();
+    }
+
+    Map<Library, Map<String, Long>> levels = new EnumMap<>(Library.class);
+    for (Service service : services) {
+      service.flush();
+      service.exit();
+      levels.put(
+          service.library, cluster.api().counts(service.namespace, "level", List.of("tank")));
+    }
+    assertThat(levels.values()).as("%s", levels).containsOnly(Map.of("tank", 20L));
   }
 
   @Test
