@@ -40,6 +40,7 @@ final class StoredDataIT {
 
   private static final String SALES = "/v1/namespaces/shop/metrics/sales";
   private static final String DELETED_KEY = "key-7";
+  private static final String KEY_DELETED_FROM_METRIC = "key-8";
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -55,6 +56,9 @@ final class StoredDataIT {
     List<Event> events = unpack(format);
     if (format >= 3) {
       events.removeIf(event -> event.key().equals(DELETED_KEY));
+    }
+    if (format >= 5) {
+      events.removeIf(event -> event.key().equals(KEY_DELETED_FROM_METRIC));
     }
     try (Standalone cluster = Standalone.start(processes)) {
       try {

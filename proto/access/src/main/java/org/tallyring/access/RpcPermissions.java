@@ -54,6 +54,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getSwapMetricMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getUpdateNamespaceMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getDeleteKeysMethod(), RequiredPermission.of(Role.ADMIN));
+    put(AdminServiceGrpc.getDeleteMetricKeysMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getDeleteMetricMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getAddLabelMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getResetUndoneSourceMethod(), RequiredPermission.of(Role.ADMIN));

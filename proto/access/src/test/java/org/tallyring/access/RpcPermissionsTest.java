@@ -61,6 +61,7 @@ final class RpcPermissionsTest {
       AdminService/CreateSnapshot: admin:shop admin:* peer
       AdminService/DeleteKeys: admin:shop admin:* peer
       AdminService/DeleteMetric: admin:shop admin:* peer
+      AdminService/DeleteMetricKeys: admin:shop admin:* peer
       AdminService/DeleteNamespace: admin:shop admin:* peer
       AdminService/DeleteSnapshot: admin:other admin:shop admin:* peer
       AdminService/DeleteThreshold: admin:shop admin:* peer

@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Table;
@@ -21,14 +22,16 @@ import org.tallyring.client.Quota;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.RecordedCount;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TallyringException;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Sends returned counts, quotas, values and events with several amounts. One client sends them, so
- * each key's writes are applied in order, and every outcome is known in advance.
+ * Sends returned counts, quotas, values, events with several amounts, and deletions from one
+ * metric. One client sends them, so each key's writes are applied in order, and every outcome is
+ * known in advance.
  */
 public final class DecidingWrites implements AutoCloseable {
   private static final String NAMESPACE = "decisions";
@@ -48,7 +51,8 @@ public final class DecidingWrites implements AutoCloseable {
   // Confined to the thread.
   private final Table<String, String, Long> expected = HashBasedTable.create();
   private CompletableFuture<?> outcomes = CompletableFuture.completedFuture(null);
-  private final long eventTimeMillis = System.currentTimeMillis();
+  private CompletableFuture<?> deletion = CompletableFuture.completedFuture(null);
+  private int cheaters;
 
   public DecidingWrites(ProcessCluster cluster, long seed) {
     api = cluster.api();
@@ -65,6 +69,9 @@ public final class DecidingWrites implements AutoCloseable {
   }
 
   private void send() {
+    if (random.nextInt(100) == 0 && deletion.isDone()) {
+      removeScore();
+    }
     String key = "key-" + random.nextInt(KEYS);
     long ticket = add("tickets", key, 1);
     expect(
@@ -96,15 +103,34 @@ public final class DecidingWrites implements AutoCloseable {
             Increment.forKey(key).amount("units", 2).amount("revenue", ticket).build()));
   }
 
+  /** Each deletion has its own key, because a delayed attempt would delete later counts. */
+  private void removeScore() {
+    String key = "cheater-" + cheaters++;
+    add("units", key, 500);
+    add("revenue", key, 0);
+    deletion =
+        client
+            .recordAsync(Increment.forKey(key).amount("units", 500).amount("revenue", 999).build())
+            .thenApplyAsync(
+                recorded ->
+                    await()
+                        .atMost(DEADLINE)
+                        .dontCatchUncaughtExceptions()
+                        .ignoreExceptionsInstanceOf(TallyringException.class)
+                        .until(
+                            () ->
+                                client.namespaces().deleteKeysFromMetric(NAMESPACE, "revenue", key),
+                            deleted -> true));
+    expect(key + " deletion", 1L, deletion);
+  }
+
   private long add(String metric, String key, long delta) {
     return expected.row(metric).merge(key, delta, Long::sum);
   }
 
-  /** All values have one event time, so that only the journal orders them. */
   private void record(String metric, String key, long value, BinaryOperator<Long> keep) {
     expected.row(metric).merge(key, value, keep);
-    Increment increment =
-        Increment.builder(metric, key).value(value).eventTimeMillis(eventTimeMillis).build();
+    Increment increment = Increment.builder(metric, key).value(value).build();
     expect(key + " " + metric, RecordResult.APPLIED, client.recordAsync(increment));
   }
 
