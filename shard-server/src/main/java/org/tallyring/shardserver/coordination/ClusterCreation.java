@@ -3,6 +3,7 @@ package org.tallyring.shardserver.coordination;
 import com.google.protobuf.BytesValue;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.data.Stat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.ClusterConfig;
@@ -34,8 +35,7 @@ final class ClusterCreation {
     }
     createIfAbsent(
         client, paths.config(), NewCluster.configuration(wantedRangeCount).toByteArray());
-    ClusterConfig config = ClusterConfig.parseFrom(client.getData().forPath(paths.config()));
-    NewCluster.requireSameHash(paths.clusterName(), config);
+    ClusterConfig config = readWithId(client, paths);
     if (config.getRangeCount() != wantedRangeCount) {
       log.warn(
           "Cluster {} was created with {} ranges; the configured number {} is ignored.",
@@ -48,6 +48,27 @@ final class ClusterCreation {
     createIfAbsent(
         client, paths.signingKey(), BytesValue.of(NewCluster.signingKey()).toByteArray());
     return config;
+  }
+
+  /** Assigns the id separately, because a cluster created before 0.5.0 needs one too. */
+  private static ClusterConfig readWithId(CuratorFramework client, Paths paths) throws Exception {
+    while (true) {
+      Stat stat = new Stat();
+      ClusterConfig config =
+          ClusterConfig.parseFrom(client.getData().storingStatIn(stat).forPath(paths.config()));
+      NewCluster.requireSameHash(paths.clusterName(), config);
+      if (!config.getId().isEmpty()) {
+        return config;
+      }
+      try {
+        client
+            .setData()
+            .withVersion(stat.getVersion())
+            .forPath(paths.config(), NewCluster.withId(config).toByteArray());
+      } catch (KeeperException.BadVersionException e) {
+        log.debug("The cluster id was assigned concurrently by another process.");
+      }
+    }
   }
 
   private static void createIfAbsent(CuratorFramework client, String path, byte[] data)

@@ -20,6 +20,13 @@ final class NewCluster {
     return ClusterConfig.newBuilder().setRangeCount(rangeCount).setHashName(KeyHash.NAME).build();
   }
 
+  /** Adds a random id, unless the configuration has one. */
+  static ClusterConfig withId(ClusterConfig config) {
+    return config.getId().isEmpty()
+        ? config.toBuilder().setId("%016x".formatted(new SecureRandom().nextLong())).build()
+        : config;
+  }
+
   /** Rejects a cluster whose key hash differs from this process's. */
   static void requireSameHash(String clusterName, ClusterConfig config) {
     if (!config.getHashName().equals(KeyHash.NAME)) {

@@ -34,12 +34,14 @@ final class TopologyMessages {
     Topology.Builder topology =
         Topology.newBuilder()
             .setCluster(cluster)
+            .setClusterId(view.config().getId())
             .setRangeCount(view.config().getRangeCount())
             .setHashName(view.config().getHashName())
             .setController(view.controller())
             .setOutOfTouch(session != SessionState.CONNECTED)
             .setOneProcess(!neighbours.isEmpty() && neighbours.equals(view.members().keySet()))
             .setUnderReplicatedLedgers(replicas.getUnderReplicatedLedgers())
+            .setReplicaCountFailed(replicas.getCountFailed())
             .setReadsCompactBatches(true);
     Set<String> draining = view.draining();
     List<String> outdated = view.outdated();

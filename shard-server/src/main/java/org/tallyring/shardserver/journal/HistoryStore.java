@@ -37,7 +37,10 @@ public interface HistoryStore extends HistoryFiles {
     read(file, offset, Math.toIntExact(length));
   }
 
-  /** Returns the size and identity of a file. Blocks. */
+  /**
+   * Returns the size and identity of a finished file. No other cluster has that identity for other
+   * content. Blocks.
+   */
   default HistoryFile describe(long file) {
     throw new HistoryException("history file " + file + " does not exist");
   }

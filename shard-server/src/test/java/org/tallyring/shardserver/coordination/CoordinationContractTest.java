@@ -231,7 +231,11 @@ abstract class CoordinationContractTest extends CoordinationFixture {
     until(() -> complete(observer.watch().view(), target, range, shop));
 
     ClusterView view = observer.watch().view();
-    assertThat(view.config()).isEqualTo(NewCluster.configuration(RANGES));
+    assertThat(view.config())
+        .isEqualTo(
+            NewCluster.configuration(RANGES).toBuilder()
+                .setId(shard.watch().view().config().getId())
+                .build());
     assertThat(view.ranges()).hasSize(RANGES);
     assertThat(view.ranges().get(4)).isEqualTo(RangeRecord.getDefaultInstance());
     assertThat(view.assignment().version()).isZero();
@@ -445,6 +449,19 @@ abstract class CoordinationContractTest extends CoordinationFixture {
 
     assertThat(configs).hasSize(1);
     assertThat(namespaces).hasSize(1);
+  }
+
+  @Test
+  void aClusterWithoutAnIdGetsItsOwnAndRetainsIt() throws Exception {
+    create("upgraded", NewCluster.configuration(RANGES));
+    List<String> ids = new ArrayList<>();
+    for (String name : List.of("upgraded", "upgraded", "another")) {
+      try (Coordination shard = connectTo(name, RANGES)) {
+        ids.add(shard.watch().view().config().getId());
+      }
+    }
+
+    assertThat(ids.get(0)).hasSize(16).isEqualTo(ids.get(1)).isNotEqualTo(ids.get(2));
   }
 
   @Test

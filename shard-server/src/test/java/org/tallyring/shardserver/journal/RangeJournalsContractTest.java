@@ -3,23 +3,37 @@ package org.tallyring.shardserver.journal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.SegmentHeader;
+import org.tallyring.proto.internal.v1.SnapshotReference;
+import org.tallyring.proto.v1.HistoryFile;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.InjectedFault;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.testkit.Seed;
 
@@ -44,6 +58,12 @@ public abstract class RangeJournalsContractTest {
 
   /** The same journals as another process sees them. */
   public abstract RangeJournals othersJournals();
+
+  /** The archive that belongs to {@link #journals}. */
+  public abstract SnapshotArchive archive();
+
+  /** Runs an action on the journals of a new cluster, which has assigned no ledger id yet. */
+  public abstract <T> T inNewCluster(Function<RangeJournals, T> action) throws Exception;
 
   @AfterAll
   void stopLoop() {
@@ -677,5 +697,314 @@ public abstract class RangeJournalsContractTest {
     get(follower.take());
     assertThat(replay.restores).isEqualTo(1);
     assertThat(replay.state).isEqualTo(entries);
+  }
+
+  @Test
+  void aTruncatedFollowerFailsAndAStoppedOneLeavesTheOwner() {
+    int range = newRange();
+    append(open(range), "first");
+    JournalFollower follower = follow(range, new RecordingReplay());
+    get(follower.advance());
+    append(open(range), "missed");
+    RangeJournal owner = open(range);
+    snapshotNaming(owner, Set.of());
+    snapshotNaming(owner, Set.of());
+
+    get(follower.prepare());
+    assertThatThrownBy(() -> get(follower.advance())).isInstanceOf(IllegalStateException.class);
+    follower.stop();
+    append(owner, "last");
+    assertThat(reopened(range)).containsExactly("state", "last");
+  }
+
+  @Test
+  void hintsOfAHandOffLoseNothing() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    journal.expectFollower(true);
+    append(journal, "followed");
+    journal.expectClose();
+    append(journal, "last");
+    assertThat(journal.health().state()).isEqualTo(JournalHealth.State.OK);
+    get(journal.close());
+
+    assertThat(journal.health().state()).isEqualTo(JournalHealth.State.LOST);
+    assertThat(reopened(range)).containsExactly("followed", "last");
+  }
+
+  @Test
+  void theCallerMayReuseAnEntrysBytesAtOnce() {
+    int range = newRange();
+    byte[] entry = {'a'};
+    CompletableFuture<Position> appended = open(range).append(new StoredBytes(entry));
+    entry[0] = 'b';
+    get(appended);
+
+    assertThat(reopened(range)).containsExactly("a");
+  }
+
+  @Test
+  void aTakeoverReportsItsEpochToTheReplayAndInTheSegmentHeader() throws Exception {
+    int range = newRange();
+    append(open(range), "first");
+    List<String> calls = new CopyOnWriteArrayList<>();
+    JournalReplay replay =
+        new JournalReplay() {
+          @Override
+          public void claimed(long epoch) {
+            calls.add("claimed " + epoch);
+          }
+
+          @Override
+          public void restore(List<byte[]> chunks) {}
+
+          @Override
+          public void replay(Position position, byte[] entry) {
+            calls.add("replay");
+          }
+        };
+    RangeJournal journal = open(othersJournals(), range, replay);
+    Position last = append(journal, "second");
+    get(journal.settle());
+
+    assertThat(calls).containsExactly("claimed 2", "replay");
+    try (StoredJournal stored = get(journals().stored(range))) {
+      byte[] first = get(stored.after(new Position(last.segment(), -1), last)).get(0).bytes();
+      assertThat(JournalEntry.parseFrom(first).getHeader())
+          .extracting(SegmentHeader::getRangeId, SegmentHeader::getEpoch, SegmentHeader::getOwner)
+          .containsExactly(range, 2L, "shard-1");
+    }
+  }
+
+  @Test
+  void aTruncatedJournalWithoutAnIntactSnapshotCannotBeOpened() {
+    int range = newRange();
+    append(open(range), "truncated");
+    RangeJournal journal = open(range);
+    snapshotNaming(journal, Set.of());
+    snapshotNaming(journal, Set.of());
+    store.tamper(
+        range, record -> withDamagedSnapshot(record).toBuilder().clearPreviousSnapshot().build());
+
+    try (StoredJournal stored = get(journals().stored(range))) {
+      assertThatThrownBy(() -> get(stored.snapshot(stored.snapshots().get(0))))
+          .isInstanceOf(RuntimeException.class);
+    }
+    assertThatThrownBy(() -> reopened(range)).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void rejectsAnOversizedSnapshotChunk() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    Position upTo = append(journal, "entry");
+
+    assertThatThrownBy(
+            () -> get(journal.snapshot(upTo, List.of(new byte[journal.maxEntryBytes() + 1]))))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThat(reopened(range)).containsExactly("entry");
+  }
+
+  @Test
+  void theNextOwnerFindsTheFootprintOfTheSnapshot() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    long file = write(journal, new byte[1]);
+    assertThat(journal.historyFiles()).isEmpty();
+    get(
+        journal.snapshot(
+            append(journal, "entry"),
+            List.of(new byte[5]),
+            new SnapshotFootprint(Set.of(file), 77, true)));
+
+    RangeJournal next = open(othersJournals(), range, new RecordingReplay());
+
+    assertThat(store.record(range).getSnapshot().getByteSize()).isEqualTo(5);
+    assertThat(store.record(range).getSnapshot().getHeapBytes()).isEqualTo(77);
+    assertThat(next.historyFiles()).containsExactly(file);
+    assertThat(next.isErasurePending()).isTrue();
+    snapshotNaming(next, Set.of());
+    assertThat(next.isErasurePending()).isFalse();
+  }
+
+  @Test
+  void anOpenJournalFollowsTheAllowedFormat() {
+    RangeJournal journal = open(newRange());
+    assertThat(journal.allowedFormat()).isEqualTo(StorageFormat.OLDEST_WRITTEN);
+    journals().allowFormat(StorageFormat.LATEST);
+    int allowed = journal.allowedFormat();
+    journals().allowFormat(StorageFormat.OLDEST_WRITTEN);
+
+    assertThat(allowed).isEqualTo(StorageFormat.LATEST);
+  }
+
+  /** Stores a snapshot that needs these history files. */
+  public static void snapshotNaming(RangeJournal journal, Set<Long> files) {
+    get(
+        journal.snapshot(
+            append(journal, "mark"),
+            RecordingReplay.snapshotOf(List.of("state")),
+            new SnapshotFootprint(files, 1, false)));
+  }
+
+  private static long write(RangeJournal journal, byte[] content) {
+    HistoryFileWriter file = journal.createHistoryFile();
+    file.append(Arrays.copyOf(content, content.length + 1), content.length);
+    assertThat(file.size()).isEqualTo(content.length);
+    file.finish();
+    return file.id();
+  }
+
+  private void awaitDeleted(long file) {
+    HistoryStore history = journals().history();
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> history.check(file)).isInstanceOf(HistoryException.class));
+    assertThatThrownBy(() -> history.describe(file)).isInstanceOf(HistoryException.class);
+  }
+
+  @Test
+  void everyProcessReadsAndDescribesAHistoryFileAlike() {
+    RangeJournal journal = open(newRange());
+    byte[] content = new byte[200_000];
+    new Random(Seed.get()).nextBytes(content);
+    long file = write(journal, content);
+    HistoryFile identity = journals().history().describe(file);
+
+    assertThat(identity.getId()).isEqualTo(file);
+    assertThat(identity.getBytes()).isEqualTo(content.length);
+    assertThat(identity.getToken()).isNotZero();
+    for (HistoryStore history : List.of(journal.history(), othersJournals().history())) {
+      history.evict(Set.of(file));
+      history.check(file);
+      history.check(file, 65_000, 1_000);
+      ByteArrayOutputStream copy = new ByteArrayOutputStream();
+      history.copy(file, copy::writeBytes);
+      assertThat(copy.toByteArray()).isEqualTo(content);
+      assertThat(history.read(file, 65_000, 1_000))
+          .isEqualTo(Arrays.copyOfRange(content, 65_000, 66_000));
+      assertThat(history.map(file, 9, 2_000)).isEqualTo(ByteBuffer.wrap(content, 9, 2_000));
+      assertThat(history.describe(file)).isEqualTo(identity);
+      assertThatThrownBy(() -> history.read(file, content.length - 1, 2))
+          .isInstanceOf(HistoryException.class);
+      assertThatThrownBy(() -> history.check(file, content.length - 1, 2))
+          .isInstanceOf(HistoryException.class);
+    }
+  }
+
+  @Test
+  void filesOfTwoClustersDifferEvenWithEqualContent() throws Exception {
+    Function<RangeJournals, HistoryFile> firstFile =
+        cluster ->
+            cluster.history().describe(write(open(cluster, 0, new RecordingReplay()), new byte[9]));
+
+    assertThat(inNewCluster(firstFile).getToken()).isNotEqualTo(inNewCluster(firstFile).getToken());
+  }
+
+  @Test
+  void concurrentProcessesAgreeOnAFilesIdentity() {
+    RangeJournal journal = open(newRange());
+    for (int round = 0; round < 10; round++) {
+      long file = write(journal, new byte[1]);
+      CompletableFuture<HistoryFile> others =
+          CompletableFuture.supplyAsync(() -> othersJournals().history().describe(file), loop);
+
+      assertThat(journals().history().describe(file)).isEqualTo(get(others));
+    }
+  }
+
+  @Test
+  void anUnfinishedFileHasNoIdentity() {
+    long file = open(newRange()).createHistoryFile().id();
+
+    assertThatThrownBy(() -> journals().history().describe(file))
+        .isInstanceOf(HistoryException.class);
+  }
+
+  @Test
+  void anEarlierOwnerCannotCreateAHistoryFile() {
+    int range = newRange();
+    RangeJournal earlier = open(range);
+    reopened(range);
+
+    assertThatThrownBy(earlier::createHistoryFile).isInstanceOf(HistoryException.class);
+  }
+
+  @Test
+  void aHistoryFileIsDeletedOnceNoSnapshotNeedsIt() {
+    RangeJournal journal = open(newRange());
+    long named = write(journal, new byte[1]);
+    long unnamed = write(journal, new byte[1]);
+    long discarded = write(journal, new byte[1]);
+
+    journal.discardPending(Set.of(named, unnamed));
+    awaitDeleted(discarded);
+    journal.history().check(unnamed);
+    snapshotNaming(journal, Set.of(named));
+    awaitDeleted(unnamed);
+    snapshotNaming(journal, Set.of());
+    journal.history().check(named);
+    snapshotNaming(journal, Set.of());
+    awaitDeleted(named);
+  }
+
+  @Test
+  void aPinProtectsSegmentsSnapshotsAndFilesUntilItIsClosed() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    long file = write(journal, new byte[1]);
+    snapshotNaming(journal, Set.of(file));
+    get(journal.settle());
+
+    RangeJournal.Pin pin = journal.pin();
+    try (StoredJournal stored = get(othersJournals().stored(range))) {
+      Position first = stored.snapshots().get(0);
+      journal.rollAfter(first);
+      await().until(() -> append(journal, "").segment() == 2);
+      snapshotNaming(journal, Set.of());
+      snapshotNaming(journal, Set.of());
+
+      assertThat(store.record(range).getSegments(0).getNumber()).isEqualTo(2);
+      assertThat(read(stored, Position.START, first)).containsExactly("mark");
+      assertThat(get(stored.snapshot(first))).containsExactly("state".getBytes(UTF_8));
+      journal.history().check(file);
+    }
+    pin.close();
+    journal.cleanUp();
+
+    awaitDeleted(file);
+    await().until(() -> store.record(range).getGarbageLedgerIdsCount() == 0);
+  }
+
+  @Test
+  void anArchivedPartIsReadableUntilItIsDeletedOrAbandoned() {
+    for (boolean abandon : new boolean[] {false, true}) {
+      SnapshotArchive.PartWriter part = archive().create(newRange(), 1);
+      RecordingReplay.snapshotOf(List.of("one", "three")).forEach(part::append);
+      SnapshotReference reference = part.finish(new Position(3, 4));
+      List<String> chunks = new ArrayList<>();
+      archive().read(reference, chunk -> chunks.add(new String(chunk, UTF_8)));
+
+      assertThat(chunks).containsExactly("one", "three");
+      assertThat(reference)
+          .extracting(
+              SnapshotReference::getLedgerId,
+              SnapshotReference::getSegment,
+              SnapshotReference::getEntry,
+              SnapshotReference::getByteSize)
+          .containsExactly(part.ledgerId(), 3L, 4L, 8L);
+      if (abandon) {
+        part.abandon();
+      } else {
+        get(archive().delete(part.ledgerId()));
+      }
+      await()
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> archive().read(reference, chunk -> {}))
+                      .isInstanceOf(RuntimeException.class));
+      get(archive().delete(part.ledgerId()));
+    }
   }
 }

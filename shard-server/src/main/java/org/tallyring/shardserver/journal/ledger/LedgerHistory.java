@@ -22,7 +22,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
-import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.jspecify.annotations.Nullable;
@@ -165,6 +164,9 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
 
   @Override
   public void check(long file, long offset, long length) {
+    if (offset + length > withLedger(file, ReadHandle::getLength)) {
+      throw failed(file, new EOFException("it is too short"));
+    }
     long last = (offset + length - 1) / BLOCK_BYTES;
     for (long block = offset / BLOCK_BYTES; block <= last; block += BLOCKS_PER_FETCH) {
       fetch(file, block, Math.min(last, block + BLOCKS_PER_FETCH - 1));
@@ -173,12 +175,11 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
 
   @Override
   public HistoryFile describe(long file) {
-    LedgerMetadata ledger = withLedger(file, ReadHandle::getLedgerMetadata);
-    return HistoryFile.newBuilder()
-        .setId(file)
-        .setToken(ledger.getCToken())
-        .setBytes(ledger.getLength())
-        .build();
+    try {
+      return FileIdentity.of(client().getLedgerManager(), file);
+    } catch (RuntimeException e) {
+      throw failed(file, Errors.unwrap(e));
+    }
   }
 
   @Override
@@ -211,7 +212,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
   }
 
   private OpenLedger open(long file) {
-    ReadHandle ledger = BlockingLedger.await(ledgers().read(file));
+    ReadHandle ledger = BlockingLedger.await(new Ledgers(client(), settings.cluster()).read(file));
     return new OpenLedger(ledger, ledger.getLedgerMetadata().getWriteQuorumSize());
   }
 
@@ -220,14 +221,14 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
     return HistoryException.unreadable(file, cause);
   }
 
-  private synchronized Ledgers ledgers() {
+  private synchronized BookKeeper client() {
     if (closed) {
       throw new IllegalStateException("the shard is stopping");
     }
     if (client == null) {
       client = BookKeeperClient.connect(settings);
     }
-    return new Ledgers(client, settings.cluster());
+    return client;
   }
 
   /** Writes a new ledger as a history file, and caches its blocks. */

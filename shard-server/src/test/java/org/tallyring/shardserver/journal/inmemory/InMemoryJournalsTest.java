@@ -5,17 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.RangeJournalsContractTest;
+import org.tallyring.shardserver.journal.SnapshotArchive;
 
 /** Runs the contract against the in-memory fake, and tests its fault injection. */
 final class InMemoryJournalsTest extends RangeJournalsContractTest {
 
   private final InMemoryJournals journals = new InMemoryJournals(store);
+  private final InMemoryArchive archive = new InMemoryArchive();
 
   @Override
   public RangeJournals journals() {
@@ -25,6 +29,16 @@ final class InMemoryJournalsTest extends RangeJournalsContractTest {
   @Override
   public RangeJournals othersJournals() {
     return journals;
+  }
+
+  @Override
+  public SnapshotArchive archive() {
+    return archive;
+  }
+
+  @Override
+  public <T> T inNewCluster(Function<RangeJournals, T> action) {
+    return action.apply(new InMemoryJournals(new InMemoryRangeStore()));
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.api.ListLedgersResult;
 import org.junit.jupiter.api.AfterAll;
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.JournalSegment;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.InjectedFault;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
@@ -39,9 +42,8 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 import org.tallyring.shardserver.journal.RecordingReplay;
-import org.tallyring.shardserver.journal.SnapshotFootprint;
+import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.journal.StoredJournal;
-import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
@@ -85,6 +87,23 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   @Override
   public RangeJournals othersJournals() {
     return othersJournals;
+  }
+
+  @Override
+  public SnapshotArchive archive() {
+    return journals.archive();
+  }
+
+  @Override
+  public <T> T inNewCluster(Function<RangeJournals, T> action) throws Exception {
+    try (LocalBookies other = new LocalBookies(Files.createTempDirectory(directory, "cluster"))) {
+      other.startBookie("only");
+      try (RangeJournals connected =
+          BookKeeperJournals.connect(
+              other.settings().withSingleMachine(true), new InMemoryRangeStore())) {
+        return action.apply(connected);
+      }
+    }
   }
 
   private Set<Long> ledgers() throws Exception {
@@ -434,13 +453,6 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
 
     await().until(() -> store.record(range).getGarbageLedgerIdsCount() == 0);
     assertThat(ledgers()).doesNotContain(segment);
-  }
-
-  private void snapshotNaming(RangeJournal journal, Set<Long> files) throws Exception {
-    Position position = get(journal.append(new StoredBytes(new byte[] {1})));
-    get(
-        journal.snapshot(
-            position, List.of(new byte[] {1}), new SnapshotFootprint(files, 1, false)));
   }
 
   @Test
