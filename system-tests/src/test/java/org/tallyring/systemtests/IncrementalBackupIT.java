@@ -54,6 +54,7 @@ final class IncrementalBackupIT {
     Path newer = events(OLD_EVENTS, NEW_EVENTS);
     String secret;
     String[] first;
+    String[] second;
     try (Standalone cluster = Standalone.withHeadBytes(processes, 128 << 10)) {
       Tally tally = cluster.tally();
       replay(tally, older);
@@ -63,7 +64,7 @@ final class IncrementalBackupIT {
       replay(tally, newer);
       cluster.process().kill9();
       cluster.restart();
-      String[] second = run(tally, "backup --output tsv --to " + to).lastLine().split("\t", -1);
+      second = run(tally, "backup --output tsv --to " + to).lastLine().split("\t", -1);
 
       assertThat(Long.parseLong(second[2])).isPositive().isLessThan(Long.parseLong(first[2]) / 2);
       assertThat(String.join("\n", Scrape.of(cluster.address()).samples()))
@@ -75,16 +76,28 @@ final class IncrementalBackupIT {
     Files.move(processes.directory().resolve("data"), processes.directory().resolve("lost"));
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();
+      run(tally, "backup --keep 1 --to " + to);
+      List<String> clusters =
+          backups("list", to).lines().stream().map(line -> line.split("\t", -1)[4]).toList();
+      assertThat(clusters).hasSize(3).allMatch(id -> id.matches("[0-9a-f]{16}"));
+      assertThat(clusters.get(0)).isEqualTo(clusters.get(1)).isNotEqualTo(clusters.get(2));
+      assertThat(run(tally, "restore " + to).stderr()).contains("has backups of 2 clusters");
+
       run(tally, "restore " + to + " --backup " + first[3]);
       assertThat(counts(tally)).isEqualTo(atFirst);
       assertThat(secret(tally, "--url http://" + cluster.address())).isEqualTo(secret);
 
       assertThat(backups("prune", to, "--keep", "1").lines()).containsExactly(first[3]);
       assertThat(backups("check", to).exitCode()).isZero();
-      run(tally, "restore " + to + " --replace --namespace shop");
+      run(tally, "restore " + to + " --replace --namespace shop --backup " + second[3]);
       assertThat(replay(tally, older)).isEqualTo(new ReplayTotals(0, OLD_EVENTS, 0));
       assertThat(counts(tally)).isEqualTo(List.of(byKey, byCountry));
       run(tally, "verify");
+
+      run(tally, "backup --keep 1 --to " + to);
+      assertThat(backups("prune", to, "--keep", "0", "--cluster", clusters.get(0)).lines())
+          .containsExactly(second[3]);
+      assertThat(backups("list", to).lines()).singleElement().asString().endsWith(clusters.get(2));
 
       Path block = repository.resolve(new DirectoryStore(repository).list("blocks/").firstKey());
       Files.write(block, Arrays.copyOf(Files.readAllBytes(block), (int) Files.size(block) - 1));

@@ -70,7 +70,7 @@ public final class BackupCommand extends AdminCommand {
       names = "--keep",
       paramLabel = "N",
       description =
-          "After an incremental backup, delete all but the newest N. Default: delete none.")
+          "After an incremental backup, delete all but the newest N of this cluster. Default: delete none.")
   private @Nullable Integer keep;
 
   public BackupCommand(Console console) {
@@ -135,7 +135,7 @@ public final class BackupCommand extends AdminCommand {
       }
       complete(listing);
       if (keep != null) {
-        BackupsCommand.prune(repository, keep, to, console);
+        BackupsCommand.prune(repository, keep, BackupRepository.clusterOf(manifest), to, console);
       }
     }
   }

@@ -22,6 +22,7 @@ import org.tallyring.cli.snapshot.SnapshotFile;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.file.DurableFiles;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
+import org.tallyring.storage.DirectoryStore;
 import org.tallyring.topology.name.NameRules;
 
 /**
@@ -56,8 +57,9 @@ final class BackupDirectory {
   void prepare() throws IOException {
     create(directory);
     try (Stream<Path> content = Files.list(directory)) {
-      // The root of a dedicated volume has this entry.
-      if (content.anyMatch(entry -> !entry.endsWith("lost+found") && !entry.endsWith(".lock"))) {
+      // The root of a dedicated volume has lost+found.
+      if (content.anyMatch(
+          entry -> !entry.endsWith("lost+found") && !DirectoryStore.isWorkingFile(entry))) {
         throw CliException.failed(
             "cannot back up to "
                 + directory

@@ -9,10 +9,16 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +28,7 @@ import org.tallyring.proto.internal.v1.BackedUpNamespace;
 import org.tallyring.proto.internal.v1.BackedUpRange;
 import org.tallyring.proto.internal.v1.BackupBlock;
 import org.tallyring.proto.internal.v1.BackupManifest;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.storage.ObjectStore;
 
@@ -34,7 +41,7 @@ import org.tallyring.storage.ObjectStore;
  */
 final class BackupRepository {
 
-  static final int FORMAT = 1;
+  static final int FORMAT = 2;
 
   private static final String MANIFESTS = "backups/";
   private static final DateTimeFormatter ID =
@@ -139,6 +146,46 @@ final class BackupRepository {
     return id;
   }
 
+  /**
+   * The cluster that took a backup. Before 0.5.0 a cluster had no id, but the uid of its default
+   * namespace is random too, and changes only when that namespace is restored.
+   */
+  static String clusterOf(BackupManifest manifest) {
+    if (!manifest.getClusterId().isEmpty()) {
+      return manifest.getClusterId();
+    }
+    return manifest.getNamespacesList().stream()
+        .map(BackedUpNamespace::getDefinition)
+        .filter(definition -> definition.getName().equals(Namespaces.DEFAULT))
+        .map(definition -> "legacy-%016x".formatted(definition.getUid()))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /**
+   * The ids of each cluster's backups, oldest first.
+   *
+   * @param damaged receives the error of each manifest that is skipped
+   */
+  Map<String, List<String>> idsByCluster(Consumer<String> damaged) throws IOException {
+    Map<String, List<String>> clusters = new LinkedHashMap<>();
+    for (String id : ids()) {
+      try {
+        clusters.computeIfAbsent(clusterOf(read(id)), first -> new ArrayList<>()).add(id);
+      } catch (DamagedBackupException e) {
+        damaged.accept(String.valueOf(e.getMessage()));
+      }
+    }
+    return clusters;
+  }
+
+  static long keysOf(BackupManifest manifest) {
+    return manifest.getNamespacesList().stream()
+        .flatMap(namespace -> namespace.getRangesList().stream())
+        .mapToLong(BackedUpRange::getKeys)
+        .sum();
+  }
+
   /** All blocks of a backup. */
   static Stream<BackupBlock> blocksOf(BackupManifest manifest) {
     return blocksOf(manifest, manifest.getNamespacesList());
@@ -160,27 +207,58 @@ final class BackupRepository {
         .distinct();
   }
 
-  /** The deleted backups, and the bytes that were freed. */
-  record Pruned(List<String> ids, long bytes) {}
+  /** The deleted backups, the bytes that were freed, and the clusters that were not selected. */
+  record Pruned(List<String> ids, long bytes, Set<String> otherClusters) {}
 
-  /** Deletes all but the newest backups, and the blocks that those do not need. */
-  Pruned prune(int keep) throws IOException {
+  /**
+   * Deletes all but the newest backups of a cluster, and the blocks that no other backup needs.
+   *
+   * @param selected null for each cluster
+   */
+  Pruned prune(int keep, @Nullable String selected) throws IOException {
+    Map<String, List<String>> clusters =
+        idsByCluster(
+            damage -> {
+              throw CliException.failed(
+                  "cannot prune: %s, so its cluster and its blocks are unknown. Replace or delete that file"
+                      .formatted(damage));
+            });
+    if (selected != null && !clusters.containsKey(selected)) {
+      throw CliException.usage("--cluster", selected, "one of " + clusters.keySet());
+    }
     List<String> ids = ids();
-    List<String> old = ids.subList(0, Math.max(0, ids.size() - keep));
-    Set<String> needed = new HashSet<>();
-    for (String id : ids.subList(old.size(), ids.size())) {
-      List<BackupBlock> ofBackup = blocksOf(read(id)).toList();
-      // An older backup may be the only one that can still be restored.
-      if (!old.isEmpty()
-          && id.equals(ids.get(ids.size() - 1))
-          && !ofBackup.stream().allMatch(blocks::contains)) {
-        throw new DamagedBackupException("blocks of the newest backup are missing");
+    String newest = ids.get(ids.size() - 1);
+    Set<String> old = new TreeSet<>();
+    for (String cluster : selected == null ? List.copyOf(clusters.keySet()) : List.of(selected)) {
+      List<String> own = Objects.requireNonNull(clusters.remove(cluster));
+      if (own.size() > keep) {
+        old.addAll(own.subList(0, own.size() - keep));
+        // An older backup may be the only one that can still be restored.
+        requireBlocks(keep > 0 ? own.get(own.size() - 1) : newest);
       }
-      ofBackup.forEach(block -> needed.add(BlockStore.nameOf(block)));
+    }
+    // Also keeps ids ascending, so that a stalled delete cannot hit a later manifest.
+    if (old.contains(newest)) {
+      throw CliException.usage("--keep", keep, "1 or more for the cluster of the newest backup");
+    }
+    Set<String> needed = new HashSet<>();
+    for (String id : ids) {
+      if (!old.contains(id)) {
+        blocksOf(read(id)).forEach(block -> needed.add(BlockStore.nameOf(block)));
+      }
     }
     for (String id : old) {
       store.delete(MANIFESTS + id);
     }
-    return new Pruned(old, blocks.retainOnly(needed));
+    return new Pruned(List.copyOf(old), blocks.retainOnly(needed), clusters.keySet());
+  }
+
+  /** Verifies the blocks of a backup whose stored size is unknown or has changed. */
+  private void requireBlocks(String id) throws IOException {
+    for (BackupBlock block : blocksOf(read(id)).toList()) {
+      if (!blocks.contains(block)) {
+        blocks.get(block);
+      }
+    }
   }
 }

@@ -14,7 +14,6 @@ import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.proto.internal.v1.BackedUpRange;
 import org.tallyring.proto.internal.v1.BackupBlock;
 import org.tallyring.proto.internal.v1.BackupManifest;
 import org.tallyring.storage.ObjectStore;
@@ -45,11 +44,20 @@ public final class BackupsCommand {
   }
 
   static BackupRepository.Pruned prune(
-      BackupRepository repository, int keep, String location, Console console) {
+      BackupRepository repository,
+      int keep,
+      @Nullable String cluster,
+      String location,
+      Console console) {
     try {
-      BackupRepository.Pruned pruned = repository.prune(keep);
+      BackupRepository.Pruned pruned = repository.prune(keep, cluster);
       console.note(
           "deleted %d backups and freed %d bytes".formatted(pruned.ids().size(), pruned.bytes()));
+      if (!pruned.otherClusters().isEmpty()) {
+        console.note(
+            "retained all backups of the clusters %s. To delete those, run `tally backups prune` with --cluster"
+                .formatted(pruned.otherClusters()));
+      }
       return pruned;
     } catch (IOException e) {
       throw BackupRepository.failure("prune", location, e);
@@ -98,23 +106,19 @@ public final class BackupsCommand {
     @Override
     int run(ObjectStore store) throws IOException {
       BackupRepository repository = new BackupRepository(store);
-      Listing listing = new Listing("backups", "backup", "namespaces", "keys", "bytes");
+      Listing listing = new Listing("backups", "backup", "namespaces", "keys", "bytes", "cluster");
       for (String id : repository.require(null)) {
         try {
           BackupManifest manifest = repository.read(id);
-          long keys =
-              manifest.getNamespacesList().stream()
-                  .flatMap(each -> each.getRangesList().stream())
-                  .mapToLong(BackedUpRange::getKeys)
-                  .sum();
           listing.add(
               id,
               manifest.getNamespacesCount(),
-              keys,
-              repository.blocks().storedBytes(BackupRepository.blocksOf(manifest)));
+              BackupRepository.keysOf(manifest),
+              repository.blocks().storedBytes(BackupRepository.blocksOf(manifest)),
+              BackupRepository.clusterOf(manifest));
         } catch (DamagedBackupException e) {
           console.note(String.valueOf(e.getMessage()));
-          listing.add(id, Listing.UNKNOWN, Listing.UNKNOWN, Listing.UNKNOWN);
+          listing.add(id, Listing.UNKNOWN, Listing.UNKNOWN, Listing.UNKNOWN, Listing.UNKNOWN);
         }
       }
       listing.print(output.format(), console.out());
@@ -201,16 +205,29 @@ public final class BackupsCommand {
   @Command(
       name = "prune",
       description =
-          "Deletes all but the newest incremental backups, and the blocks that those do not need. Prints the deleted backups.",
-      footer = {"", "Examples:", "  tally backups prune /backups/tallyring --keep 14"})
+          "Deletes all but the newest incremental backups of each cluster, and the blocks that those do not need. Prints the deleted backups.",
+      footer = {
+        "",
+        "Examples:",
+        "  tally backups prune /backups/tallyring --keep 14",
+        "  tally backups prune /backups/tallyring --cluster 5f0c2a9be4d17368 --keep 0"
+      })
   private static final class Prune extends Subcommand {
 
     @Option(
         names = "--keep",
         paramLabel = "N",
         required = true,
-        description = "The number of backups to retain, 1 or more.")
+        description =
+            "The number of backups to retain per cluster: 1 or more, or 0 with --cluster.")
     private int keep;
+
+    @Option(
+        names = "--cluster",
+        paramLabel = "ID",
+        description =
+            "Prune only the backups of this cluster, from `tally backups list`. Default: each cluster.")
+    private @Nullable String cluster;
 
     Prune(Console console) {
       super(console);
@@ -218,14 +235,16 @@ public final class BackupsCommand {
 
     @Override
     int run(ObjectStore store) throws IOException {
-      if (keep < 1) {
-        throw CliException.usage("--keep", keep, "1 or more");
+      if (keep < (cluster == null ? 1 : 0)) {
+        throw CliException.usage("--keep", keep, "1 or more, or 0 with --cluster");
       }
       // First, so that a mistyped location gets no lock file.
       new BackupRepository(store).require(null);
       store.lock();
       Listing listing = new Listing("deleted", "backup");
-      prune(new BackupRepository(store), keep, location, console).ids().forEach(listing::add);
+      prune(new BackupRepository(store), keep, cluster, location, console)
+          .ids()
+          .forEach(listing::add);
       listing.print(output.format(), console.out());
       return ExitCode.DONE;
     }

@@ -1,13 +1,23 @@
 package org.tallyring.cli.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.HexFormat;
-import java.util.Map;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.BackupBlock;
 import org.tallyring.storage.ObjectStore;
@@ -15,6 +25,10 @@ import org.tallyring.storage.ObjectStore;
 /**
  * Stores compressed blocks under the SHA-256 of their content, so that equal blocks are stored once
  * and every read is verified. Not thread-safe.
+ *
+ * <p>A stalled delete can reach S3 after its lock has expired, so no backup may rely on a file that
+ * was ever due for deletion. A tombstone lists such files before they are deleted, and a random
+ * suffix gives each new file a name that was never used.
  */
 final class BlockStore {
 
@@ -22,20 +36,35 @@ final class BlockStore {
   static final int BLOCK_BYTES = 4 << 20;
 
   private static final String DIRECTORY = "blocks/";
+  private static final String TOMBSTONES = "tombstones/";
+  private static final Pattern FILE =
+      Pattern.compile("(" + DIRECTORY + "[0-9a-f]{2}/[0-9a-f]{64})(-[0-9a-f]{16})?");
   private static final int COMPRESSION_LEVEL = 3;
 
   private final ObjectStore store;
 
   /** The stored size of each block, by file name. */
-  private final Map<String, Long> sizes;
+  private final NavigableMap<String, Long> sizes;
+
+  /** The files that each tombstone lists. */
+  private final SetMultimap<String, String> tombstones = HashMultimap.create();
+
+  private final SecureRandom random = new SecureRandom();
 
   private long writtenBytes;
 
   BlockStore(ObjectStore store) throws IOException {
     this.store = store;
+    for (String name : store.list(TOMBSTONES).keySet()) {
+      store
+          .read(name)
+          .ifPresent(list -> tombstones.putAll(name, new String(list, UTF_8).lines().toList()));
+    }
     sizes = store.list(DIRECTORY);
+    sizes.keySet().removeIf(FILE.asMatchPredicate().negate());
   }
 
+  /** The name of a block's file, without its suffix. */
   static String nameOf(BackupBlock block) {
     String hex = HexFormat.of().formatHex(block.getSha256().toByteArray());
     return DIRECTORY + hex.substring(0, 2) + "/" + hex;
@@ -45,14 +74,28 @@ final class BlockStore {
     return ByteString.copyFrom(Hashing.sha256().hashBytes(content).asBytes());
   }
 
+  /** The file of a block, unless it is missing or due for deletion. */
+  private Optional<String> fileOf(BackupBlock block) {
+    return filesOf(block).filter(file -> !tombstones.containsValue(file)).findFirst();
+  }
+
+  private Stream<String> filesOf(BackupBlock block) {
+    String name = nameOf(block);
+    return sizes.subMap(name, name + Character.MAX_VALUE).keySet().stream();
+  }
+
+  /** Whether a backup may rely on the block's file. Compares its size, and does not read it. */
   boolean contains(BackupBlock block) {
-    return sizes.containsKey(nameOf(block));
+    return fileOf(block)
+        .map(sizes::get)
+        .filter(size -> size > 0 && size == block.getStoredBytes())
+        .isPresent();
   }
 
   /** The compressed size of some blocks, counting each once. */
   long storedBytes(Stream<BackupBlock> blocks) {
     return blocks
-        .map(BlockStore::nameOf)
+        .flatMap(this::filesOf)
         .distinct()
         .mapToLong(name -> sizes.getOrDefault(name, 0L))
         .sum();
@@ -64,12 +107,17 @@ final class BlockStore {
   }
 
   BackupBlock put(byte[] content) throws IOException {
+    byte[] compressed = Zstd.compress(content, COMPRESSION_LEVEL);
     BackupBlock block =
-        BackupBlock.newBuilder().setSha256(sha256(content)).setBytes(content.length).build();
+        BackupBlock.newBuilder()
+            .setSha256(sha256(content))
+            .setBytes(content.length)
+            .setStoredBytes(compressed.length)
+            .build();
     if (!contains(block)) {
-      byte[] compressed = Zstd.compress(content, COMPRESSION_LEVEL);
-      store.write(nameOf(block), compressed);
-      sizes.put(nameOf(block), (long) compressed.length);
+      String file = fileOf(block).orElse("%s-%016x".formatted(nameOf(block), random.nextLong()));
+      store.write(file, compressed);
+      sizes.put(file, (long) compressed.length);
       writtenBytes += compressed.length;
     }
     return block;
@@ -81,11 +129,10 @@ final class BlockStore {
    * @throws DamagedBackupException if it is missing or has changed
    */
   byte[] get(BackupBlock block) throws IOException {
-    String file = store.describe(nameOf(block));
+    String name = fileOf(block).or(() -> filesOf(block).findFirst()).orElse(nameOf(block));
+    String file = store.describe(name);
     byte[] compressed =
-        store
-            .read(nameOf(block))
-            .orElseThrow(() -> new DamagedBackupException(file + " is missing"));
+        store.read(name).orElseThrow(() -> new DamagedBackupException(file + " is missing"));
     try {
       byte[] content = Zstd.decompress(compressed, block.getBytes());
       if (sha256(content).equals(block.getSha256())) {
@@ -99,13 +146,24 @@ final class BlockStore {
 
   /** Deletes all blocks but the named ones, and returns the freed bytes. */
   long retainOnly(Set<String> names) throws IOException {
+    List<String> unused =
+        sizes.keySet().stream()
+            .filter(file -> !names.contains(FILE.matcher(file).replaceFirst("$1")))
+            .toList();
+    if (!unused.isEmpty()) {
+      String tombstone = TOMBSTONES + UUID.randomUUID();
+      store.write(tombstone, String.join("\n", unused).getBytes(UTF_8));
+      tombstones.putAll(tombstone, unused);
+    }
     long freed = 0;
-    for (Map.Entry<String, Long> block : Map.copyOf(sizes).entrySet()) {
-      if (!names.contains(block.getKey())
-          && block.getKey().matches(DIRECTORY + "[0-9a-f]{2}/[0-9a-f]{64}")) {
-        store.delete(block.getKey());
-        sizes.remove(block.getKey());
-        freed += block.getValue();
+    for (String file : unused) {
+      store.delete(file);
+      freed += Objects.requireNonNull(sizes.remove(file));
+    }
+    for (String tombstone : List.copyOf(tombstones.keySet())) {
+      if (tombstones.get(tombstone).stream().noneMatch(sizes::containsKey)) {
+        store.delete(tombstone);
+        tombstones.removeAll(tombstone);
       }
     }
     return freed;

@@ -31,12 +31,13 @@ import org.tallyring.proto.v1.BackUpRangeResponse;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.HistoryFile;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Copies namespaces from the range owners to a repository. It skips the history files that the
- * newest backup has, because those never change. Not thread-safe.
+ * cluster's newest backup has, because those never change. Not thread-safe.
  */
 final class IncrementalBackup {
 
@@ -63,30 +64,28 @@ final class IncrementalBackup {
     this.connection = connection;
     this.blocks = repository.blocks();
     this.console = console;
-    rangeCount =
+    Topology topology =
         connection
             .call(
                 TopologyServiceGrpc.newBlockingStub(connection.channel()),
                 stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
-            .getTopology()
-            .getRangeCount();
+            .getTopology();
+    rangeCount = topology.getRangeCount();
     manifest =
         BackupManifest.newBuilder()
             .setFormat(BackupRepository.FORMAT)
             .setStorageFormat(StorageFormat.LATEST)
+            .setClusterId(topology.getClusterId())
             .setStartedAtMillis(started.toEpochMilli());
-    List<String> ids = repository.ids();
-    try {
-      for (BackedUpFile file :
-          ids.isEmpty()
-              ? List.<BackedUpFile>of()
-              : repository.read(ids.get(ids.size() - 1)).getFilesList()) {
-        if (file.getBlocksList().stream().allMatch(blocks::contains)) {
+    List<String> own = repository.idsByCluster(console::note).get(topology.getClusterId());
+    if (own != null) {
+      for (BackedUpFile file : repository.read(own.get(own.size() - 1)).getFilesList()) {
+        // A shard that is not upgraded yet sends the token 0 for every file.
+        if (file.getFile().getToken() != 0
+            && file.getBlocksList().stream().allMatch(blocks::contains)) {
           known.put(file.getFile(), file);
         }
       }
-    } catch (DamagedBackupException e) {
-      console.note(e.getMessage() + "; reading all history again");
     }
   }
 

@@ -3,6 +3,7 @@ package org.tallyring.cli.backup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -84,12 +85,31 @@ public final class RestoreCommand extends AdminCommand {
       BackupRepository repository = new BackupRepository(store);
       List<String> ids = repository.require(backup);
       String id = ids.get(ids.size() - 1);
+      if (backup == null) {
+        warnOfSeveralClusters(repository);
+      }
       console.note("checking backup " + id);
       restore(
           new StoredBackup(repository.blocks(), repository.read(id)).verify(selected, console),
           from + endpoint.arguments() + " --backup " + id);
     } catch (IOException e) {
       throw BackupRepository.failure("restore from", from, e);
+    }
+  }
+
+  /** After a disaster, the newest backup may be that of the empty replacement. */
+  private void warnOfSeveralClusters(BackupRepository repository) throws IOException {
+    Map<String, List<String>> clusters = repository.idsByCluster(console::note);
+    if (clusters.size() > 1) {
+      console.note(
+          "%s has backups of %d clusters. Using the newest of all; select another with --backup:"
+              .formatted(from, clusters.size()));
+      for (Map.Entry<String, List<String>> cluster : clusters.entrySet()) {
+        String id = Collections.max(cluster.getValue());
+        console.note(
+            "  %s (cluster %s, %d keys)"
+                .formatted(id, cluster.getKey(), BackupRepository.keysOf(repository.read(id))));
+      }
     }
   }
 

@@ -74,11 +74,14 @@ final class StoredBackup {
   }
 
   private String upload(BackedUpNamespace namespace, SnapshotClient snapshots) {
+    // An upload of this name is reused, so the name must depend on the history files too.
+    BackupManifest content =
+        manifest.toBuilder().clearNamespaces().addNamespaces(namespace).build();
     String name =
         "file-"
             + HexFormat.of()
                 .formatHex(
-                    BlockStore.sha256(namespace.toByteArray())
+                    BlockStore.sha256(content.toByteArray())
                         .substring(0, Long.BYTES)
                         .toByteArray());
     try {

@@ -30,6 +30,11 @@ public final class DirectoryStore implements ObjectStore {
     this.root = root;
   }
 
+  /** Whether a directory entry is the lock or an unfinished write, which a crash leaves behind. */
+  public static boolean isWorkingFile(Path entry) {
+    return entry.endsWith(LOCK) || entry.endsWith(WRITTEN);
+  }
+
   @Override
   public boolean isLocal() {
     return true;

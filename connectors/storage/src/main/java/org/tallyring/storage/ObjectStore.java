@@ -20,6 +20,8 @@ public interface ObjectStore extends AutoCloseable {
   /**
    * Excludes other writers until the store is closed. Call it before the first change.
    *
+   * <p>In S3, a stalled request can still take effect after the lock has expired or was released.
+   *
    * @throws LockedException if another process writes to the store
    */
   void lock() throws IOException;

@@ -191,7 +191,7 @@ public final class S3Store implements ObjectStore {
     if (Files.size(scratchFile()) <= PART_BYTES) {
       write(name, Files.readAllBytes(scratchFile()));
     } else {
-      run(() -> uploadInParts(key(name)));
+      change(() -> uploadInParts(key(name)));
     }
     Files.delete(scratchFile());
   }
@@ -240,8 +240,7 @@ public final class S3Store implements ObjectStore {
 
   @Override
   public void write(String name, byte[] content) throws IOException {
-    requireLock();
-    run(
+    change(
         () ->
             client.putObject(
                 request ->
@@ -255,8 +254,14 @@ public final class S3Store implements ObjectStore {
 
   @Override
   public void delete(String name) throws IOException {
+    change(() -> client.deleteObject(request -> request.bucket(location.bucket()).key(key(name))));
+  }
+
+  /** A change that outlasts the lock fails, because the next holder may not have seen it. */
+  private void change(Requests requests) throws IOException {
     requireLock();
-    run(() -> client.deleteObject(request -> request.bucket(location.bucket()).key(key(name))));
+    run(requests);
+    requireLock();
   }
 
   private void requireLock() throws IOException {

@@ -1,0 +1,88 @@
+package org.tallyring.cli;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.BackUpRangeRequest;
+import org.tallyring.proto.v1.BackUpRangeResponse;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.GetTopologyResponse;
+import org.tallyring.proto.v1.HistoryFile;
+import org.tallyring.proto.v1.ListNamespacesRequest;
+import org.tallyring.proto.v1.ListNamespacesResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
+
+/** Serves incremental backups of one range with one history file, whose id is always the same. */
+final class FakeBackupSource implements AutoCloseable {
+
+  /** A server of release 0.4.0 has an empty id and the token 0. */
+  record Cluster(String id, long defaultUid, long token, String history) {}
+
+  final AtomicInteger filesSent = new AtomicInteger();
+  volatile Cluster cluster = new Cluster("", 0, 0, "");
+  private final Server server;
+
+  FakeBackupSource() throws IOException {
+    server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(new Admin())
+            .addService(new Topologies())
+            .build()
+            .start();
+  }
+
+  String address() {
+    return "127.0.0.1:" + server.getPort();
+  }
+
+  @Override
+  public void close() {
+    server.shutdownNow();
+  }
+
+  private final class Topologies extends TopologyServiceGrpc.TopologyServiceImplBase {
+    @Override
+    public void getTopology(GetTopologyRequest request, StreamObserver<GetTopologyResponse> call) {
+      call.onNext(
+          GetTopologyResponse.newBuilder()
+              .setTopology(Topology.newBuilder().setRangeCount(1).setClusterId(cluster.id()))
+              .build());
+      call.onCompleted();
+    }
+  }
+
+  private final class Admin extends AdminServiceGrpc.AdminServiceImplBase {
+    @Override
+    public void listNamespaces(
+        ListNamespacesRequest request, StreamObserver<ListNamespacesResponse> call) {
+      call.onNext(
+          ListNamespacesResponse.newBuilder()
+              .addNamespaces(
+                  NamespaceDefinition.newBuilder().setName("default").setUid(cluster.defaultUid()))
+              .build());
+      call.onCompleted();
+    }
+
+    @Override
+    public void backUpRange(BackUpRangeRequest request, StreamObserver<BackUpRangeResponse> call) {
+      ByteString data = ByteString.copyFromUtf8(cluster.history());
+      HistoryFile file =
+          HistoryFile.newBuilder().setId(7).setToken(cluster.token()).setBytes(data.size()).build();
+      call.onNext(BackUpRangeResponse.newBuilder().setKeys(3).build());
+      call.onNext(BackUpRangeResponse.newBuilder().setFile(file).build());
+      if (!request.getKnownFilesList().contains(file)) {
+        filesSent.incrementAndGet();
+        call.onNext(BackUpRangeResponse.newBuilder().setFileData(data).build());
+      }
+      call.onCompleted();
+    }
+  }
+}
