@@ -401,6 +401,22 @@ tests:
               summary: "64 ledgers of c have too few replicas."
               runbook: docs/guides/runbooks.md#tallyringdataisunderreplicated
 
+  - name: TallyringReplicasAreUnknown
+    interval: 4m
+    input_series:
+      - series: 'tallyring_under_replicated_ledgers{cluster="c",shard="shard-1"}'
+        values: '0 NaN NaN NaN NaN NaN'
+      - series: 'tallyring_under_replicated_ledgers{cluster="started",shard="shard-1"}'
+        values: 'NaN 0 0 0 0 0'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringReplicasAreUnknown
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "The replicas of the stored data of c cannot be counted."
+              runbook: docs/guides/runbooks.md#tallyringreplicasareunknown
+
   - name: TallyringWritesAreSlow
     interval: 15s
     input_series:

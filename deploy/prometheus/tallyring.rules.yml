@@ -190,6 +190,15 @@ groups:
           summary: "{{ $value }} ledgers of {{ $labels.cluster }} have too few replicas."
           runbook: docs/guides/runbooks.md#tallyringdataisunderreplicated
 
+      - alert: TallyringReplicasAreUnknown
+        # Only NaN differs from itself.
+        expr: count by (cluster) (tallyring_under_replicated_ledgers != tallyring_under_replicated_ledgers) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The replicas of the stored data of {{ $labels.cluster }} cannot be counted."
+          runbook: docs/guides/runbooks.md#tallyringreplicasareunknown
+
       - alert: TallyringWritesAreSlow
         expr: |
           histogram_quantile(0.99,

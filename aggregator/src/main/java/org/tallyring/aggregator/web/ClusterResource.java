@@ -53,11 +53,13 @@ final class ClusterResource {
     Topology topology = snapshot.topology();
     ObjectNode document = Json.object();
     document.put("cluster", topology.getCluster());
+    document.put("cluster_id", topology.getClusterId());
     document.put("range_count", topology.getRangeCount());
     document.put("hash_name", topology.getHashName());
     document.put("controller", topology.getController());
     document.put("out_of_touch", topology.getOutOfTouch());
     document.put("under_replicated_ledgers", topology.getUnderReplicatedLedgers());
+    document.put("replica_count_failed", topology.getReplicaCountFailed());
     ArrayNode shards = document.putArray("shards");
     for (ShardMember shard : topology.getShardsList()) {
       shards
@@ -161,11 +163,13 @@ final class ClusterResource {
     TopologySnapshot topology = cluster.topology();
     long unwritable = topology.unwritableRanges();
     int underReplicated = topology.topology().getUnderReplicatedLedgers();
+    boolean countFailed = topology.topology().getReplicaCountFailed();
     // Without ZooKeeper, shards cannot report an outage.
     boolean disconnected = topology.topology().getOutOfTouch();
     boolean degraded =
         unwritable > 0
             || underReplicated > 0
+            || countFailed
             || disconnected
             || coverage.rangesIncluded() < coverage.rangesTotal();
     document.put("status", !serving ? "not_serving" : degraded ? "degraded" : "serving");
@@ -184,6 +188,9 @@ final class ClusterResource {
     }
     if (underReplicated > 0) {
       document.put("under_replicated_ledgers", underReplicated);
+    }
+    if (countFailed) {
+      document.put("replica_count_failed", true);
     }
     if (disconnected) {
       document.put("out_of_touch", true);

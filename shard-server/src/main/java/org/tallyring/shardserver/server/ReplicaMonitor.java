@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.server;
 
+import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.time.Duration;
 import java.util.Optional;
@@ -94,7 +95,7 @@ final class ReplicaMonitor implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      log.warn("Cannot count the replicas of stored data; retrying: {}", e.toString());
+      log.warn("Cannot report the replicas of stored data: {}", e.toString());
     }
   }
 
@@ -106,13 +107,31 @@ final class ReplicaMonitor implements AutoCloseable {
     }
     long changes = bookies.changes();
     long begin = nanoClock.getAsLong();
-    if (latest != null && changes == countedChanges && begin - dueNanos < 0) {
+    StoredReplicas previous = latest;
+    if (previous != null
+        && !previous.getCountFailed()
+        && changes == countedChanges
+        && begin - dueNanos < 0) {
       return;
     }
     if (changes != countedChanges) {
       changedNanos = begin;
     }
-    StoredReplicas counted = bookies.countReplicas();
+    StoredReplicas counted;
+    try {
+      counted = bookies.countReplicas();
+    } catch (RuntimeException e) {
+      log.warn(
+          "Cannot count the replicas of stored data; retrying: {}",
+          Throwables.getRootCause(e).toString());
+      // The totals remain, so that a failure does not resolve their alert.
+      latest =
+          (previous == null ? StoredReplicas.newBuilder() : previous.toBuilder())
+              .clearByRange()
+              .setCountFailed(true)
+              .build();
+      return;
+    }
     long end = nanoClock.getAsLong();
     // A new range has no ledger until its first owner opens it. Segments close soon after a change.
     boolean settled =
@@ -144,9 +163,10 @@ final class ReplicaMonitor implements AutoCloseable {
     }
   }
 
-  /** Empty on other shards, and while no ledger has been found. */
+  /** Empty on other shards, and until a count has failed or found a ledger. */
   Optional<StoredReplicas> latest() {
-    return Optional.ofNullable(latest).filter(counted -> counted.getByRangeCount() > 0);
+    return Optional.ofNullable(latest)
+        .filter(counted -> counted.getCountFailed() || counted.getByRangeCount() > 0);
   }
 
   @Override

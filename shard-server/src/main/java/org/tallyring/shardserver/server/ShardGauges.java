@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
+import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.memory.StateMemory;
@@ -51,14 +52,14 @@ final class ShardGauges {
         server,
         "tallyring.under.replicated.ledgers",
         "Stored ledgers in the cluster that have too few replicas on running bookies",
-        s -> s.view().storedReplicas().getUnderReplicatedLedgers());
+        s -> counted(s, StoredReplicas::getUnderReplicatedLedgers));
     gauge(
         registry,
         shard,
         server,
         "tallyring.replication.pending.bytes",
         "Bytes that remain to be copied, to add replicas to stored data or spread them over zones",
-        s -> s.view().storedReplicas().getPendingBytes());
+        s -> counted(s, StoredReplicas::getPendingBytes));
     for (Task task : List.of(Task.TASK_BACKUP, Task.TASK_VERIFY)) {
       gauge(
           registry,
@@ -116,6 +117,13 @@ final class ShardGauges {
         .baseUnit("bytes")
         .description("Heap use by counts at which new keys are rejected")
         .register(registry);
+  }
+
+  /** A total of the replica count; NaN instead of a 0 that no count confirms. */
+  private static double counted(ShardServer server, ToDoubleFunction<StoredReplicas> total) {
+    StoredReplicas replicas = server.view().storedReplicas();
+    double value = total.applyAsDouble(replicas);
+    return value == 0 && replicas.getByRangeCount() == 0 ? Double.NaN : value;
   }
 
   private static double secondsSince(long millis, InstantSource clock) {

@@ -8,6 +8,9 @@ public enum ShardHealth implements Health {
   UNDER_REPLICATED("degraded: new entries are under-replicated, because bookies are missing"),
   /** Serves every range, but stored data of the cluster is under-replicated. */
   REPLICAS_MISSING("degraded: stored data is under-replicated; see tally bookies and tally ranges"),
+  /** Serves every range, but stored data may be under-replicated. */
+  REPLICAS_UNKNOWN(
+      "degraded: the replicas of stored data cannot be counted; see the controller's log"),
   /** Disconnected from ZooKeeper, so ranges cannot move. */
   DISCONNECTED("degraded: no ZooKeeper session; increments are accepted, ranges cannot move"),
   /** Serves reads, but has been rejecting writes for several seconds. */

@@ -397,6 +397,9 @@ public final class ShardServer implements AutoCloseable {
     if (degradedRanges() > 0) {
       return ShardHealth.UNDER_REPLICATED;
     }
+    if (view().storedReplicas().getCountFailed()) {
+      return ShardHealth.REPLICAS_UNKNOWN;
+    }
     return view().storedReplicas().getUnderReplicatedLedgers() > 0
         ? ShardHealth.REPLICAS_MISSING
         : ShardHealth.SERVING;

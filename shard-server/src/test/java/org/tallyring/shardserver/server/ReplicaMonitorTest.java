@@ -26,6 +26,7 @@ final class ReplicaMonitorTest {
   private boolean controller = true;
   private boolean upgraded = true;
   private final BlockingQueue<Long> copyRates = new LinkedBlockingQueue<>();
+  private boolean failing;
   private long bookieChanges;
   private long nanos;
 
@@ -56,6 +57,9 @@ final class ReplicaMonitorTest {
 
     @Override
     public StoredReplicas countReplicas() {
+      if (failing) {
+        throw new IllegalStateException("cannot read the ledger metadata");
+      }
       nanos += countDuration.toNanos();
       return stored;
     }
@@ -128,5 +132,21 @@ final class ReplicaMonitorTest {
     upgraded = true;
     assertThat(secondsUntilReported(COMPLETE.toBuilder().setPendingBytes(8).build())).isEqualTo(10);
     assertThat(copyRates.take()).isEqualTo(1_000);
+  }
+
+  @Test
+  void aFailedCountIsReportedUntilOneSucceeds() throws InterruptedException {
+    StoredReplicas unknown = StoredReplicas.newBuilder().setCountFailed(true).build();
+    failing = true;
+    monitor.check();
+    assertThat(monitor.latest()).contains(unknown);
+
+    failing = false;
+    assertThat(secondsUntilReported(IN_REPAIR)).isZero();
+
+    failing = true;
+    bookieChanges++;
+    monitor.check();
+    assertThat(monitor.latest()).contains(unknown.toBuilder().setUnderReplicatedLedgers(1).build());
   }
 }

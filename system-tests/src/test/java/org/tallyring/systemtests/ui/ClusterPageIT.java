@@ -42,7 +42,7 @@ final class ClusterPageIT {
   @Test
   void warnsOfUnderReplicatedData() {
     ObjectNode cluster = (ObjectNode) site.api().get("/v1/cluster").body();
-    cluster.put("under_replicated_ledgers", 64);
+    cluster.put("under_replicated_ledgers", 64).put("replica_count_failed", true);
     ((ObjectNode) cluster.path("ranges").path(2)).put("stored_replicas", 0);
     tab.page()
         .route(
@@ -52,6 +52,7 @@ final class ClusterPageIT {
     tab.open(site.url("/cluster"));
 
     assertThat(tab.find("#warning")).containsText("under-replicated, in 64 of its ledgers");
+    assertThat(tab.find("#warning")).containsText("cannot be counted");
     assertThat(tab.find("#range-rows td:last-child").nth(2)).hasText("0");
   }
 

@@ -23,6 +23,7 @@ export function describeOutages(cluster, statistics) {
     degraded.length > 0 && `${share(degraded)} write fewer replicas than configured. Check the bookies.`,
     cluster.under_replicated_ledgers > 0 && `Stored data is under-replicated, in ${count(cluster.under_replicated_ledgers)} of its ledgers.`
       + " Start the missing bookies, or wait until the others have copied their data.",
+    cluster.replica_count_failed && "The replicas of stored data cannot be counted, so some may be missing. Check the controller's log.",
   ].filter(Boolean);
 }
 
