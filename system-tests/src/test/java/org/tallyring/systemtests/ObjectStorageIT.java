@@ -2,6 +2,7 @@ package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -127,20 +129,30 @@ final class ObjectStorageIT {
   void aLockExcludesOthersUntilItsHolderStopsRenewingIt() throws IOException {
     AtomicBoolean reachable = new AtomicBoolean(true);
     List<String> notes = new ArrayList<>();
-    try (FaultyS3Proxy proxy =
-            new FaultyS3Proxy(s3.port(), request -> reachable.get() ? Fault.NONE : Fault.THROTTLE);
+    CompletableFuture<Fault> stall = new CompletableFuture<>();
+    Function<String, Fault> faults =
+        request ->
+            request.contains("/stalled")
+                ? stall.join()
+                : reachable.get() ? Fault.NONE : Fault.THROTTLE;
+    try (FaultyS3Proxy proxy = new FaultyS3Proxy(s3.port(), faults);
         ObjectStore holder = S3Store.open(location("locked", proxy.endpoint()), TERM, notes::add);
         ObjectStore rival = S3Store.open(location("locked", s3.endpoint()), TERM, notes::add)) {
       holder.lock();
       assertThatThrownBy(rival::lock).isInstanceOf(ObjectStore.LockedException.class);
 
+      CompletableFuture<Throwable> stalledWrite =
+          CompletableFuture.supplyAsync(
+              () -> catchThrowable(() -> holder.write("stalled", random(1))));
       reachable.set(false);
       await()
           .atMost(Duration.ofMinutes(2))
           .pollInSameThread()
           .ignoreExceptionsInstanceOf(ObjectStore.LockedException.class)
           .untilAsserted(rival::lock);
+      stall.complete(Fault.NONE);
 
+      assertThat(stalledWrite.join()).hasMessageContaining("the lock has expired");
       assertThatThrownBy(() -> holder.delete("file")).hasMessageContaining("the lock has expired");
       assertThat(notes).isNotEmpty().allMatch(note -> note.contains("is locked; waiting"));
     }
