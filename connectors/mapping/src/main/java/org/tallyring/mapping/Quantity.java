@@ -38,11 +38,14 @@ public record Quantity(
       Pattern.compile("[+-]?\\d{1,3}([ '\\u2019.,])\\d{3}(\\1\\d{3})*((?!\\1)[.,]\\d+)?");
   private static final Pattern INDIAN = Pattern.compile("[+-]?\\d{1,2}(,\\d\\d)+,\\d{3}(\\.\\d+)?");
 
-  /** Omits the cent sign and letters such as the K of K$, which change the magnitude. */
+  /**
+   * Omits the cent sign and letters such as the K of K$, which change the magnitude. AED5 may be
+   * Base64.
+   */
   private static final Pattern CURRENCY =
       Pattern.compile(
           "(?:US|CA?|AU?|NZ|HK|MX|NT|[RS])\\$|(?:CN|JP)\\u00A5|[\\p{Sc}\\u5186\\u5143&&[^\\u00A2]]"
-              + "|(?<code>[A-Z]{3})|(?:kr|Fr|Rs|Rp)\\.?|z\\u0142|K\\u010D|Ft|lei");
+              + "|(?<code>[A-Z]{3})(?!\\d+$)|(?:kr|Fr|Rs|Rp)\\.?|z\\u0142|K\\u010D|Ft|lei");
 
   private static final ImmutableSet<String> CURRENCY_CODES =
       Currency.getAvailableCurrencies().stream()

@@ -62,6 +62,7 @@ final class QuantityTest {
         "(-3)",
         "(3",
         "5 PCS",
+        "AED5",
         "5K$",
         "5M\u20AC",
         "50\u00A2",

@@ -170,6 +170,21 @@ final class ImportedAmountsIT {
   }
 
   @Test
+  void anUndoTakesBackWhatAnEarlierReleaseMiscounted() throws IOException {
+    Files.writeString(
+        file,
+        """
+     {"t":"2026-03-01","k":"a","total":"$5","items":[{"n":1}]}
+     {"t":"2026-03-01","k":"a","total":"0,5","items":[{"n":1},{"n":2}]}
+     """);
+    // These options record the rows that 0.4.0 recorded with those of the undo.
+    replay(0, SOURCE + "--amount m=total+0*items.n --amount n=items.n --where total!=$5");
+    assertThat(count("m", "a")).isEqualTo("1.0");
+    replay(0, SOURCE + "--amount m=total --amount n=items.n --undo --yes");
+    assertThat(count("m", "a")).isEqualTo("0.0");
+  }
+
+  @Test
   void anOrderNumberAsEventIdGetsAWarningAndARejectionShowsDecimals() throws IOException {
     write("a;2.55;o1 b;1;o1 a;1;o2");
     String options = "--amount m=x --amount lines --event-id y";
