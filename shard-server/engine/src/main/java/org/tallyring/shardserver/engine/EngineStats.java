@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
@@ -58,6 +59,60 @@ public final class EngineStats {
       }
     }
     return summaries;
+  }
+
+  /** The heap and disk of all namespaces. Slow, like {@link #metric}. */
+  public List<StateUsage> usage() {
+    return state.namespaces.keySet().stream().flatMap(uid -> usage(uid).stream()).toList();
+  }
+
+  /** The heap and disk of a namespace by metric and kind, without empty kinds. Slow. */
+  public List<StateUsage> usage(long uid) {
+    NamespaceCounts namespace = state.namespaces.get(uid);
+    List<StateUsage> usage = new ArrayList<>();
+    if (namespace == null) {
+      return usage;
+    }
+    String name = namespace.name();
+    usage.add(new StateUsage(uid, name, "", StateKind.KEYS, namespace.keyBytes(), 0));
+    usage.add(
+        new StateUsage(uid, name, "", StateKind.SOURCE_POSITIONS, namespace.sources().bytes(), 0));
+    EventIds ids = namespace.eventIds();
+    if (ids != null) {
+      usage.add(new StateUsage(uid, name, "", StateKind.EVENT_IDS, ids.bytes(), ids.diskBytes()));
+    }
+    for (MetricCounts metric : namespace.metrics()) {
+      usage.add(
+          new StateUsage(
+              uid,
+              name,
+              metric.name(),
+              kindOf(metric),
+              metric.stats().bytes(),
+              metric.diskBytes()));
+      LabelledCounts labelled = namespace.labelled(metric.name());
+      if (labelled != null) {
+        usage.add(
+            new StateUsage(
+                uid,
+                name,
+                metric.name(),
+                StateKind.LABELS,
+                labelled.size().bytes(),
+                labelled.counts().diskBytes()));
+      }
+    }
+    usage.removeIf(each -> each.heapBytes() == 0 && each.diskBytes() == 0);
+    return usage;
+  }
+
+  private static StateKind kindOf(MetricCounts metric) {
+    if (metric.log() != null) {
+      return StateKind.HITS;
+    }
+    return metric.strategy().isExact() || metric.keepsValues()
+        ? StateKind.COUNTS
+        : StateKind.SKETCHES;
   }
 
   /** The watermark of each namespace that has one, in epoch milliseconds, by name. */

@@ -349,11 +349,16 @@ public final class NamespaceCounts {
     uncompressed.removeCompressed();
   }
 
+  /** The approximate heap size of the keys. */
+  public long keyBytes() {
+    return keys.bytes() + deletedKeys.bytes() + (activity == null ? 0 : activity.bytes());
+  }
+
   /** The approximate heap size of keys, counts and event ids. */
   public StateSize size() {
     long idBytes = eventIds == null ? 0 : eventIds.bytes();
-    long keyBytes = keys.bytes() + deletedKeys.bytes() + (activity == null ? 0 : activity.bytes());
-    StateSize size = new StateSize(keyBytes + idBytes + sources.bytes(), 0);
+
+    StateSize size = new StateSize(keyBytes() + idBytes + sources.bytes(), 0);
     for (MetricCounts metric : metrics) {
       size = size.plus(metric.size());
     }
