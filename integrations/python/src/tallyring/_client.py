@@ -14,8 +14,7 @@ from time import monotonic
 from typing import Any
 from uuid import UUID
 
-from ._batch import MAX_SPAN
-from ._batch import needs_order
+from ._batch import MAX_SPAN, needs_order
 from ._callbacks import FailureHandler, OutcomeFuture
 from ._decision import Decision, Period, QuotaResult
 from ._model import Increment, Outcome, TallyringError
