@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,11 @@ final class ImportedAmountsIT {
   private final Standalone cluster = Standalone.shared(processes);
   private final String namespace = "imported-amounts-" + namespaces++;
   private final Path file = processes.directory().resolve(namespace);
+
+  @AfterEach
+  void disconnect() {
+    cluster.close();
+  }
 
   @ParameterizedTest
   @CsvSource(
