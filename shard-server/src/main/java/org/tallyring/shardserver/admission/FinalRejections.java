@@ -135,12 +135,12 @@ final class FinalRejections {
     if (pipeline.format() < StorageFormat.V4) {
       unjournaled.put(attempt, response);
     } else {
-      journal(attempt, response);
+      journal(attempt, submission.namespace().getUid(), response);
     }
     repeat(submission);
   }
 
-  private void journal(Attempt attempt, RecordStreamResponse response) {
+  private void journal(Attempt attempt, long namespaceUid, RecordStreamResponse response) {
     CompletableFuture<RecordStreamResponse> outcome = new CompletableFuture<>();
     inFlight.put(attempt, outcome);
     BatchRejected.Builder rejection =
@@ -149,6 +149,7 @@ final class FinalRejections {
             .setSessionId(ByteString.copyFrom(attempt.session.toByteArray()))
             .setSequence(attempt.sequence)
             .setRequestFingerprint(attempt.fingerprint)
+            .setNamespaceUid(pipeline.format() < StorageFormat.V5 ? 0 : namespaceUid)
             .setResponse(response.toByteString());
     var unused =
         pipeline

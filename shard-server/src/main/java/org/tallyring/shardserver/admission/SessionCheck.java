@@ -70,6 +70,9 @@ final class SessionCheck implements Check {
       if (known != null && (ahead != 0 || !known.equals(request))) {
         return batch.respond(BatchResponses.requestIdConflict());
       }
+    } else if (sequence == last + 1 && request(session) != null) {
+      // A deletion in flight may remove the request id, which would leave a gap before this batch.
+      return batch.respond(BatchResponses.requestIdConflict());
     }
     if (sequence == last + 1 || (last == -1 && sequence == 1)) {
       return null;

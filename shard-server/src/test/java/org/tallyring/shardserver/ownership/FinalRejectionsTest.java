@@ -6,6 +6,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
@@ -73,6 +75,32 @@ final class FinalRejectionsTest {
     assertThat(send(next, 1, FIRST_ATTEMPT)).containsExactly("1:APPLIED");
 
     assertThat(send(fenced, 1, RETRY)).containsExactly("1:IN_DOUBT");
+  }
+
+  @Test
+  void deletingANamespaceFreesTheRejectionsOfItsRequests() {
+    OwnedRange range = harness.open();
+    assertThat(send(range, 1, RETRY.toBuilder().setRequestFingerprint(5).build()))
+        .containsExactly("1:BELOW_MINIMUM");
+    var unused =
+        range.append(
+            JournalEntry.newBuilder()
+                .setNamespaceDeleted(
+                    NamespaceDeleted.newBuilder().setNamespaceUid(RangeHarness.UID))
+                .build(),
+            engine -> true);
+    harness.settle();
+
+    assertThat(harness.<Long>ask(range, engine -> engine.stats().size().bytes())).isZero();
+  }
+
+  @Test
+  void aProducerSessionCannotContinueARequestId() {
+    OwnedRange range = harness.open();
+    send(range, 1, RangeHarness.deltas(1, "lamp", 1).toBuilder().setRequestFingerprint(5).build());
+
+    assertThat(send(range, 1, RangeHarness.deltas(2, "lamp", 1)))
+        .containsExactly("2:REQUEST_ID_CONFLICT");
   }
 
   @Test

@@ -1,46 +1,65 @@
 package org.tallyring.shardserver.engine;
 
-import java.util.Collection;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 
 /**
- * Builds journal entries that only advance journal time. Event ids expire by journal time, so
- * without these entries a range that rejects every write for lack of memory could never free them.
+ * Builds journal entries that only advance journal time. Event ids, sessions and final rejections
+ * expire by journal time, so without these entries a range that is idle, or rejects every write for
+ * lack of memory, could never free them.
  */
 final class ClockEntries {
 
   private ClockEntries() {}
 
   /**
-   * Returns an entry with an empty batch for each namespace that has event ids, or null if none
-   * has.
+   * Returns an entry with an empty batch for each namespace that has event ids. Returns null if
+   * none has, and no session or rejection is due to expire.
    */
-  static @Nullable JournalEntry entry(Collection<NamespaceCounts> namespaces, long nowMillis) {
+  static @Nullable JournalEntry entry(EngineState state, long nowMillis) {
     AcceptedBatches.Builder batches = AcceptedBatches.newBuilder();
-    for (NamespaceCounts namespace : namespaces) {
+    for (NamespaceCounts namespace : state.namespaces.values()) {
       EventIds ids = namespace.eventIds();
       if (ids != null && !ids.isEmpty()) {
-        batches.addBatches(
-            AcceptedBatch.newBuilder()
-                .setNamespaceUid(namespace.uid())
-                .setAcceptedAtMillis(nowMillis)
-                .setBatch(
-                    RecordBatch.newBuilder()
-                        .setNamespace(namespace.name())
-                        // The earliest possible time, so that the watermark does not move.
-                        .setBaseTimeMillis(Long.MIN_VALUE)
-                        .build()
-                        .toByteString()));
+        batches.addBatches(emptyBatch(namespace.uid(), namespace.name(), nowMillis));
       }
     }
-    return batches.getBatchesCount() == 0
-        ? null
-        : JournalEntry.newBuilder().setBatches(batches).build();
+    if (batches.getBatchesCount() == 0 && state.sessions.needsSweep(nowMillis)) {
+      // Any batch sweeps all sessions, even one of a deleted namespace.
+      Stream.concat(
+              state.deletedNamespaceUids.stream().map(uid -> emptyBatch(uid, "", nowMillis)),
+              state.namespaces.values().stream()
+                  .map(each -> emptyBatch(each.uid(), each.name(), nowMillis)))
+          .findFirst()
+          .ifPresent(batches::addBatches);
+    }
+    JournalEntry.Builder entry = JournalEntry.newBuilder().setBatches(batches);
+    if (batches.getBatchesCount() > 0) {
+      return entry.build();
+    }
+    return state.rejections.needsSweep(nowMillis)
+        ? entry.setAcceptedAtMillis(nowMillis).build()
+        : null;
+  }
+
+  private static AcceptedBatch emptyBatch(long uid, String namespace, long nowMillis) {
+    return AcceptedBatch.newBuilder()
+        .setNamespaceUid(uid)
+        .setAcceptedAtMillis(nowMillis)
+        .setBatch(
+            RecordBatch.newBuilder()
+                .setNamespace(namespace)
+                // The earliest possible time, so that the watermark does not move.
+                .setBaseTimeMillis(Long.MIN_VALUE)
+                .build()
+                .toByteString())
+        .build();
   }
 }

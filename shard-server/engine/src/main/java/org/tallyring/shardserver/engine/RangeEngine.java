@@ -16,7 +16,6 @@ import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
-import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.engine.snapshot.NamespaceMerge;
@@ -149,7 +148,7 @@ public final class RangeEngine {
         long uid = entry.getNamespaceDeleted().getNamespaceUid();
         state.restores.drop(uid);
         NamespaceCounts deleted = state.namespaces.remove(uid);
-        state.deletedNamespaceUids.add(uid);
+        markDeleted(uid);
         if (deleted != null && state.history.isAtLeast(StorageFormat.V4)) {
           eraseEvents(deleted.name());
         }
@@ -178,6 +177,14 @@ public final class RangeEngine {
       case SNAPSHOT_COMPLETED -> state.events.snapshotTaken(entry.getSnapshotCompleted());
       case CONTENT_NOT_SET ->
           throw new IllegalStateException("the journal has an entry of an unknown type");
+    }
+  }
+
+  private void markDeleted(long uid) {
+    state.deletedNamespaceUids.add(uid);
+    if (state.history.isAtLeast(StorageFormat.V5)) {
+      state.sessions.removeRequests(uid);
+      state.rejections.removeRequests(uid);
     }
   }
 
@@ -253,7 +260,7 @@ public final class RangeEngine {
     long replaced = definition.getReplacesUid();
     if (replaced != 0) {
       state.namespaces.remove(replaced);
-      state.deletedNamespaceUids.add(replaced);
+      markDeleted(replaced);
     }
   }
 
@@ -265,11 +272,10 @@ public final class RangeEngine {
     state.sessions.sweep(state.journalTimeMillis);
     state.rejections.expire(state.journalTimeMillis);
     if (!accepted.getSessionId().isEmpty()) {
-      state.sessions.advance(
-          accepted.getSessionId(),
-          columns.sequence(),
-          state.journalTimeMillis,
-          RequestIdentity.of(accepted.getNamespaceUid(), columns.requestFingerprint()));
+      advanceSession(accepted.getSessionId(), accepted.getNamespaceUid());
+    } else if (columns.increments() == 0) {
+      // No batch may follow a clock entry to continue the purge.
+      state.sessions.purge();
     }
     long uid = accepted.getNamespaceUid();
     if (state.deletedNamespaceUids.contains(uid)) {
@@ -299,6 +305,17 @@ public final class RangeEngine {
     // A skipped row has an event id, a source position or a quota, so it is exactly one increment.
     state.increments += columns.increments() - skipped.cardinality();
     removal.expire(namespace, expiryDay);
+  }
+
+  private void advanceSession(ByteString id, long uid) {
+    long fingerprint = columns.requestFingerprint();
+    boolean format5 = state.history.isAtLeast(StorageFormat.V5);
+    if (format5 && fingerprint != 0 && state.deletedNamespaceUids.contains(uid)) {
+      return;
+    }
+    // Older snapshots do not store the namespace of a producer session.
+    long storedUid = format5 || fingerprint != 0 ? uid : 0;
+    state.sessions.advance(id, columns.sequence(), state.journalTimeMillis, storedUid, fingerprint);
   }
 
   private void addOutcome(ByteString sessionId, RowResults.@Nullable Builder rowResults) {
@@ -371,12 +388,11 @@ public final class RangeEngine {
   }
 
   /**
-   * Returns an entry that expires event ids while no increments are accepted, or null if there are
-   * no event ids. Freeing all expired ids may take several entries.
+   * Returns an entry that expires deduplication state while no increments are accepted, or null if
+   * none can expire. Freeing all expired ids may take several entries.
    */
   public @Nullable JournalEntry clockEntry(long nowMillis) {
-    return ClockEntries.entry(
-        state.namespaces.values(), Math.max(nowMillis, state.journalTimeMillis));
+    return ClockEntries.entry(state, Math.max(nowMillis, state.journalTimeMillis));
   }
 
   /** The newest acceptance time in the journal, in epoch milliseconds. */

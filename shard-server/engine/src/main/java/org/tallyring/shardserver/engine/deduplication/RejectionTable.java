@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.engine.deduplication;
 
 import com.google.protobuf.ByteString;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,28 +21,29 @@ public final class RejectionTable {
     Attempt(ByteString session, long sequence, long requestFingerprint) {
       this(session, requestFingerprint == 0 ? sequence : 0);
     }
+
+    Attempt(BatchRejected rejection) {
+      this(rejection.getSessionId(), rejection.getSequence(), rejection.getRequestFingerprint());
+    }
   }
 
   /** Oldest first. */
-  private final Map<Attempt, BatchRejected> rejections = new LinkedHashMap<>();
+  private Map<Attempt, BatchRejected> rejections = new LinkedHashMap<>();
 
-  private long bytes;
+  private final NamespaceBytes bytes = new NamespaceBytes();
 
   /** Stores a rejection, unless the batch or a later one of its request id already has one. */
   public void add(BatchRejected rejection) {
-    Attempt attempt =
-        new Attempt(
-            rejection.getSessionId(), rejection.getSequence(), rejection.getRequestFingerprint());
+    Attempt attempt = new Attempt(rejection);
     BatchRejected earlier = rejections.get(attempt);
     if (earlier != null) {
       if (earlier.getSequence() >= rejection.getSequence()) {
         return;
       }
-      rejections.remove(attempt);
-      bytes -= bytesOf(earlier);
+      remove(earlier);
     }
     rejections.put(attempt, rejection);
-    bytes += bytesOf(rejection);
+    bytes.add(rejection.getNamespaceUid(), bytesOf(rejection));
   }
 
   /**
@@ -58,13 +58,38 @@ public final class RejectionTable {
 
   /** Drops the rejections that have expired at a journal time. */
   public void expire(long journalTimeMillis) {
-    for (Iterator<BatchRejected> all = rejections.values().iterator(); all.hasNext(); ) {
-      BatchRejected oldest = all.next();
-      if (journalTimeMillis - oldest.getRejectedAtMillis() <= SessionTable.IDLE_MILLIS) {
-        return;
-      }
-      all.remove();
-      bytes -= bytesOf(oldest);
+    while (hasExpired(journalTimeMillis)) {
+      remove(oldest());
+    }
+  }
+
+  /** Whether a rejection expired a sweep interval ago, so that clock entries stay as rare. */
+  public boolean needsSweep(long nowMillis) {
+    return hasExpired(nowMillis - SessionTable.SWEEP_INTERVAL_MILLIS);
+  }
+
+  private boolean hasExpired(long millis) {
+    return !rejections.isEmpty()
+        && millis - oldest().getRejectedAtMillis() > SessionTable.IDLE_MILLIS;
+  }
+
+  private BatchRejected oldest() {
+    return rejections.values().iterator().next();
+  }
+
+  /** Removes the rejections of a namespace's request ids. */
+  public void removeRequests(long namespaceUid) {
+    all().stream()
+        .filter(each -> each.getNamespaceUid() == namespaceUid && each.getRequestFingerprint() != 0)
+        .forEach(this::remove);
+  }
+
+  private void remove(BatchRejected rejection) {
+    rejections.remove(new Attempt(rejection));
+    bytes.add(rejection.getNamespaceUid(), -bytesOf(rejection));
+    if (rejections.isEmpty()) {
+      // A map never shrinks its table.
+      rejections = new LinkedHashMap<>();
     }
   }
 
@@ -75,7 +100,12 @@ public final class RejectionTable {
 
   /** The approximate heap size. */
   public long bytes() {
-    return bytes;
+    return bytes.total();
+  }
+
+  /** The part of {@link #bytes()} that belongs to a namespace. */
+  public long bytes(long namespaceUid) {
+    return bytes.of(namespaceUid);
   }
 
   private static long bytesOf(BatchRejected rejection) {

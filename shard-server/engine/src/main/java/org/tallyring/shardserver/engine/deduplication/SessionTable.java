@@ -1,15 +1,10 @@
 package org.tallyring.shardserver.engine.deduplication;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.function.ObjLongConsumer;
+import java.util.NavigableMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RowResults;
-import org.tallyring.shardserver.engine.key.FreezableTree;
 
 /**
  * Tracks the last sequence of each producer session, to deduplicate retried batches.
@@ -23,7 +18,7 @@ import org.tallyring.shardserver.engine.key.FreezableTree;
  *
  * <p>Neither phase needs a flag, because both follow from the times of the last two sweeps. Deleted
  * sessions are removed incrementally by later batches: each request id is a session too, so an hour
- * can accumulate hundreds of thousands.
+ * can accumulate millions.
  */
 public final class SessionTable {
 
@@ -33,66 +28,29 @@ public final class SessionTable {
   static final long IDLE_MILLIS = 3_600_000;
   static final long SWEEP_INTERVAL_MILLIS = 60_000;
 
-  /** The heap size of a map entry with its id, session and request. */
-  private static final int SESSION_BYTES = 176;
-
-  private static final int RESULT_BYTES = 88;
-
   /** A producer can retry this many batches, because it has no more in flight. */
   private static final int RETAINED_BATCHES = 8;
 
-  /** Sessions are partitioned by hash into this many maps, each of which is copy-on-write. */
-  private static final int PARTITIONS = 256;
+  /** Each batch purges this many pages, so that a sweep does not stall the writer. */
+  private static final int PURGED_PAGES = 64;
 
-  private final FreezableTree<Map<ByteString, Session>> partitions;
+  private static final int PURGED = Integer.MAX_VALUE;
+
+  private final PackedSessions sessions;
   private long sweptAtMillis;
 
   /** Sessions whose last batch was before this are deleted. */
   private long deletedBeforeMillis = Long.MIN_VALUE;
 
-  // The cleanup cursor: the next partition to purge, and how many remain.
-  private int nextPartition;
-  private int partitionsToClean;
-
-  /** The approximate heap size of all retained results. */
-  private long resultBytes;
-
-  /**
-   * @param results those of its recent batches, oldest first
-   */
-  private record Session(
-      long sequence,
-      long appliedAtMillis,
-      @Nullable RequestIdentity request,
-      List<Retained> results) {
-
-    long resultBytes() {
-      long bytes = 0;
-      for (Retained each : results) {
-        bytes += RESULT_BYTES + each.results.size();
-      }
-      return bytes;
-    }
-  }
-
-  /** Serialized, which takes a fraction of the heap. */
-  private record Retained(long sequence, ByteString results) {}
-
-  /** Receives sessions. */
-  public interface Visitor {
-    void visit(
-        ByteString sessionId,
-        long sequence,
-        long appliedAtMillis,
-        @Nullable RequestIdentity request);
-  }
+  /** No earlier page has a deleted session. */
+  private int nextPageToPurge = PURGED;
 
   public SessionTable() {
-    partitions = new FreezableTree<>(HashMap::new);
+    sessions = new PackedSessions();
   }
 
   private SessionTable(SessionTable other) {
-    partitions = other.partitions.frozen();
+    sessions = new PackedSessions(other.sessions);
     sweptAtMillis = other.sweptAtMillis;
     deletedBeforeMillis = other.deletedBeforeMillis;
   }
@@ -105,7 +63,7 @@ public final class SessionTable {
   /** The last sequence applied, or {@link #UNKNOWN}. */
   public long lastSequence(ByteString sessionId) {
     Session session = find(sessionId);
-    return session == null || isExpired(session) ? UNKNOWN : session.sequence;
+    return session == null || isExpired(session) ? UNKNOWN : session.sequence();
   }
 
   /**
@@ -113,12 +71,15 @@ public final class SessionTable {
    */
   public @Nullable RequestIdentity request(ByteString sessionId) {
     Session session = find(sessionId);
-    return session == null || isExpired(session) ? null : session.request;
+    return session == null || isExpired(session)
+        ? null
+        : RequestIdentity.of(session.namespaceUid(), session.fingerprint());
   }
 
   /**
    * Records an applied batch.
    *
+   * @param fingerprint that of its request; 0 in a producer session
    * @throws IllegalStateException if its sequence does not follow the session's last one, which
    *     means that the journal is missing an entry
    */
@@ -126,32 +87,32 @@ public final class SessionTable {
       ByteString sessionId,
       long sequence,
       long journalTimeMillis,
-      @Nullable RequestIdentity request) {
+      long namespaceUid,
+      long fingerprint) {
     Session last = find(sessionId);
-    boolean follows = last != null && sequence == last.sequence + 1;
+    boolean follows = last != null && sequence == last.sequence() + 1;
     boolean unknown = last == null || isExpired(last);
     boolean begins =
-        request == null
+        fingerprint == 0
             ? sequence == 1 && unknown
             : RequestIdentity.startsRequest(sequence)
-                && (last == null || unknown || sequence > last.sequence);
+                && (last == null || unknown || sequence > last.sequence());
     if (!follows && !begins) {
       throw new IllegalStateException(
           "sequence: "
               + Long.toUnsignedString(sequence)
               + " (expected: "
-              + (last == null ? 1 : last.sequence + 1)
+              + (last == null ? 1 : last.sequence() + 1)
               + "); the journal is missing an entry of this producer session");
     }
-    // Copy a new id, because it may be a view that pins a whole journal entry in memory.
-    ByteString key = last == null ? ByteString.copyFrom(sessionId.toByteArray()) : sessionId;
-    List<Retained> results =
-        last == null || begins || last.results.isEmpty()
-            ? List.of()
-            : last.results.stream()
-                .filter(each -> sequence - each.sequence < RETAINED_BATCHES)
-                .toList();
-    put(key, new Session(sequence, journalTimeMillis, request, results));
+    Session next =
+        new Session(
+            sessionId, namespaceUid, sequence, journalTimeMillis, fingerprint, ByteString.EMPTY);
+    sessions.put(
+        last == null || begins || last.results().isEmpty()
+            ? next
+            : RetainedResults.pack(
+                next, RetainedResults.unpack(last).tailMap(sequence - RETAINED_BATCHES, false)));
   }
 
   /**
@@ -165,41 +126,18 @@ public final class SessionTable {
     if (session == null) {
       throw new IllegalArgumentException("results belong to an unknown session");
     }
-    List<Retained> all = new ArrayList<>(session.results);
-    boolean continues = !all.isEmpty() && all.get(all.size() - 1).sequence == sequence;
-    ByteString earlier = continues ? all.remove(all.size() - 1).results : ByteString.EMPTY;
-    all.add(new Retained(sequence, earlier.concat(results)));
-    put(
-        sessionId,
-        new Session(session.sequence, session.appliedAtMillis, session.request, List.copyOf(all)));
+    if (!results.isEmpty()) {
+      NavigableMap<Long, ByteString> all = RetainedResults.unpack(session);
+      all.merge(sequence, results, ByteString::concat);
+      sessions.put(RetainedResults.pack(session, all));
+    }
   }
 
   /** The retained results of a batch; null if there are none. */
   public @Nullable RowResults results(ByteString sessionId, long sequence) {
     Session session = find(sessionId);
-    return session == null
-        ? null
-        : session.results.stream()
-            .filter(each -> each.sequence == sequence)
-            .map(SessionTable::decode)
-            .findAny()
-            .orElse(null);
-  }
-
-  /** Visits the retained results of a session, oldest first. */
-  public void forEachResult(ByteString sessionId, ObjLongConsumer<ByteString> withSequence) {
-    Session session = find(sessionId);
-    if (session != null) {
-      session.results.forEach(each -> withSequence.accept(each.results, each.sequence));
-    }
-  }
-
-  private static RowResults decode(Retained retained) {
-    try {
-      return RowResults.parseFrom(retained.results);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the retained results of a batch cannot be read", e);
-    }
+    ByteString results = session == null ? null : RetainedResults.unpack(session).get(sequence);
+    return results == null ? null : RetainedResults.parse(results);
   }
 
   /**
@@ -207,36 +145,52 @@ public final class SessionTable {
    */
   public void sweep(long journalTimeMillis) {
     if (journalTimeMillis - sweptAtMillis >= SWEEP_INTERVAL_MILLIS) {
+      // With few batches, the purge would otherwise never reach the last pages.
+      purge();
       deletedBeforeMillis = sweptAtMillis - IDLE_MILLIS;
       sweptAtMillis = journalTimeMillis;
-      partitionsToClean = PARTITIONS;
+      nextPageToPurge = sessions.mayHaveOlder(deletedBeforeMillis) ? 0 : PURGED;
     }
-    if (partitionsToClean > 0) {
-      partitionsToClean--;
-      clean(nextPartition);
-      nextPartition = (nextPartition + 1) % PARTITIONS;
+    purge(PURGED_PAGES);
+  }
+
+  /** Whether a sweep at this time may expire or free a session. */
+  public boolean needsSweep(long nowMillis) {
+    return nowMillis - sweptAtMillis >= SWEEP_INTERVAL_MILLIS
+        && sessions.mayHaveOlder(nowMillis - IDLE_MILLIS);
+  }
+
+  /** Frees the heap of all deleted sessions. No other effect is visible. */
+  public void purge() {
+    purge(sessions.pageCount());
+  }
+
+  private void purge(int pages) {
+    if (nextPageToPurge != PURGED) {
+      int next = sessions.removeIf(nextPageToPurge, pages, this::isDeleted);
+      nextPageToPurge = next == sessions.pageCount() ? PURGED : next;
     }
   }
 
-  private void clean(int index) {
-    Map<ByteString, Session> held = partitions.get(index);
-    if (held == null || held.values().stream().noneMatch(this::isDeleted)) {
-      return;
-    }
-    Map<ByteString, Session> partition = partitions.forWriting(index, HashMap::new);
-    resultBytes -=
-        partition.values().stream().filter(this::isDeleted).mapToLong(Session::resultBytes).sum();
-    partition.values().removeIf(this::isDeleted);
-    if (partition.isEmpty()) {
-      partitions.remove(index);
+  /** Removes a namespace's request ids. Producer sessions stay, since they can serve others too. */
+  public void removeRequests(long namespaceUid) {
+    if (bytes(namespaceUid) > 0) {
+      purge();
+      sessions.removeIf(
+          0,
+          sessions.pageCount(),
+          each -> each.namespaceUid() == namespaceUid && each.fingerprint() != 0);
     }
   }
 
-  /** The estimated heap usage, including deleted sessions that have not been removed yet. */
+  /** The estimated heap usage, including deleted sessions that have not been purged yet. */
   public long bytes() {
-    long[] sessions = {0};
-    partitions.forEach((index, partition) -> sessions[0] += partition.size());
-    return sessions[0] * SESSION_BYTES + resultBytes;
+    return sessions.bytes.total();
+  }
+
+  /** The part of {@link #bytes()} whose sessions last wrote to a namespace. */
+  public long bytes(long namespaceUid) {
+    return sessions.bytes.of(namespaceUid);
   }
 
   /** The journal time of the last sweep. */
@@ -245,27 +199,18 @@ public final class SessionTable {
   }
 
   /** Visits all sessions that are not deleted, in id order. */
-  public void forEach(Visitor visitor) {
-    List<Map.Entry<ByteString, Session>> held = new ArrayList<>();
-    partitions.forEach((index, partition) -> held.addAll(partition.entrySet()));
-    held.removeIf(entry -> isDeleted(entry.getValue()));
-    held.sort(Map.Entry.comparingByKey(ByteString.unsignedLexicographicalComparator()));
-    held.forEach(
-        entry ->
-            visitor.visit(
-                entry.getKey(),
-                entry.getValue().sequence,
-                entry.getValue().appliedAtMillis,
-                entry.getValue().request));
+  public void forEach(Consumer<Session> visitor) {
+    sessions.forEach(
+        session -> {
+          if (!isDeleted(session)) {
+            visitor.accept(session);
+          }
+        });
   }
 
   /** Restores a session from a snapshot. */
-  public void restore(
-      ByteString sessionId,
-      long sequence,
-      long appliedAtMillis,
-      @Nullable RequestIdentity request) {
-    put(sessionId, new Session(sequence, appliedAtMillis, request, List.of()));
+  public void restore(Session session) {
+    sessions.put(session);
   }
 
   /** Restores the time of the last sweep from a snapshot. */
@@ -273,29 +218,17 @@ public final class SessionTable {
     sweptAtMillis = restored;
   }
 
-  private @Nullable Session find(ByteString sessionId) {
-    Map<ByteString, Session> partition = partitions.get(partitionOf(sessionId));
-    Session session = partition == null ? null : partition.get(sessionId);
+  /** A session, even if it has expired; null if it is unknown or deleted. */
+  public @Nullable Session find(ByteString sessionId) {
+    Session session = sessions.get(sessionId);
     return session == null || isDeleted(session) ? null : session;
   }
 
-  private void put(ByteString sessionId, Session session) {
-    Session replaced =
-        partitions.forWriting(partitionOf(sessionId), HashMap::new).put(sessionId, session);
-    resultBytes += session.resultBytes() - (replaced == null ? 0 : replaced.resultBytes());
-  }
-
-  /** Uses the top bits of the mixed hash, because each partition's map uses the low bits. */
-  private static int partitionOf(ByteString sessionId) {
-    return (int)
-        (Integer.toUnsignedLong(sessionId.hashCode() * 0x9E3779B9) * PARTITIONS >>> Integer.SIZE);
-  }
-
   private boolean isDeleted(Session session) {
-    return session.appliedAtMillis < deletedBeforeMillis;
+    return session.appliedAtMillis() < deletedBeforeMillis;
   }
 
   private boolean isExpired(Session session) {
-    return sweptAtMillis - session.appliedAtMillis > IDLE_MILLIS;
+    return sweptAtMillis - session.appliedAtMillis() > IDLE_MILLIS;
   }
 }

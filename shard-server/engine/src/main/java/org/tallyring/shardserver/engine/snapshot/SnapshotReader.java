@@ -3,7 +3,6 @@ package org.tallyring.shardserver.engine.snapshot;
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.requireEqual;
 
-import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -16,8 +15,6 @@ import org.tallyring.proto.internal.v1.SnapshotHead;
 import org.tallyring.proto.internal.v1.SnapshotLayers;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
-import org.tallyring.proto.internal.v1.SnapshotSessions;
-import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
@@ -25,7 +22,6 @@ import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
-import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.PrunedLayer;
@@ -85,7 +81,7 @@ public final class SnapshotReader {
     require(headRead != piece.hasHead(), "the snapshot's header is misplaced or duplicated");
     switch (piece.getContentCase()) {
       case HEAD -> readHead(piece.getHead());
-      case SESSIONS -> readSessions(piece.getSessions());
+      case SESSIONS -> SessionPieces.read(state, piece.getSessions());
       case RESULTS ->
           state.sessions.retain(
               piece.getResults().getSessionId(),
@@ -133,28 +129,6 @@ public final class SnapshotReader {
     state.increments = head.getIncrements();
     state.absoluteSum = head.getAbsoluteSum();
     state.deletedNamespaceUids.addAll(head.getDeletedNamespaceUidsList());
-  }
-
-  private void readSessions(SnapshotSessions sessions) {
-    int count = sessions.getSequencesCount();
-    ByteString ids = sessions.getSessionIds();
-    requireEqual("sessionIds", ids.size(), (long) count * BatchValidator.SESSION_ID_BYTES);
-    requireEqual("appliedAtMillis", sessions.getAppliedAtMillisCount(), count);
-    int requests = sessions.getRequestFingerprintsCount() == 0 ? 0 : count;
-    requireEqual("requestFingerprints", sessions.getRequestFingerprintsCount(), requests);
-    requireEqual("requestNamespaceUids", sessions.getRequestNamespaceUidsCount(), requests);
-    for (int i = 0; i < count; i++) {
-      int start = i * BatchValidator.SESSION_ID_BYTES;
-      byte[] id = ids.substring(start, start + BatchValidator.SESSION_ID_BYTES).toByteArray();
-      state.sessions.restore(
-          ByteString.copyFrom(id),
-          sessions.getSequences(i),
-          sessions.getAppliedAtMillis(i),
-          requests == 0
-              ? null
-              : RequestIdentity.of(
-                  sessions.getRequestNamespaceUids(i), sessions.getRequestFingerprints(i)));
-    }
   }
 
   private NamespaceCounts readNamespace(SnapshotNamespace header) {

@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
 import com.google.protobuf.ByteString;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -13,18 +12,14 @@ import org.tallyring.proto.internal.v1.SnapshotHead;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotRestore;
-import org.tallyring.proto.internal.v1.SnapshotResults;
-import org.tallyring.proto.internal.v1.SnapshotSessions;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.internal.v1.SnapshotSources;
-import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
-import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
@@ -51,7 +46,6 @@ public final class SnapshotWriter {
 
   // Upper bounds of the encoded size of an empty piece, and of one element.
   private static final int PIECE_OVERHEAD_BYTES = 128;
-  private static final int SESSION_BYTES = BatchValidator.SESSION_ID_BYTES + 3 * 10 + Long.BYTES;
   private static final int KEY_LENGTH_BYTES = 3;
 
   private static final int EVENT_ID_BYTES = EventId.MAX_LENGTH + 1 + 5 + 8 + 5;
@@ -95,8 +89,7 @@ public final class SnapshotWriter {
       @Nullable Checkpoint checkpoint) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
     writer.writeHead(state);
-    SessionTable sessions = state.sessions.frozen();
-    writer.parts.later(pieces -> writer.writeSessions(sessions, pieces));
+    writer.parts.later(new SessionPieces(state, writer.maxContentBytes)::write);
     for (BatchRejected rejection : state.rejections.all()) {
       writer.parts.now(SnapshotPiece.newBuilder().setRejection(rejection).build());
     }
@@ -148,57 +141,6 @@ public final class SnapshotWriter {
                     .setAbsoluteSum(state.absoluteSum)
                     .addAllDeletedNamespaceUids(state.deletedNamespaceUids))
             .build());
-  }
-
-  private void writeSessions(SessionTable sessions, Consumer<SnapshotPiece> pieces) {
-    ByteString.Output ids = ByteString.newOutput();
-    SnapshotSessions.Builder piece = SnapshotSessions.newBuilder();
-    List<ByteString> order = new ArrayList<>();
-    sessions.forEach(
-        (id, sequence, appliedAtMillis, request) -> {
-          if ((piece.getSequencesCount() + 1) * SESSION_BYTES > maxContentBytes) {
-            writeSessions(piece, ids, pieces);
-          }
-          order.add(id);
-          ids.write(id.toByteArray(), 0, id.size());
-          piece
-              .addSequences(sequence)
-              .addAppliedAtMillis(appliedAtMillis)
-              .addRequestNamespaceUids(request == null ? 0 : request.namespaceUid())
-              .addRequestFingerprints(request == null ? 0 : request.fingerprint());
-        });
-    if (piece.getSequencesCount() > 0) {
-      writeSessions(piece, ids, pieces);
-    }
-    for (ByteString id : order) {
-      sessions.forEachResult(
-          id,
-          (results, sequence) -> {
-            for (int start = 0; start < results.size(); start += maxContentBytes) {
-              ByteString part =
-                  results.substring(start, Math.min(results.size(), start + maxContentBytes));
-              pieces.accept(
-                  SnapshotPiece.newBuilder()
-                      .setResults(
-                          SnapshotResults.newBuilder()
-                              .setSessionId(id)
-                              .setSequence(sequence)
-                              .setResults(part))
-                      .build());
-            }
-          });
-    }
-  }
-
-  private void writeSessions(
-      SnapshotSessions.Builder piece, ByteString.Output ids, Consumer<SnapshotPiece> pieces) {
-    if (piece.getRequestFingerprintsList().stream().allMatch(fingerprint -> fingerprint == 0)) {
-      piece.clearRequestNamespaceUids().clearRequestFingerprints();
-    }
-    pieces.accept(
-        SnapshotPiece.newBuilder().setSessions(piece.setSessionIds(ids.toByteString())).build());
-    piece.clear();
-    ids.reset();
   }
 
   private void writeNamespace(NamespaceCounts namespace, @Nullable SnapshotRestore restore) {

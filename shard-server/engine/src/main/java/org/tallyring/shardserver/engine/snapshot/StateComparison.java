@@ -18,6 +18,7 @@ import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.deduplication.Session;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
@@ -109,14 +110,18 @@ public final class StateComparison {
           stored.deletedNamespaceUids.size(),
           replayed.deletedNamespaceUids.size());
     }
-    Map<ByteString, Long> sequences = new HashMap<>();
-    replayed.sessions.forEach((id, sequence, appliedAt, request) -> sequences.put(id, sequence));
     stored.sessions.forEach(
-        (id, sequence, appliedAt, request) -> {
-          Long other = sequences.remove(id);
-          compare("session", "", "", id, null, 0, sequence, other == null ? 0 : other);
+        session -> {
+          Session other = replayed.sessions.find(session.id());
+          long sequence = other == null ? 0 : other.sequence();
+          compare("session", "", "", session.id(), null, 0, session.sequence(), sequence);
         });
-    sequences.forEach((id, sequence) -> compare("session", "", "", id, null, 0, 0, sequence));
+    replayed.sessions.forEach(
+        session -> {
+          if (stored.sessions.find(session.id()) == null) {
+            compare("session", "", "", session.id(), null, 0, 0, session.sequence());
+          }
+        });
   }
 
   private void compareNamespaces() {

@@ -1,0 +1,26 @@
+package org.tallyring.shardserver.engine.deduplication;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/** Sums heap sizes by namespace uid. */
+final class NamespaceBytes {
+
+  private final Map<Long, Long> byNamespace = new HashMap<>();
+  private long total;
+
+  void add(long namespaceUid, long bytes) {
+    total += bytes;
+    if (byNamespace.merge(namespaceUid, bytes, Long::sum) == 0) {
+      byNamespace.remove(namespaceUid);
+    }
+  }
+
+  long of(long namespaceUid) {
+    return byNamespace.getOrDefault(namespaceUid, 0L);
+  }
+
+  long total() {
+    return total;
+  }
+}

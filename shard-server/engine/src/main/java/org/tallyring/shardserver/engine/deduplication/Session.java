@@ -1,0 +1,23 @@
+package org.tallyring.shardserver.engine.deduplication;
+
+import com.google.protobuf.ByteString;
+
+/**
+ * The state of a producer session or a request id after its last batch.
+ *
+ * @param namespaceUid that of the last batch; 0 for a producer session before storage format 5
+ * @param fingerprint that of the request; 0 for a producer session
+ * @param results those of its recent batches, as {@link RetainedResults} packs them
+ */
+public record Session(
+    ByteString id,
+    long namespaceUid,
+    long sequence,
+    long appliedAtMillis,
+    long fingerprint,
+    ByteString results) {
+
+  Session withResults(ByteString packed) {
+    return new Session(id, namespaceUid, sequence, appliedAtMillis, fingerprint, packed);
+  }
+}
