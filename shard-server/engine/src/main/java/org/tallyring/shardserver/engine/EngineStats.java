@@ -77,6 +77,7 @@ public final class EngineStats {
     usage.add(new StateUsage(uid, name, "", StateKind.KEYS, namespace.keyBytes(), 0));
     usage.add(
         new StateUsage(uid, name, "", StateKind.SOURCE_POSITIONS, namespace.sources().bytes(), 0));
+    usage.add(new StateUsage(uid, name, "", StateKind.RULES, namespace.thresholds().bytes(), 0));
     EventIds ids = namespace.eventIds();
     if (ids != null) {
       usage.add(new StateUsage(uid, name, "", StateKind.EVENT_IDS, ids.bytes(), ids.diskBytes()));

@@ -28,6 +28,9 @@ final class OpenPage {
 
   private boolean shared;
 
+  /** The end of the base-resolution bucket that last took over its column. */
+  long finestEndMillis;
+
   /** A zeroed page without owners. */
   OpenPage(OpenWindows windows, int index) {
     this(windows, index, new int[CountPage.SLOTS * COLUMNS]);
@@ -61,6 +64,7 @@ final class OpenPage {
       return null;
     }
     OpenPage writableCopy = new OpenPage(windows, index, data.clone());
+    writableCopy.finestEndMillis = finestEndMillis;
     for (int column = 0; column < COLUMNS; column++) {
       writableCopy.owners.set(column, owners.get(column));
       current[column].setPage(index, new ColumnPage(writableCopy, column));
@@ -131,6 +135,13 @@ final class OpenPage {
       if (!isOwner(column, current[column])) {
         detach(column);
       }
+    }
+  }
+
+  /** Gives each bucket that still has a column a standalone page. */
+  void detachAll() {
+    for (int column = 0; column < COLUMNS; column++) {
+      detach(column);
     }
   }
 }

@@ -33,9 +33,17 @@ public final class OpenWindows implements RowBlock.Sink {
   /** The capacity at which a sparse page takes over its column: about 12 counts. */
   private static final int ROLLOVER_CAPACITY = 32;
 
+  private static final int MAX_COMPACTED_PER_BATCH = 64;
+  private static final long COMPACT_EVERY_MILLIS = 60_000;
+
   private final PagedCounts[] current = new PagedCounts[COLUMNS];
   private final long[] starts = new long[COLUMNS];
   private boolean bound;
+  private long finestEndMillis;
+
+  // The next page that compaction visits, and the watermark from which its round is due.
+  private int nextToCompact;
+  private long compactFromMillis = Long.MIN_VALUE;
 
   /** Keeps the JIT compiler from eliminating the prefetching reads. */
   @SuppressWarnings("UnusedVariable")
@@ -71,9 +79,38 @@ public final class OpenWindows implements RowBlock.Sink {
         }
       }
       bound = true;
+      finestEndMillis = Objects.requireNonNull(buckets[0]).endMillis();
       Arrays.fill(writable, null);
     }
     return true;
+  }
+
+  /**
+   * Splits some cold pages into their columns. The all-time column would otherwise retain those of
+   * buckets that have long been compressed or flushed.
+   */
+  public void compact(long watermarkMillis) {
+    if (!bound || watermarkMillis < compactFromMillis) {
+      return;
+    }
+    long coldMillis = watermarkMillis - UncompressedBuckets.SEAL_AFTER_MILLIS;
+    for (int left = MAX_COMPACTED_PER_BATCH; nextToCompact < pages.length; nextToCompact++) {
+      OpenPage page = pages[nextToCompact];
+      if (page != null && page.finestEndMillis <= coldMillis) {
+        if (left-- == 0) {
+          return;
+        }
+        page.detachAll();
+        pages[nextToCompact] = null;
+        close(nextToCompact);
+      }
+    }
+    nextToCompact = 0;
+    compactFromMillis = watermarkMillis + COMPACT_EVERY_MILLIS;
+    if (finestEndMillis <= coldMillis) {
+      // An idle metric must not pin the pages of its last buckets.
+      Arrays.fill(current, new PagedCounts());
+    }
   }
 
   /** Disables in-place writes to a page. */
@@ -271,6 +308,7 @@ public final class OpenWindows implements RowBlock.Sink {
     for (int column = 0; column < COLUMNS; column++) {
       page.assign(column, current[column]);
     }
+    page.finestEndMillis = finestEndMillis;
     writable[index] = page.data;
   }
 }

@@ -47,6 +47,9 @@ public final class EventLog {
   private static final int MAX_THRESHOLD_EVENTS = 1024;
   private static final int MAX_THRESHOLD_BYTES = 1 << 19;
 
+  /** The heap size of a retained event beyond its serialized size. */
+  private static final int EVENT_BYTES = 160;
+
   /** A FIFO buffer of events, bounded by count and size. */
   private static final class BoundedBuffer {
     private final int maxEvents;
@@ -90,6 +93,11 @@ public final class EventLog {
   public EventLog(int rangeId) {
     this.rangeId = rangeId;
     this.hits = new HitSample(rangeId);
+  }
+
+  /** The approximate heap size. */
+  public long bytes() {
+    return (long) EVENT_BYTES * retained.size() + thresholds.bytes + others.bytes;
   }
 
   /** Sets the journal time of subsequent events. */

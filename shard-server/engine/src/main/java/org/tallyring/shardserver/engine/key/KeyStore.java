@@ -34,6 +34,9 @@ public final class KeyStore {
   private static final VarHandle WORD =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
+  /** Stands in for every page whose slots are all free. Never written. */
+  private static final long[] FREE_PAGE = new long[PAGE_SLOTS * WORDS];
+
   private final KeySlab longKeys;
   private long[][] pages;
 
@@ -84,6 +87,12 @@ public final class KeyStore {
     int index = slot >>> PAGE_BITS;
     int at = (slot & PAGE_MASK) * WORDS;
     ensureCapacity(index, at);
+    if (pages[index] == FREE_PAGE) {
+      if (length == 0) {
+        return;
+      }
+      pages[index] = FREE_PAGE.clone();
+    }
     long[] page = pages[index];
     page[at] = word(bytes, offset, length, 0);
     if (length <= MAX_SHORT) {
@@ -92,6 +101,9 @@ public final class KeyStore {
     } else {
       page[at + 1] = longKeys.append(bytes, offset, length);
       page[at + 2] = LONG_KEY;
+    }
+    if (length == 0 && page[page.length - 1] == 0 && Arrays.equals(page, FREE_PAGE)) {
+      pages[index] = FREE_PAGE;
     }
   }
 
@@ -134,21 +146,24 @@ public final class KeyStore {
       pages = Arrays.copyOf(pages, pages.length * 2);
     }
     if (pages[index] == null) {
-      pages[index] = new long[PAGE_SLOTS * WORDS];
+      pages[index] = FREE_PAGE;
     } else if (at == pages[index].length) {
       pages[index] = Arrays.copyOf(pages[index], at * 2);
     }
   }
 
-  /**
-   * The approximate heap size.
-   *
-   * @param size the number of slots
-   */
-  long bytes(int size) {
-    long full = (long) (size + PAGE_SLOTS - 1) >>> PAGE_BITS;
-    long slots = size < PAGE_SLOTS ? pages[0].length / WORDS : full << PAGE_BITS;
-    return slots * WORDS * Long.BYTES + longKeys.bytes();
+  /** The approximate heap size. */
+  long bytes() {
+    return (long) capacity() * WORDS * Long.BYTES + longKeys.bytes();
+  }
+
+  /** The number of slots that have memory. */
+  int capacity() {
+    int slots = 0;
+    for (long[] page : pages) {
+      slots += page == null || page == FREE_PAGE ? 0 : page.length / WORDS;
+    }
+    return slots;
   }
 
   /** Whether the key of a slot is {@code bytes[offset, offset + length)}. */

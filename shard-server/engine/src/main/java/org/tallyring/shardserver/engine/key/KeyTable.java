@@ -25,13 +25,10 @@ public final class KeyTable {
   /** The slot of an absent key. */
   public static final int NO_SLOT = -1;
 
-  /** The minimum size of a slot in the store and the index. */
-  private static final int SLOT_BYTES = 4 * Long.BYTES;
-
   private static final byte[] FREE = {};
 
   private final KeyHash hash;
-  private final SlotIndex index = new SlotIndex();
+  private SlotIndex index = new SlotIndex();
   private final BitSet free = new BitSet();
   private final BitSet reserved = new BitSet();
   private KeyStore store = new KeyStore();
@@ -84,9 +81,14 @@ public final class KeyTable {
     return reserved.stream().toArray();
   }
 
-  /** The approximate heap size. Free slots are excluded, because new keys reuse them. */
+  /** The approximate heap size. */
   public long bytes() {
-    return store.bytes(size) + index.bytes() - (long) freeCount * SLOT_BYTES;
+    return store.bytes() + index.bytes();
+  }
+
+  /** How many keys fit into the memory that deleted keys have left behind. */
+  public int reusableSlots() {
+    return Math.min(freeCount, store.capacity() - (size - freeCount));
   }
 
   public boolean contains(byte[] bytes, int offset, int length) {
@@ -237,6 +239,13 @@ public final class KeyTable {
       }
     }
     store = store.compacted(size);
+    if (!reserve && slots.cardinality() > size - freeCount) {
+      // The index does not shrink, and rebuilding it costs less than this removal did.
+      index = new SlotIndex();
+      for (int slot = free.nextClearBit(0); slot < size; slot = free.nextClearBit(slot + 1)) {
+        index.add((int) hash.hash(store.get(slot)), slot);
+      }
+    }
   }
 
   /** Makes a live or reserved slot available to any key. */

@@ -13,6 +13,7 @@ import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.strategy.HitLog;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /** Adds the rows of batches to their namespaces. Each range reuses one instance and its buffers. */
@@ -22,6 +23,7 @@ public final class BatchApplier {
 
   private final EngineState state;
   private final RowBlock rows = new RowBlock();
+  private final RowBlock labelledRows = new RowBlock();
 
   public BatchApplier(EngineState state) {
     this.state = state;
@@ -50,6 +52,9 @@ public final class BatchApplier {
       @Nullable EventIdLookup lookup) {
     namespace.advanceWatermark(columns.highestTimeMillis(accepted));
     expireEventIds(namespace, columns);
+    if (columns.rows() == 0 && state.history.isAtLeast(StorageFormat.V5)) {
+      expireHits(namespace, columns, columns.baseTimeMillis(accepted));
+    }
     // Filled lazily, so that only metrics that a row refers to are created.
     @Nullable MetricCounts[] batchMetrics = new MetricCounts[columns.metricCount()];
     long absoluteSum = 0;
@@ -95,6 +100,17 @@ public final class BatchApplier {
       }
     }
     return absoluteSum;
+  }
+
+  /** An empty batch moves the sliding windows that it names to its time. */
+  private static void expireHits(NamespaceCounts namespace, BatchColumns columns, long timeMillis) {
+    for (int i = 0; i < columns.metricCount(); i++) {
+      MetricCounts metric = namespace.metric(columns.metric(i));
+      HitLog log = metric == null ? null : metric.log();
+      if (log != null) {
+        log.advance(timeMillis);
+      }
+    }
   }
 
   private void expireEventIds(NamespaceCounts namespace, BatchColumns columns) {
@@ -176,7 +192,7 @@ public final class BatchApplier {
       }
       LabelledMetrics labelled = namespace.labelledMetrics();
       if (labelled != null) {
-        labelled.add(metric, number, acceptedAtMillis, columns, rows, from, to);
+        labelled.add(metric, number, acceptedAtMillis, columns, rows, from, to, labelledRows);
       }
       if (hasRules) {
         thresholds.check(metric, rows, from, namespace, state.events);

@@ -17,7 +17,6 @@ import org.tallyring.shardserver.engine.strategy.Strategy;
 final class LabelledMetrics {
 
   private final Map<String, LabelledCounts> byName = new LinkedHashMap<>();
-  private final RowBlock scratch = new RowBlock();
 
   /** Never read: the metrics themselves emit all events. */
   private final EventLog discardedEvents = new EventLog(0);
@@ -47,7 +46,8 @@ final class LabelledMetrics {
       BatchColumns columns,
       RowBlock rows,
       int from,
-      int to) {
+      int to,
+      RowBlock scratch) {
     LabelledCounts counts = byName.get(metric.name());
     if (counts != null) {
       counts.add(batch, acceptedAtMillis, columns, rows, from, to, scratch, discardedEvents);

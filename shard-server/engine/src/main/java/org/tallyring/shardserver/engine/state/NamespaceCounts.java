@@ -38,6 +38,9 @@ public final class NamespaceCounts {
   /** The revision of a namespace that has no definition. */
   public static final long UNDEFINED = -1;
 
+  /** The heap size of a namespace without keys and metrics. */
+  private static final int EMPTY_BYTES = 2_000;
+
   private final long uid;
   private final String name;
   private final KeyTable keys;
@@ -349,16 +352,19 @@ public final class NamespaceCounts {
     uncompressed.removeCompressed();
   }
 
-  /** The approximate heap size of the keys. */
+  /** The approximate heap size of the keys, and of the namespace itself. */
   public long keyBytes() {
-    return keys.bytes() + deletedKeys.bytes() + (activity == null ? 0 : activity.bytes());
+    return EMPTY_BYTES
+        + keys.bytes()
+        + deletedKeys.bytes()
+        + (activity == null ? 0 : activity.bytes());
   }
 
   /** The approximate heap size of keys, counts and event ids. */
   public StateSize size() {
     long idBytes = eventIds == null ? 0 : eventIds.bytes();
 
-    StateSize size = new StateSize(keyBytes() + idBytes + sources.bytes(), 0);
+    StateSize size = new StateSize(keyBytes() + idBytes + sources.bytes() + thresholds.bytes(), 0);
     for (MetricCounts metric : metrics) {
       size = size.plus(metric.size());
     }

@@ -106,6 +106,9 @@ public abstract class RuleEvaluator {
     return OptionalLong.empty();
   }
 
+  /** The approximate heap size of the state. */
+  abstract long bytes();
+
   /** Initializes a new rule. Counts already at the limit are treated as having fired. */
   abstract void initialize(NamespaceCounts namespace);
 

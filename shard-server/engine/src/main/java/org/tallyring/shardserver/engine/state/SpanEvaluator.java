@@ -31,6 +31,8 @@ import org.tallyring.topology.window.WindowLevel;
 /** Evaluates a threshold rule over sliding spans. */
 public final class SpanEvaluator extends RuleEvaluator {
 
+  private static final int BOXED_LONG_BYTES = 24;
+
   private final long spanMillis;
 
   /** By slot, the latest span end at which the key fired or stayed at or above the re-arm level. */
@@ -119,5 +121,10 @@ public final class SpanEvaluator extends RuleEvaluator {
   void forget(BitSet slots) {
     super.forget(slots);
     slots.stream().forEach(fired::remove);
+  }
+
+  @Override
+  long bytes() {
+    return fired.bytes() + (long) BOXED_LONG_BYTES * fired.size();
   }
 }

@@ -57,6 +57,11 @@ public final class Thresholds {
     before = new long[defined.size()];
   }
 
+  /** The approximate heap size of the keys for which rules have fired. */
+  public long bytes() {
+    return evaluators.stream().mapToLong(RuleEvaluator::bytes).sum();
+  }
+
   boolean hasRules(String metric) {
     return !evaluators.isEmpty() && metrics.contains(metric);
   }

@@ -26,6 +26,9 @@ import org.tallyring.topology.window.WindowLevel;
 /** Evaluates a threshold rule over tumbling windows. */
 public class WindowEvaluator extends RuleEvaluator {
 
+  /** A tree entry and a boxed slot. */
+  private static final int FIRED_BYTES = 56;
+
   private final WindowLevel level;
 
   /** By window start, the slots that fired and are now below the limit, but not re-armed. */
@@ -108,5 +111,10 @@ public class WindowEvaluator extends RuleEvaluator {
     super.forget(slots);
     fired.values().forEach(windowSlots -> windowSlots.removeIf(slots::get));
     fired.values().removeIf(TreeSet::isEmpty);
+  }
+
+  @Override
+  long bytes() {
+    return FIRED_BYTES * fired.values().stream().mapToLong(TreeSet::size).sum();
   }
 }

@@ -23,6 +23,7 @@ public final class HitLog {
 
   private static final int SWEPT_PER_HIT = 2;
 
+  private static final int SWEPT_PER_ADVANCE = 1 << 15;
   private static final int MIN_SWEEP_LENGTH = 16;
 
   private final long horizonMillis;
@@ -111,7 +112,17 @@ public final class HitLog {
       put(slot, timeMillis, delta);
       prune(slot);
     }
-    for (int i = 0; i < SWEPT_PER_HIT; i++) {
+    sweep(SWEPT_PER_HIT);
+  }
+
+  /** Moves the horizon as a hit at this time would, and prunes many keys. */
+  public void advance(long timeMillis) {
+    highestMillis = Math.max(highestMillis, timeMillis);
+    sweep(Math.min(sweepLength, SWEPT_PER_ADVANCE));
+  }
+
+  private void sweep(int slots) {
+    for (int i = 0; i < slots; i++) {
       sweepSlot = sweepSlot < sweepLength - 1 ? sweepSlot + 1 : 0;
       prune(sweepSlot);
     }
