@@ -45,10 +45,15 @@ for await (const line of createInterface({ input: process.stdin })) {
   } else if (command === "await") {
     recordAndPrint(metric, key, options);
   } else if (command === "acquire") {
-    const result = await client.tryAcquire(metric, key, { maximum: Number(delta), per: "all", timeout: 60_000 });
-    print(result.allowed ? "allowed" : "denied", key, result.count, result.remaining);
+    await client.tryAcquire(metric, key, { maximum: Number(delta), per: "all", timeout: 60_000 }).then(
+      (result) => print(result.allowed ? "allowed" : "denied", key, result.count, result.remaining),
+      (error) => printFailure(key, error),
+    );
   } else if (command === "next") {
-    print("next", key, await client.recordAndCount(metric, key, options));
+    await client.recordAndCount(metric, key, options).then(
+      (count) => print("next", key, count),
+      (error) => printFailure(key, error),
+    );
   } else if (command === "value") {
     client.record(metric, key, { value: delta });
   } else if (command === "amounts") {

@@ -95,7 +95,10 @@ def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeou
             except TallyringError as error:
                 emit_failure(fields[1], error)
         else:
-            record(client, command, *fields)
+            try:
+                record(client, command, *fields)
+            except TallyringError as error:
+                emit_failure(fields[1], error)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +58,10 @@ public final class JavaDriver {
             .exitTimeout(millis(args[5]));
     if (!"1".equals(System.getenv("DRIVER_NO_HANDLER"))) {
       builder.onFailure(failure -> printFailure(failure.increment().key(), failure.cause()));
+    }
+    String tokenFile = System.getenv("TALLY_TOKEN_FILE");
+    if (tokenFile != null) {
+      builder.tls(Path.of(System.getenv("TALLY_CA"))).tokenFile(Path.of(tokenFile));
     }
     JavaDriver driver = new JavaDriver(builder.build());
     print("ready");
@@ -136,6 +141,8 @@ public final class JavaDriver {
       }
     } catch (TallyringException failure) {
       printFailure(key, failure);
+    } catch (CompletionException failure) {
+      printFailure(key, (TallyringException) Objects.requireNonNull(failure.getCause()));
     }
   }
 

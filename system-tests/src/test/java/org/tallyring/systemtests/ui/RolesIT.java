@@ -30,6 +30,7 @@ final class RolesIT {
 
   private static String origin;
   private static String reader;
+  private static String site;
   private static String admin;
   private static TallyringClient client;
 
@@ -52,6 +53,7 @@ final class RolesIT {
         .awaitOutput("tallyring is ready", Duration.ofSeconds(60));
     SecurityDirectory security = new SecurityDirectory(data.resolve("security"));
     CallerFile callers = new CallerFile(security.callers());
+    site = callers.add("site", Grant.parse("role", "ingest:default"), null);
     reader = callers.add("reader", Grant.parse("role", "read:default,admin:other"), null);
     admin = callers.add("owner", Grant.parse("role", "admin:default"), null);
     client = client(port, security, admin);
@@ -100,6 +102,15 @@ final class RolesIT {
 
     tab.button("Sign out").click();
     assertThat(tab.field("Token")).isVisible();
+  }
+
+  @Test
+  void anIngestTokenSeesNoNamespace() {
+    tab.open(origin + "/");
+    signIn(site);
+
+    assertThat(tab.find("#warning")).containsText("Your token cannot read any namespace.");
+    assertThat(tab.button("Sign out")).isVisible();
   }
 
   @Test

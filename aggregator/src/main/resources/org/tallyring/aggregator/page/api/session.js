@@ -13,3 +13,7 @@ export const hasToken = (session) => !session.may.includes("peer");
 
 export const isAdmin = (session, namespace) =>
   ["peer", "admin:*", `admin:${namespace}`].some((grant) => session.may.includes(grant));
+
+/** The roles ingest and write also list their namespaces, but cannot read them. */
+export const canRead = (session, namespace) =>
+  isAdmin(session, namespace) || ["read:*", `read:${namespace}`].some((grant) => session.may.includes(grant));

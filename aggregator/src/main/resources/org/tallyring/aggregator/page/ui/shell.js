@@ -2,7 +2,7 @@
 
 import { UNAUTHENTICATED, url } from "../api/http.js";
 import { fetchNamespaces, findNamespace, isDemo, usersNamespace } from "../api/namespaces.js";
-import { fetchSession, hasToken, signOut } from "../api/session.js";
+import { canRead, fetchSession, hasToken, signOut } from "../api/session.js";
 import { navigate, readState } from "../state/url-state.js";
 import { byId, element, patch, setOptions } from "./dom.js";
 import { showLogin } from "./login.js";
@@ -48,7 +48,8 @@ export function renderHeader() {
 /** Fetches the session and the namespaces, and selects the namespace of the URL. */
 export async function loadContext(signal) {
   const state = readState();
-  const [session, namespaces] = await Promise.all([fetchSession(signal), fetchNamespaces(signal)]);
+  const [session, listed] = await Promise.all([fetchSession(signal), fetchNamespaces(signal)]);
+  const namespaces = listed.filter(({ name }) => canRead(session, name));
   signOutButton.hidden = !hasToken(session);
   namespaceSelect.hidden = false;
   setOptions(namespaceSelect, namespaces.map(({ name }) => [name]), state.namespace);

@@ -153,7 +153,7 @@ public final class BatchRouter {
   private CompletableFuture<RecordStreamResponse> forward(
       Member owner, ByteString session, ReceivedBatch batch) {
     // Such an owner would ignore that the batch is blind.
-    if (batch.blind() && owner.getStorageFormat() <= StorageFormat.V4) {
+    if (batch.blind() && owner.getStorageFormat() < StorageFormat.V5) {
       return refused(
           session,
           batch,
