@@ -201,7 +201,8 @@ final class Export {
     @Nullable GetTopKResponse response = latest;
     long firstStart = boundaries.start(window.level(), from);
     while (response != null && window.startMillis() >= firstStart) {
-      boolean isEmpty = response.getItemsCount() == 0;
+      // A key whose count is 0 can still have counts per label value, which cancel out.
+      boolean isEmpty = response.getItemsCount() == 0 && !hasLabeledRows(window);
       if (!isEmpty) {
         series.countNonEmpty(window);
       }
@@ -237,6 +238,18 @@ final class Export {
               }
             });
     Collections.sort(series.missing());
+  }
+
+  private boolean hasLabeledRows(MetricWindow window) {
+    try {
+      return !(scope.by().isEmpty() && scope.where().isEmpty())
+          && !firstPage(window).rows().isEmpty();
+    } catch (CliException failure) {
+      if (Rankings.isWindowExpired(failure)) {
+        return false;
+      }
+      throw failure;
+    }
   }
 
   /** Writes a window, restarting from the first page if the cursor expires. */
@@ -320,6 +333,9 @@ final class Export {
   }
 
   private Rankings.Page firstPage(MetricWindow window) {
+    if (!scope.by().isEmpty()) {
+      return rankings.topKeysOfGroups(window, scope.by());
+    }
     boolean storesAllKeys =
         definition.getMetricsList().stream()
             .noneMatch(

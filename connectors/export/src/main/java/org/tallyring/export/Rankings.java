@@ -204,11 +204,23 @@ final class Rankings {
   /** The top keys of one combination of label values, and the number of all its keys. */
   record Group(Map<String, String> labels, List<RankedRow> first, long keys) {}
 
+  /** Fetches the top keys of all {@link #groups}, with the revision of that cached result. */
+  Page topKeysOfGroups(MetricWindow window, List<String> by) {
+    QueryResponse response = queryGroups(window, by);
+    return new Page(
+        response.getLabel(),
+        response.getTotal().getRowsList().stream().flatMap(group -> keys(group).stream()).toList(),
+        "");
+  }
+
+  private QueryResponse queryGroups(MetricWindow window, List<String> by) {
+    return query(
+        window, QueryRequest.newBuilder().addAllBy(by).setK(KEYS_PER_GROUP).setCountKeys(true));
+  }
+
   /** Fetches all combinations of label values in a window. */
   List<Group> groups(MetricWindow window, List<String> by) {
-    QueryResponse response =
-        query(
-            window, QueryRequest.newBuilder().addAllBy(by).setK(KEYS_PER_GROUP).setCountKeys(true));
+    QueryResponse response = queryGroups(window, by);
     if (response.getTotal().getRowsCount() >= Limits.RANKED_KEYS) {
       throw CliException.failed(
           "--by: "

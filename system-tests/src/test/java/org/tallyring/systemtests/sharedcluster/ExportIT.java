@@ -316,7 +316,10 @@ final class ExportIT {
             "/v1/namespaces/" + namespace + "/events",
             event.formatted("lamp", 2, begin * 1_000, "Korea, Republic of")
                 + event.formatted("lamp", 3, begin * 1_000, "DE")
-                + event.formatted("desk", 4, begin * 1_000, "DE"));
+                + event.formatted("desk", 4, begin * 1_000, "DE")
+                // An hour whose only key nets to 0.
+                + event.formatted("sofa", 5, (begin + HOUR) * 1_000, "DE")
+                + event.formatted("sofa", -5, (begin + HOUR) * 1_000, "FR"));
     Path directory = processes.directory().resolve(namespace);
     Path password =
         Files.writeString(processes.directory().resolve("password"), PostgresServer.PASSWORD);
@@ -355,7 +358,41 @@ final class ExportIT {
     }
     assertThat(rows)
         .containsExactlyInAnyOrder(
-            "DE|none|1|desk|4", "DE|none|2|lamp|3", "Korea, Republic of|none|1|lamp|2");
+            "DE|none|1|desk|4",
+            "DE|none|2|lamp|3",
+            "Korea, Republic of|none|1|lamp|2",
+            "DE|none|1|sofa|5",
+            "FR|none|1|sofa|-5");
+  }
+
+  @Test
+  void aFilterExportsWindowsWhoseKeysNetToZero() throws IOException {
+    cluster
+        .api()
+        .post(
+            "/v1/namespaces",
+            "{\"name\":\"moved\",\"metrics\":[{\"name\":\"stock\",\"labels\":[\"site\"]}]}");
+    String event =
+        "{\"key\":\"lamp\",\"metric\":\"stock\",\"delta\":%d,\"time\":\"2024-03-05T12:00:00Z\",\"labels\":{\"site\":\"%s\"}}\n";
+    cluster
+        .api()
+        .post("/v1/namespaces/moved/events", event.formatted(5, "a") + event.formatted(-5, "b"));
+    Path directory = processes.directory().resolve("moved");
+
+    cluster
+        .tally()
+        .run(
+            "export",
+            "--namespace=moved",
+            "--format=csv",
+            "--window=hour,day,month",
+            "--where=site=b",
+            "--to=" + directory);
+
+    for (String window : List.of("hour/2024-03-05T12", "day/2024-03-05", "month/2024-03")) {
+      assertThat(Files.readString(directory.resolve("stock/" + window + ".csv")))
+          .contains(",1,lamp,-5,");
+    }
   }
 
   private static Connection connect(Format format) throws SQLException {
