@@ -51,6 +51,9 @@ final class CsvResponse {
         };
     return nextPage
         .get()
+        .exceptionallyCompose(
+            failure ->
+                ranking.recover(failure) ? nextPage.get() : CompletableFuture.failedFuture(failure))
         .thenApply(
             first -> {
               HttpResponseWriter writer = HttpResponse.streaming();

@@ -45,10 +45,16 @@ public final class RankingCommand extends QueryCommand {
     ResultPrinter printer = new ResultPrinter(console, format);
     CompleteRanking ranking = new CompleteRanking(request);
     while (ranking.next().isPresent()) {
-      printer.printPart(
-          request,
-          ranking.accept(query(connection, ranking.next().orElseThrow())),
-          /* keyed= */ false);
+      try {
+        printer.printPart(
+            request,
+            ranking.accept(query(connection, ranking.next().orElseThrow())),
+            /* keyed= */ false);
+      } catch (CliException failure) {
+        if (!ranking.recover(failure)) {
+          throw failure;
+        }
+      }
     }
     printer.finish();
     return printer.exitCode();

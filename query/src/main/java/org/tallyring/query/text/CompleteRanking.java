@@ -3,18 +3,20 @@ package org.tallyring.query.text;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 
 /**
  * Joins all pages of a ranking into one table. The caller runs each {@link #next} query and passes
- * its response to {@link #accept}. Not thread-safe.
+ * its response to {@link #accept}, or its failure to {@link #recover}. Not thread-safe.
  *
  * <p>A row whose ranked metric is 0 is listed if an included metric is not, so that the sums of the
- * columns equal the totals.
+ * columns equal the totals. For that it queries all keys with {@code zeros}, drops the empty rows,
+ * and applies ranks and the offset to the rest.
  */
 public final class CompleteRanking {
   static final String ALL = "all";
@@ -22,11 +24,26 @@ public final class CompleteRanking {
   private final QueryRequest request;
   private @Nullable QueryRequest next;
   private boolean addsZeros;
+  private long rows;
+  private long lastRank;
+  private long lastRankWithZeros;
 
   /** Starts with the query of the first page. */
   public CompleteRanking(QueryRequest request) {
     this.request = request;
-    next = request.toBuilder().setRequireComplete(true).build();
+    start(
+        !request.getZeros()
+            && (request.getIncludeCount() > 0 || request.getScoreCount() > 0)
+            && !request.hasRatio()
+            && request.getByList().stream().allMatch("key"::equals)
+            && request.getPageToken().isEmpty()
+            && request.getOffset() >= 0);
+  }
+
+  private void start(boolean withZeros) {
+    addsZeros = withZeros;
+    QueryRequest.Builder first = request.toBuilder().setRequireComplete(true);
+    next = (withZeros ? first.setZeros(true).clearOffset() : first).build();
   }
 
   /** Whether the parameters of a query have {@code page_size=all}. */
@@ -42,38 +59,43 @@ public final class CompleteRanking {
   /** Returns the rows that the response to {@link #next} adds, which may be none. */
   public QueryResponse accept(QueryResponse page) {
     QueryRequest.Builder sent = next().orElseThrow().toBuilder();
-    // Only a response shows whether the metric keeps values, which have no zeros to add.
-    if (!sent.getZeros() && mayOmitRows() && !page.getLabel().getValues()) {
-      addsZeros = true;
-      next = sent.setZeros(true).build();
-      return withRows(page, row -> false);
-    }
     next =
         page.getNextPageToken().isEmpty()
             ? null
             : sent.setPageToken(page.getNextPageToken()).build();
-    return withRows(
-        page,
-        row ->
-            !addsZeros
-                || row.getCount() != 0
-                || row.getIncludedList().stream().anyMatch(count -> count != 0));
+    QueryResponse.Builder result = page.toBuilder().clearNextPageToken();
+    if (addsZeros) {
+      QueryRow.Builder total = result.getTotalBuilder().clearRows();
+      for (QueryRow row : page.getTotal().getRowsList()) {
+        if (!isEmpty(row, page)) {
+          rows++;
+          lastRank = row.getRank() == lastRankWithZeros ? lastRank : rows;
+          lastRankWithZeros = row.getRank();
+          if (rows > request.getOffset()) {
+            total.addRows(row.toBuilder().setRank(lastRank));
+          }
+        }
+      }
+    }
+    return result.build();
   }
 
-  private boolean mayOmitRows() {
-    return (request.getIncludeCount() > 0 || request.getScoreCount() > 0)
-        && !request.hasRatio()
-        && !request.getCountKeys()
-        && request.getPageToken().isEmpty();
+  /**
+   * Returns whether to continue with {@link #next} after a failure. A ranking by a {@code max},
+   * {@code min} or {@code last} metric rejects {@code zeros}, because it ranks 0 like any value.
+   */
+  public boolean recover(Throwable failure) {
+    boolean restarts =
+        addsZeros && rows == 0 && Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_BAD_STRATEGY;
+    if (restarts) {
+      start(false);
+    }
+    return restarts;
   }
 
-  private static QueryResponse withRows(QueryResponse page, Predicate<QueryRow> listed) {
-    return page.toBuilder()
-        .clearNextPageToken()
-        .setTotal(
-            page.getTotal().toBuilder()
-                .clearRows()
-                .addAllRows(page.getTotal().getRowsList().stream().filter(listed).toList()))
-        .build();
+  private static boolean isEmpty(QueryRow row, QueryResponse page) {
+    return (page.getLabel().getValues() ? !row.hasCount() : row.getCount() == 0)
+        && row.getScoreMicros() == 0
+        && row.getIncludedList().stream().allMatch(count -> count == 0);
   }
 }
