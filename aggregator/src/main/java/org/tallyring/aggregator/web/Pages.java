@@ -28,6 +28,7 @@ final class Pages {
       List.of(
           "dashboard.js",
           "icon.svg",
+          "api/demo.js",
           "api/http.js",
           "api/namespaces.js",
           "api/query.js",

@@ -16,7 +16,7 @@ import { renderSearch } from "./ui/search.js";
 const SHOWN_FIRINGS = 4;
 
 explore({
-  panels: [ranking, tiles, series, breakdowns, trending],
+  groups: [[ranking, tiles, series, breakdowns], [trending]],
   adaptState: (state) => ({ ...state, key: undefined }),
   onView(view) {
     document.title = `${view.metric.name} · ${view.namespace.name} · Tallyring`;

@@ -12,7 +12,7 @@ import { byId, patch } from "./ui/dom.js";
 import { explore } from "./ui/explorer.js";
 
 explore({
-  panels: [tiles, series, neighbors, breakdowns],
+  groups: [[tiles, series, neighbors, breakdowns]],
   adaptState(state) {
     if (!state.key) {
       throw new ApiError("The URL names no key. Select one on the dashboard.", 400, "BAD_KEY");

@@ -9,7 +9,7 @@ import { byId, patch } from "./ui/dom.js";
 import { explore } from "./ui/explorer.js";
 
 explore({
-  panels: [funnel, cohorts, breakdowns],
+  groups: [[funnel, cohorts], [breakdowns]],
   defaultDays: 63,
   adaptState: (state) => ({ ...state, key: undefined }),
   onView(view) {

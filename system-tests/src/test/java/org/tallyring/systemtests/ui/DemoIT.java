@@ -104,6 +104,7 @@ final class DemoIT {
         .hasText(new String[] {"visit", "cart", "checkout", "purchase"});
     tab.open(origin + "/");
     assertThat(tab.find("#demo")).isVisible();
+    assertThat(tab.find("#warning")).isEmpty();
     assertThat(tab.find("#tiles .change")).hasCount(4);
     assertThat(tab.find("#ranking .sparkline")).hasCount(10);
     assertThat(tab.find("[data-label=country] [data-value]").first()).containsText("United States");

@@ -4,12 +4,18 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Route;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.testkit.Tier;
+import org.tallyring.testkit.Waits;
 
 /** The dashboard while increments arrive. */
 @Tag(Tier.INTEGRATIONS)
@@ -39,6 +45,82 @@ final class LiveDashboardIT {
     assertRanking("oak-desk|2", "lamp|1");
     tab.assertRows("#tiles li", "strong", List.of("3"));
     assertThat(link).isFocused();
+  }
+
+  @Test
+  void theFirstRowsReplaceTheTotalsOfTheEmptyPage() {
+    site.define("{\"name\": \"ui-first\", \"metrics\": [\"clicks\", \"views\"]}");
+    tab.stopRefreshClock();
+    tab.open(site.url("/?namespace=ui-first"));
+
+    site.record("ui-first", "clicks", "lamp", 2);
+
+    assertRanking("lamp|2");
+    assertThat(tab.find("#tiles strong").allTextContents()).containsExactly("2", "0");
+  }
+
+  @Test
+  void panelsChangeTogetherAndTheTotalIncludesItsRows() {
+    site.define(
+        "{\"name\": \"ui-together\", \"metrics\": [{\"name\": \"clicks\", \"labels\": [\"os\"]}]}");
+    site.record("ui-together", "clicks", "lamp", 2);
+    site.api().awaitFreshRankings("ui-together", "clicks");
+    tab.stopRefreshClock();
+    // The counts of a named key are never cached.
+    tab.open(site.url("/key?namespace=ui-together&key=lamp&window=all"));
+    List<Route> held = new ArrayList<>();
+    tab.page()
+        .route(
+            "**/query?*",
+            route -> {
+              if (held.isEmpty() && route.request().postData().contains("rank_of")) {
+                held.add(route);
+              } else {
+                route.resume();
+              }
+            });
+    site.record("ui-together", "clicks", "lamp", 3);
+    tab.page()
+        .waitForResponse(
+            response -> String.valueOf(response.request().postData()).contains("\"step\":\"day\""),
+            () -> tab.advanceRefreshClock(30_000));
+    tab.page().waitForCondition(() -> !held.isEmpty());
+    assertThat(tab.find("#tiles strong, [data-value] td:nth-of-type(1)").allTextContents())
+        .containsExactly("2", "2");
+
+    site.record("ui-together", "clicks", "lamp", 4);
+    held.get(0).resume();
+
+    assertThat(tab.find("#rank [data-key=lamp]")).hasAttribute("data-count", "9");
+    assertThat(tab.find("#tiles strong").textContent()).isEqualTo("9");
+  }
+
+  @Test
+  void aChangeNamesTheCountThatItCompares() {
+    Waits.awaitStableHour(ZoneOffset.UTC, Waits.TIMEOUT);
+    site.define("{\"name\": \"ui-cutoff\", \"metrics\": [\"clicks\"]}");
+    Map.of(0, 14, 2, 166, 9, 187)
+        .forEach(
+            (days, delta) ->
+                site.record(
+                    "ui-cutoff",
+                    List.of(
+                        Map.of(
+                            "metric",
+                            "clicks",
+                            "key",
+                            "lamp",
+                            "delta",
+                            delta,
+                            "time",
+                            Instant.now().minus(Duration.ofDays(days)).toString()))));
+    site.api().awaitFreshRankings("ui-cutoff", "clicks");
+
+    tab.open(site.url("/?namespace=ui-cutoff&days=7"));
+
+    assertThat(tab.find("#tiles strong")).hasText("180");
+    assertThat(tab.find("#tiles small").textContent()).matches("−11.2% before .+: 166 vs. 187");
+    assertThat(tab.find("#ranking-head")).containsText("Change before ");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.ui;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -61,6 +62,12 @@ final class Site implements BeforeAllCallback, AfterAllCallback {
   /** Records REST events. */
   void record(String namespace, List<Map<String, Object>> events) {
     post("/v1/namespaces/" + namespace + "/events", JSON.valueToTree(events).toString());
+  }
+
+  /** Waits until the cached result of a top-k query starts with a key. */
+  void awaitTopKey(String namespace, String query, String key) {
+    String path = "/top-k?namespace=" + namespace + "&" + query;
+    await().until(() -> api().get(path).body().at("/items/0/id").asText(), key::equals);
   }
 
   private void post(String path, String document) {

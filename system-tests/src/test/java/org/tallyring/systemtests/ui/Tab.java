@@ -80,6 +80,15 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
     awaitLoaded();
   }
 
+  /** Stops the clock that paces the panels of pages opened later. Timers and polling continue. */
+  void stopRefreshClock() {
+    page().addInitScript("window.elapsed = 0; performance.now = () => elapsed;");
+  }
+
+  void advanceRefreshClock(int millis) {
+    page().evaluate("(millis) => elapsed += millis", millis);
+  }
+
   void awaitLoaded() {
     assertThat(find("main")).not().hasAttribute("aria-busy", "true");
   }

@@ -3,7 +3,7 @@
 import { ApiError, request } from "./http.js";
 
 /** `tally standalone --demo` creates this namespace, and fills it and `default`. */
-const DEMO_USERS = "demo-users";
+export const DEMO_USERS = "demo-users";
 
 export const fetchNamespaces = async (signal) => (await request("/v1/namespaces", { signal })).namespaces;
 

@@ -38,6 +38,13 @@ export const addDays = (date, days) => new Date(Date.parse(date) + days * DAY_MI
 export const formatStep = (start, zone, step) => (step === "week" ? "Week of " : "")
   + formatTime(start, zone, { day: "weekday", week: "dateAndYear", month: "month" }[step] ?? "dateAndClock");
 
+/** Where a comparison ends a period in progress: a time of today, or else a date. */
+export function formatCutoff(end, now, zone) {
+  const isMidnight = formatTime(end, zone, "clock") === "00:00";
+  const style = dateAt(end, zone) === dateAt(now, zone) ? "clock" : "dateAndClock";
+  return `before ${formatTime(end, zone, isMidnight ? "date" : style)}`;
+}
+
 /** The interval of a response. Whole days end with the last day, not with the midnight after it. */
 export function formatInterval({ start, end }, zone) {
   if (start === null) {

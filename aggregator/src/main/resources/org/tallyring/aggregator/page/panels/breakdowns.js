@@ -36,7 +36,7 @@ function card({ by: label, rows, others, total }, { state, metric }) {
         && element("a", { href: link({ expand: isExpanded ? "" : label, page: state.page }) }, isExpanded ? "Show fewer" : "Show all")),
     element("table", { "aria-label": `${metric.name} by ${label}` }, element("tbody", {},
       rows.map((row) => element("tr", { "data-value": row.value, "data-count": row.count },
-        element("th", { scope: "row", class: "fill" }, bar(fraction(row.count, rows[0].count), valueLink(label, row.value, state))),
+        element("th", { scope: "row", class: "fill" }, bar(fraction(row.count, Math.max(rows[0].count, rows.at(-1).count)), valueLink(label, row.value, state))),
         figures(row.count))),
       hasOthers && element("tr", {}, element("th", { scope: "row", class: "fill muted" }, bar(0, "Others")), figures(others)),
       rows.length === 0 && !hasOthers && placeholderRow("No counts", 3))));
@@ -47,5 +47,4 @@ export const breakdowns = new Panel("breakdowns", {
   render: ({ responses }, view) => patch(byId("breakdown-list"), responses.map((response) => card(response, view))),
   isShown: (view) => !view.isEmpty && labelsOf(view.metric).length > 0,
   inputs: (view) => [view.state.expand],
-  minPauseMillis: 3000,
 });

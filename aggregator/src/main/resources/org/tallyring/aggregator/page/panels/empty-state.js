@@ -5,8 +5,8 @@ import { keepsValues } from "../api/namespaces.js";
 import { hasToken } from "../api/session.js";
 import { byId, element, patch } from "../ui/dom.js";
 
-export function renderEmptyState({ isEmpty, namespace, metric, session }) {
-  byId("empty").hidden = !isEmpty;
+export function renderEmptyState({ isEmpty, namespace, metric, session, progress }) {
+  byId("empty").hidden = !isEmpty || Boolean(progress);
   const options = `--server ${location.host} --namespace ${namespace.name} --metric ${metric.name}`;
   const needsUser = metric.strategy === "distinct";
   const value = keepsValues(metric) ? 42 : undefined;

@@ -18,7 +18,7 @@ function render({ response }, view) {
   patch(byId("rank-rows"), items.map((item) =>
     element("tr", { "data-key": item.id, "data-count": item.count, "aria-current": item === response && "true" },
       element("td", { class: "number muted" }, count(item.rank)),
-      element("th", { scope: "row", class: "fill" }, bar(fraction(item.count, items[0].count), keyLink(item.id, view))),
+      element("th", { scope: "row", class: "fill" }, bar(fraction(item.count, Math.max(items[0].count, items.at(-1).count)), keyLink(item.id, view))),
       numberCell(count(item.count)))),
   !isRanked && placeholderRow(`This key has no ${view.metric.name} in this period.`, 3));
 }
@@ -27,5 +27,4 @@ export const neighbors = new Panel("rank", {
   load,
   render,
   isShown: (view) => holdsEveryKey(view.metric),
-  minPauseMillis: 3000,
 });

@@ -74,6 +74,7 @@ export async function loadRanking(view) {
     ...page,
     others: others ? byKey(others) : undefined,
     comparisons: comparison?.compared && byKey(comparison),
+    cutoff: comparison?.compared && comparison.end !== page.response.end && comparison.end,
     points: series && completeSteps(series),
   };
 }

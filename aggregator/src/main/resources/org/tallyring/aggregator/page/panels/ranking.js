@@ -3,6 +3,7 @@
 import { holdsEveryKey, isApproximate } from "../api/namespaces.js";
 import { curlCommand } from "../api/query.js";
 import { count, fraction } from "../format/numbers.js";
+import { formatCutoff } from "../format/times.js";
 import { NO_PERIOD } from "../state/period.js";
 import { link, navigate } from "../state/url-state.js";
 import { bar, changeBadge, numberCell, placeholder } from "../ui/cells.js";
@@ -26,7 +27,7 @@ function sortHeader(name, isSorted, ascending, changes) {
     changes ? element("a", { href: link({ ...changes, order: isSorted && (ascending ? "desc" : "asc") }) }, name) : name);
 }
 
-function header({ columns, sort, ascending, score }, { comparisons, points }, view) {
+function header({ columns, sort, ascending, score }, { comparisons, cutoff, points }, view) {
   return element("tr", {},
     element("th", { scope: "col", class: "number" }, "#"),
     element("th", { scope: "col", class: "fill" }, "Key"),
@@ -34,22 +35,24 @@ function header({ columns, sort, ascending, score }, { comparisons, points }, vi
     score && sortHeader("Score", true, ascending, {}),
     columns.map((name) => [
       sortHeader(columnName(name, view), name === sort && !score, ascending, holdsEveryKey(view.metric) && { sort: name, score: "" }),
-      name === sort && comparisons && element("th", { scope: "col", class: "number" }, "Change"),
+      name === sort && comparisons && element("th", { scope: "col", class: "number" }, "Change",
+        cutoff && element("small", {}, ` ${formatCutoff(cutoff, view.now, view.zone)}`)),
     ]));
 }
 
 function row(item, { columns, sort, score }, { items, others, comparisons, points }, view) {
   const value = (each) => Number(score ? each.score : each.count);
+  const metric = view.namespace.metrics.find(({ name }) => name === sort);
   const comparison = comparisons?.get(item.id);
   return element("tr", { "data-key": item.id, "data-count": item.count },
     element("td", { class: "number muted" }, count(item.rank)),
     element("th", { scope: "row", class: "fill" }, bar(fraction(value(item), Math.max(value(items[0]), value(items.at(-1)))), keyLink(item.id, view))),
-    points && element("td", { class: "optional" }, sparkline(points, item.id)),
+    points && element("td", { class: "optional" }, sparkline(points, item.id, metric)),
     score && numberCell(count(item.score)),
     columns.map((name) => (name === sort
       ? [
         element("td", { class: "number count" }, count(item.count)),
-        comparisons && numberCell(comparison?.compared ? changeBadge(comparison.count, comparison.compared.count) : "–"),
+        comparisons && numberCell(comparison?.compared ? changeBadge(comparison.count, comparison.compared.count, metric) : "–"),
       ]
       : element("td", { class: "number included" }, count(others?.get(item.id)?.included[name] ?? "–")))));
 }

@@ -1,7 +1,7 @@
 // The selected metric over time, with the comparison as a second line.
 
 import { ignoring } from "../api/http.js";
-import { hasHistory, holdsEveryKey } from "../api/namespaces.js";
+import { hasCount, hasHistory, holdsEveryKey } from "../api/namespaces.js";
 import { count } from "../format/numbers.js";
 import { formatStep } from "../format/times.js";
 import { defaultStep, lengthInDays, STEPS } from "../state/period.js";
@@ -54,9 +54,9 @@ function render({ response, step }, view) {
     element("span", { class: "swatch" }, metric.name),
     isCompared && element("span", { class: "swatch earlier" }, `previous ${view.compare}`));
   // A note says that earlier steps have expired. That about filters without a match is meant for API users.
-  const hasCounts = points.some((point) => Number(point.count) !== 0);
+  const hasCounts = points.some((point) => hasCount(point.count, metric));
   patch(byId("series-note"), (hasCounts || view.state.where.length === 0) && note);
-  chart.draw({ points, end, step, zone, metric: metric.name, now: Date.parse(response.as_of) || view.now });
+  chart.draw({ points, end, step, zone, metric, now: Date.parse(response.as_of) || view.now });
   patch(byId("points"), points.map((point) => element("tr", {},
     element("th", { scope: "row" }, formatStep(point.start, zone, step)),
     numberCell(count(point.count)),

@@ -1,11 +1,11 @@
 // A tile per metric, with its total and its change. A tile selects its metric.
 
 import { ignoring } from "../api/http.js";
-import { holdsEveryKey, isApproximate } from "../api/namespaces.js";
+import { hasCount, holdsEveryKey, isApproximate, keepsValues } from "../api/namespaces.js";
 import { MAX_INCLUDED } from "../api/query.js";
 import { findIncomplete } from "../format/metadata.js";
 import { count } from "../format/numbers.js";
-import { formatInterval } from "../format/times.js";
+import { formatCutoff, formatInterval } from "../format/times.js";
 import { filterName, filtersFor } from "../state/filters.js";
 import { link } from "../state/url-state.js";
 import { changeBadge } from "../ui/cells.js";
@@ -26,11 +26,12 @@ async function loadTotals(view, [metric, ...include]) {
     view.query({ metric, include }),
     view.compare && view.query({ metric, include, compare: view.compare }).catch(ignoring("WINDOW_NOT_RETAINED")),
   ]);
+  const isCut = cut?.end !== response.end;
   return {
     response,
     totals: [metric, ...include].map((name) => [name, {
       total: of(response, name),
-      comparison: cut?.compared && { current: of(cut, name), earlier: of(cut.compared, name), response: cut },
+      comparison: cut?.compared && { current: of(isCut ? cut : response, name), earlier: of(cut.compared, name), response: cut },
     }]),
   };
 }
@@ -72,12 +73,18 @@ function footnote(metric, figures, view) {
     return view.compare && "the earlier period is not retained";
   }
   const { current, earlier, response } = figures.comparison;
-  if (Number(earlier) === 0) {
-    return "no earlier counts";
+  if (!hasCount(earlier, metric)) {
+    return keepsValues(metric) ? "no earlier value" : "no earlier counts";
   }
   const title = `${count(current)} in ${formatInterval(response, view.zone)}, compared with ${
     count(earlier)} in ${formatInterval(response.compared, view.zone)}`;
-  return [changeBadge(current, earlier), element("span", { title }, " vs. ", element("span", { class: "earlier" }, count(earlier)))];
+  const versus = [" vs. ", element("span", { class: "earlier" }, count(earlier))];
+  const cutoff = formatCutoff(response.end, view.now, view.zone);
+  if (current === null) {
+    return figures.total === null ? "no value in this period" : `no value ${cutoff}`;
+  }
+  return [changeBadge(current, earlier, metric),
+    element("span", { title }, current === figures.total ? versus : [` ${cutoff}: `, element("br"), count(current), versus])];
 }
 
 function render({ totals }, view) {
@@ -99,6 +106,7 @@ function render({ totals }, view) {
 export const tiles = new Panel("tiles", {
   load,
   render,
+  hasTotals: true,
   isShown: (view) => !view.isEmpty || view.namespace.metrics.length > 1,
   inputs: (view) => [view.compare],
 });

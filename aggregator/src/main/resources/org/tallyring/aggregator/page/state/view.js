@@ -14,6 +14,9 @@ class View {
 
   period;
 
+  /** A message while the demo's history is loading. */
+  progress;
+
   constructor({ state, session, namespaces, namespace }, metric, signal) {
     Object.assign(this, { state, session, namespaces, namespace, metric, signal });
     this.zone = namespace.time_zone ?? "UTC";

@@ -1,5 +1,6 @@
 // The small parts that tables and lists share.
 
+import { keepsValues } from "../api/namespaces.js";
 import { count, percent } from "../format/numbers.js";
 import { element } from "./dom.js";
 
@@ -18,7 +19,7 @@ export const bar = (share, ...content) =>
   element("div", { class: "bar", style: { "--share": Math.min(1, share).toFixed(3) } }, content);
 
 /** The relative change between two counts that one query returned. */
-export function changeBadge(current, earlier) {
+export function changeBadge(current, earlier, metric) {
   if (current === null || earlier === null) {
     return "–";
   }
@@ -27,6 +28,8 @@ export function changeBadge(current, earlier) {
   if (difference === 0) {
     return element("span", { class: "change", title }, percent(0));
   }
-  return element("span", { class: `change ${difference > 0 ? "up" : "down"}`, title }, Number(earlier) === 0
-    ? "new" : (difference > 0 ? "+" : "−") + percent(Math.abs(difference / Number(earlier))));
+  const isBetter = (difference < 0) === (metric.strategy === "min");
+  const fromZero = keepsValues(metric) ? "from 0" : "new";
+  return element("span", { class: `change ${isBetter ? "up" : "down"}`, title }, Number(earlier) === 0
+    ? fromZero : (difference > 0 ? "+" : "−") + percent(Math.abs(difference / Number(earlier))));
 }

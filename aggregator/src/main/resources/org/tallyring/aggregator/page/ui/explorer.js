@@ -1,8 +1,10 @@
 // Runs a page of panels: resolves the URL, loads the panels and keeps them current.
 //
-// Only a probe is polled every second. Panels query again when it has changed, each at the pace that its
-// cost allows.
+// Only a probe is polled every second. Panels query again when it has changed, each group at the pace that
+// its cost allows.
 
+import { demoProgress } from "../api/demo.js";
+import { isApproximate, keepsValues } from "../api/namespaces.js";
 import { CACHE_MILLIS } from "../api/query.js";
 import { describeGaps, describeResponse, findIncomplete } from "../format/metadata.js";
 import { addDays, formatTime } from "../format/times.js";
@@ -10,6 +12,7 @@ import { nearestRetained, NO_PERIOD } from "../state/period.js";
 import { link, navigate, onStateChange } from "../state/url-state.js";
 import { namespaceWithCounts, resolveView } from "../state/view.js";
 import { byId, element, patch } from "./dom.js";
+import { Panel } from "./panel.js";
 import { pause } from "./polling.js";
 import { loadContext, renderHeader, showWarning } from "./shell.js";
 import { renderToolbar } from "./toolbar.js";
@@ -19,6 +22,9 @@ const RETRY_MILLIS = 2000;
 
 const fingerprint = ({ probed }) => JSON.stringify([probed.total_count, probed.items, describeGaps(probed)]);
 
+/** Only an exact sum changes with every increment, and the probe reads only the selected metric. */
+const probeMissesChanges = ({ metric, state }) => keepsValues(metric) || isApproximate(metric) || state.sort || state.score;
+
 /** Returns the response that the freshness line describes. */
 function renderStatus(view, panels, failure) {
   const responses = [...panels.map((panel) => panel.response).filter(Boolean), view.probed];
@@ -27,7 +33,7 @@ function renderStatus(view, panels, failure) {
   const [response] = responses;
   const asOf = response.as_of && formatTime(response.as_of, view.zone, "seconds");
   const problem = failure ? `${failure.message} The numbers below may be stale. Retrying…` : describeGaps(incomplete ?? view.probed);
-  showWarning(problem, Boolean(failure || incomplete));
+  showWarning(problem || view.progress, Boolean(failure || incomplete));
   patch(byId("freshness"),
     element("span", { class: problem ? "dot broken" : response.final ? "dot" : "dot live" }),
     describeResponse(response, view.zone),
@@ -45,7 +51,8 @@ function offerRetainedPeriod(view, { retainedFrom }) {
 }
 
 /** Returns when the view is superseded, or when its defaults may have changed. */
-async function keepCurrent(view, panels) {
+async function keepCurrent(view, groups) {
+  const panels = groups.flat();
   const wasEmpty = view.isEmpty;
   let changedAt = 0;
   await pause(PROBE_MILLIS);
@@ -57,13 +64,15 @@ async function keepCurrent(view, panels) {
       if (wasEmpty || view.isEmpty) {
         return;
       }
-      if (fingerprint(view) !== before) {
+      if (fingerprint(view) !== before || probeMissesChanges(view)) {
         changedAt = performance.now() + CACHE_MILLIS;
       }
       // During an outage the panels may take seconds to fail.
       renderStatus(view, panels);
-      await Promise.all(panels.map((panel) => panel.refresh(view, changedAt)));
+      const progress = await demoProgress(view);
+      await Promise.all(groups.map((group) => Panel.refresh(group, view, changedAt, Boolean(view.progress))));
       view.signal.throwIfAborted();
+      view.progress = progress;
       renderStatus(view, panels);
     } catch (failure) {
       if (!view.signal.aborted) {
@@ -75,12 +84,13 @@ async function keepCurrent(view, panels) {
 }
 
 /**
- * @param panels the first one with a response provides the freshness line
+ * @param groups lists of panels that refresh together; the first panel with a response provides the freshness line
  * @param onView called with each view before its panels load
  * @param adaptState removes URL parameters that the page does not use
  */
-export function explore({ panels, onView, adaptState, defaultDays = 30 }) {
+export function explore({ groups, onView, adaptState, defaultDays = 30 }) {
   const main = document.querySelector("main");
+  const panels = groups.flat();
   let controller;
 
   async function show(signal) {
@@ -91,10 +101,11 @@ export function explore({ panels, onView, adaptState, defaultDays = 30 }) {
       navigate(link({ namespace }), { replace: true });
       signal.throwIfAborted();
     }
-    showWarning(describeGaps(view.probed), Boolean(findIncomplete(view.probed)));
+    view.progress = await demoProgress(view);
+    showWarning(describeGaps(view.probed) || view.progress, Boolean(findIncomplete(view.probed)));
     renderToolbar(view);
     onView(view);
-    await Promise.all(panels.map((panel) => panel.show(view)));
+    await Promise.all(groups.map((group) => Panel.show(group, view)));
     signal.throwIfAborted();
     main.ariaBusy = "false";
     const isExpired = ({ failure }) => failure?.reason === "WINDOW_NOT_RETAINED";
@@ -118,7 +129,7 @@ export function explore({ panels, onView, adaptState, defaultDays = 30 }) {
         if (!view) {
           return;
         }
-        await keepCurrent(view, panels);
+        await keepCurrent(view, groups);
       } catch (failure) {
         if (signal.aborted) {
           return;

@@ -1,5 +1,6 @@
 // Draws a series and its comparison with uPlot.
 
+import { keepsValues } from "../api/namespaces.js";
 import { compact, count } from "../format/numbers.js";
 import { formatStep, formatTime } from "../format/times.js";
 import { element, patch } from "./dom.js";
@@ -65,7 +66,9 @@ export class LineChart {
 
   #options() {
     const axis = { stroke: this.#color("--muted"), font: `12px ${getComputedStyle(this.#target).fontFamily}`, ticks: { show: false } };
-    const line = { stroke: this.#color("--accent"), width: 2, points: { show: (plot) => plot.data[0].length <= 3 } };
+    // Values have gaps, where an area would seem to drop to 0 and a line would hide a single point.
+    const hasValues = () => keepsValues(this.#series.metric);
+    const line = { stroke: this.#color("--accent"), width: 2, points: { size: 5, width: 2.5, show: (plot) => hasValues() || plot.data[0].length <= 3 } };
     return {
       ...this.#size(),
       // The last label is centered on the right edge.
@@ -74,16 +77,22 @@ export class LineChart {
       cursor: { y: false, drag: { x: false } },
       scales: {
         x: { time: false, range: (plot, min, max) => (min === max ? [min - 1, max + 1] : [min, max]) },
-        y: { range: (plot, min, max) => [Math.min(0, min), max > 0 ? max * 1.05 : 1] },
+        y: { range: (plot, min, max) => (hasValues() && min !== null
+          ? uPlot.rangeNum(min, max, 0.1, true) : [Math.min(0, min), max > 0 ? max * 1.05 : 1]) },
       },
       axes: [
         { ...axis, size: 32, space: 70, incrs: TICK_STRIDES, grid: { show: false }, values: (plot, ticks) => ticks.map((index) => this.#tick(index)) },
-        { ...axis, size: 52, space: 44, grid: { stroke: this.#color("--line"), width: 1 }, values: (plot, ticks) => ticks.map(compact) },
+        {
+          ...axis, space: 44, grid: { stroke: this.#color("--line"), width: 1 },
+          size: (plot, labels) => Math.max(52, ...(labels ?? []).map((label) => 8 * label.length + 8)),
+          // Values may differ only in their last digits.
+          values: (plot, ticks) => ticks.map(hasValues() ? count : compact),
+        },
       ],
       series: [
         {},
         { ...line, stroke: this.#color("--earlier"), width: 1.5 },
-        { ...line, fill: this.#color("--area") },
+        { ...line, fill: () => (hasValues() ? null : this.#color("--area")()) },
         { ...line, dash: [4, 5] },
       ],
       hooks: { setCursor: [(plot) => this.#showTooltip(plot.cursor)] },
@@ -97,7 +106,7 @@ export class LineChart {
     if (point) {
       patch(this.#tooltip,
         element("strong", {}, formatStep(point.start, zone, step)),
-        element("div", { class: "swatch" }, `${count(point.count)} ${metric}`),
+        element("div", { class: "swatch" }, `${count(point.count)} ${metric.name}`),
         point.compared_count !== undefined && element("div", { class: "swatch earlier" }, `${count(point.compared_count)} earlier`));
       const fitsRight = left < this.#plot.over.clientWidth / 2;
       this.#tooltip.style.left = `${fitsRight ? left + 12 : left - 12 - this.#tooltip.offsetWidth}px`;

@@ -1,10 +1,10 @@
-// Loads and refreshes one section of a page.
+// Loads and refreshes the sections of a page.
 
 import { describeGaps, findIncomplete } from "../format/metadata.js";
 import { byId, element, patch } from "./dom.js";
 
-/** A panel pauses this many times as long as its queries took, which bounds its load. */
-const PAUSE_FACTOR = 20;
+/** A panel pauses this many times as long as the queries of its group took, which bounds the load. */
+const PAUSE_FACTOR = 10;
 const MAX_PAUSE_MILLIS = 120_000;
 const RETRY_MILLIS = 2000;
 
@@ -21,11 +21,11 @@ export class Panel {
    * @param id the section
    * @param definition `load(view)` queries, and `render(data, view)` shows the result. Optionally,
    *     `isShown(view)` hides the section, `minPauseMillis` slows its refresh, and `inputs(view)` names the
-   *     URL parameters that it reads besides the page's scope.
+   *     URL parameters that it reads besides the page's scope. `hasTotals` makes it query last in its group.
    */
   constructor(id, definition) {
     this.#section = byId(id);
-    this.#definition = { isShown: (view) => !view.isEmpty, minPauseMillis: 1000, inputs: () => [], ...definition };
+    this.#definition = { isShown: (view) => !view.isEmpty, minPauseMillis: 1000, inputs: () => [], hasTotals: false, ...definition };
     this.#section.append(this.#message);
   }
 
@@ -39,34 +39,56 @@ export class Panel {
     return this.#loaded?.data ? undefined : this.#loaded?.failure;
   }
 
-  /** Shows a new view. Queries only if the view changes what they return. */
-  async show(view) {
-    this.#section.hidden = !this.#definition.isShown(view);
-    if (this.#section.hidden) {
-      this.#loaded = undefined;
-    } else if (this.#loaded?.data && this.#loaded.inputs === this.#inputs(view)) {
-      // Its links contain the state.
-      this.#definition.render(this.#loaded.data, view);
-    } else {
-      this.#loaded = undefined;
-      this.#section.classList.add("loading");
-      await this.#load(view);
+  /** Shows a new view in a group of panels. Queries only if the view changes what they return. */
+  static async show(group, view) {
+    const outdated = [];
+    for (const panel of group) {
+      if (!panel.#definition.isShown(view)) {
+        panel.hide();
+      } else if (panel.#loaded?.data && panel.#loaded.inputs === panel.#inputs(view)) {
+        // Its links contain the state.
+        panel.#definition.render(panel.#loaded.data, view);
+      } else {
+        panel.#loaded = undefined;
+        panel.#section.hidden = false;
+        panel.#section.classList.add("loading");
+        outdated.push(panel);
+      }
+    }
+    if (outdated.length > 0) {
+      await Panel.#load([...outdated, ...group.filter((panel) => panel.#loaded && panel.#definition.hasTotals)], view);
     }
   }
 
-  /** Queries again if the counts may have changed and the pause is over. */
-  async refresh(view, changedAt) {
-    if (!this.#loaded) {
-      return;
+  /** Queries a whole group again if the counts may have changed and a pause is over. */
+  static async refresh(group, view, changedAt, skipsPause) {
+    const shown = group.filter((panel) => panel.#loaded);
+    if (skipsPause || shown.some((panel) => panel.#isDue(changedAt))) {
+      await Panel.#load(shown, view);
     }
-    const { startedAt, endedAt, failure } = this.#loaded;
-    const budget = Math.max(this.#definition.minPauseMillis, Math.min(MAX_PAUSE_MILLIS, PAUSE_FACTOR * (endedAt - startedAt)));
+  }
+
+  /** Renders all results at once. Totals are read last, so that growing rows do not exceed them. */
+  static async #load(panels, view) {
+    const startedAt = performance.now();
+    const results = new Map();
+    for (const hasTotals of [false, true]) {
+      await Promise.all(panels.filter((panel) => panel.#definition.hasTotals === hasTotals).map(async (panel) =>
+        results.set(panel, await panel.#definition.load(view).then((data) => ({ data }), (failure) => ({ failure })))));
+    }
+    const endedAt = performance.now();
+    if (!view.signal.aborted) {
+      results.forEach((result, panel) => panel.#render({ ...result, startedAt, endedAt }, view));
+    }
+  }
+
+  #isDue(changedAt) {
+    const { startedAt, endedAt, latency, failure } = this.#loaded;
+    const budget = Math.max(this.#definition.minPauseMillis, Math.min(MAX_PAUSE_MILLIS, PAUSE_FACTOR * latency));
     const isTransient = failure && (failure.status === 0 || failure.status === 503 || failure.status === 429);
     const pause = isTransient || (this.response && describeGaps(this.response)) ? RETRY_MILLIS
       : Math.max(budget, changedAt > startedAt ? 0 : IDLE_REFRESH_MILLIS);
-    if (performance.now() - endedAt >= pause) {
-      await this.#load(view);
-    }
+    return performance.now() - endedAt >= pause;
   }
 
   hide() {
@@ -78,19 +100,10 @@ export class Panel {
     return JSON.stringify([view.namespace, view.scope, this.#definition.inputs(view)]);
   }
 
-  async #load(view) {
-    const startedAt = performance.now();
-    let data = this.#loaded?.data;
-    let failure;
-    try {
-      data = await this.#definition.load(view);
-    } catch (error) {
-      failure = error;
-    }
-    if (view.signal.aborted) {
-      return;
-    }
-    this.#loaded = { data, failure, inputs: !failure && this.#inputs(view), startedAt, endedAt: performance.now() };
+  #render({ data = this.#loaded?.data, failure, startedAt, endedAt }, view) {
+    // One slow query, as on a cold server, must not freeze the page.
+    const latency = this.#loaded ? Math.min(endedAt - startedAt, this.#loaded.endedAt - this.#loaded.startedAt) : 0;
+    this.#loaded = { data, failure, inputs: !failure && this.#inputs(view), startedAt, endedAt, latency };
     this.#section.classList.remove("loading");
     // After a failed refresh the earlier result stays. That of another view would be wrong.
     this.#section.classList.toggle("failed", !data);

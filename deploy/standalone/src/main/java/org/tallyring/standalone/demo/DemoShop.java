@@ -25,7 +25,9 @@ public final class DemoShop implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(DemoShop.class);
 
+  /** The web UI reports loading until this many days have visits. */
   private static final int HISTORY_DAYS = 63;
+
   private static final long POLL_MILLIS = 200;
   private static final long STOP_MILLIS = 5_000;
 
