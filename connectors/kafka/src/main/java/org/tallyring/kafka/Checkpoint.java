@@ -1,8 +1,12 @@
 package org.tallyring.kafka;
 
+import com.google.common.base.Splitter;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
@@ -15,14 +19,32 @@ import org.jspecify.annotations.Nullable;
  * @param first the offset at which the group started
  * @param countsId {@link org.tallyring.client.SourceRecorder#countsId}, or {@link #UNKNOWN}
  * @param topicId null if the commit does not name its topic
+ * @param state that of {@link RecordReading}; mutable, and shared by a partition's checkpoints
  */
 record Checkpoint(
-    long next, Optional<Integer> leaderEpoch, long first, long countsId, @Nullable String topicId) {
+    long next,
+    Optional<Integer> leaderEpoch,
+    long first,
+    long countsId,
+    @Nullable String topicId,
+    Map<String, String> state) {
 
   static final long UNKNOWN = 0;
 
   private static final Pattern METADATA =
-      Pattern.compile("counts=(\\d+) from=(\\d+)(?: topic=(\\S+))?");
+      Pattern.compile("counts=(\\d+) from=(\\d+)(?: topic=(\\S+))?((?: \\w+:\\w*)*)");
+
+  /** Brokers accept 4,096 bytes of metadata by default. */
+  private static final int MAX_STATE_ENTRIES = 100;
+
+  Checkpoint(
+      long next,
+      Optional<Integer> leaderEpoch,
+      long first,
+      long countsId,
+      @Nullable String topicId) {
+    this(next, leaderEpoch, first, countsId, topicId, new LinkedHashMap<>());
+  }
 
   static Checkpoint startingAt(long offset, String topicId) {
     return new Checkpoint(offset, Optional.empty(), offset, UNKNOWN, topicId);
@@ -43,9 +65,14 @@ record Checkpoint(
             commit.leaderEpoch(),
             Long.parseLong(metadata.group(2)),
             Long.parseLong(metadata.group(1)),
-            metadata.group(3));
+            metadata.group(3),
+            new LinkedHashMap<>(
+                Splitter.on(' ')
+                    .omitEmptyStrings()
+                    .withKeyValueSeparator(':')
+                    .split(metadata.group(4))));
       }
-    } catch (NumberFormatException tooLarge) {
+    } catch (IllegalArgumentException malformed) {
       // Another application wrote this metadata.
     }
     return new Checkpoint(
@@ -56,15 +83,23 @@ record Checkpoint(
     return new OffsetAndMetadata(
         next,
         leaderEpoch,
-        "counts=" + countsId + " from=" + first + (topicId == null ? "" : " topic=" + topicId));
+        "counts="
+            + countsId
+            + " from="
+            + first
+            + (topicId == null ? "" : " topic=" + topicId)
+            + state.entrySet().stream()
+                .limit(MAX_STATE_ENTRIES)
+                .map(entry -> " " + entry.getKey() + ":" + entry.getValue())
+                .collect(Collectors.joining()));
   }
 
   Checkpoint at(long offset, Optional<Integer> epoch) {
-    return new Checkpoint(offset, epoch, Math.min(first, offset), countsId, topicId);
+    return new Checkpoint(offset, epoch, Math.min(first, offset), countsId, topicId, state);
   }
 
   Checkpoint withTopicId(String id) {
-    return new Checkpoint(next, leaderEpoch, first, countsId, id);
+    return new Checkpoint(next, leaderEpoch, first, countsId, id, state);
   }
 
   /**
@@ -78,7 +113,7 @@ record Checkpoint(
   /** Adopts the current counts id, and rewinds to {@link #first} if the counts were replaced. */
   Checkpoint forCounts(long currentCountsId) {
     return isInvalidatedBy(currentCountsId)
-        ? new Checkpoint(first, Optional.empty(), first, currentCountsId, topicId)
-        : new Checkpoint(next, leaderEpoch, first, currentCountsId, topicId);
+        ? new Checkpoint(first, Optional.empty(), first, currentCountsId, topicId, state)
+        : new Checkpoint(next, leaderEpoch, first, currentCountsId, topicId, state);
   }
 }

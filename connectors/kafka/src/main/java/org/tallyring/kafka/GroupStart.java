@@ -98,9 +98,9 @@ final class GroupStart {
     boolean started =
         commits.values().stream().anyMatch(commit -> Checkpoint.of(commit, true).topicId() != null);
     Map<TopicPartition, Checkpoint> checkpoints = new HashMap<>();
-    Checkpoint beginning = Checkpoint.startingAt(0, topicId);
     for (TopicPartition partition : all) {
       OffsetAndMetadata commit = commits.get(partition);
+      Checkpoint beginning = Checkpoint.startingAt(0, topicId);
       Checkpoint absent = started ? beginning : initial.getOrDefault(partition, beginning);
       checkpoints.put(partition, commit == null ? absent : read(commit));
     }

@@ -1,6 +1,9 @@
 package org.tallyring.kafka;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +28,27 @@ public interface RecordReading {
     return increment == null ? List.of() : List.of(increment);
   }
 
+  /**
+   * As {@link #readAll(ConsumerRecord)}, for a mapping that learns from earlier records.
+   *
+   * @param state belongs to the record's partition. Its first 100 entries are committed with the
+   *     offsets, and it is never rewound. Keys and values have up to 17 ASCII letters and digits.
+   */
+  default List<Increment> readAll(
+      ConsumerRecord<byte[], byte[]> message, Map<String, String> state) {
+    return readAll(message);
+  }
+
   /** A mapping to any number of increments per record, such as the lines of an order. */
   static RecordReading ofAll(Function<ConsumerRecord<byte[], byte[]>, List<Increment>> mapping) {
+    return withState((message, state) -> mapping.apply(message));
+  }
+
+  /**
+   * As {@link #ofAll}, with the {@linkplain #readAll(ConsumerRecord, Map) state} of the partition.
+   */
+  static RecordReading withState(
+      BiFunction<ConsumerRecord<byte[], byte[]>, Map<String, String>, List<Increment>> mapping) {
     return new RecordReading() {
       @Override
       public @Nullable Increment read(ConsumerRecord<byte[], byte[]> message) {
@@ -35,7 +57,13 @@ public interface RecordReading {
 
       @Override
       public List<Increment> readAll(ConsumerRecord<byte[], byte[]> message) {
-        return mapping.apply(message);
+        return readAll(message, new HashMap<>());
+      }
+
+      @Override
+      public List<Increment> readAll(
+          ConsumerRecord<byte[], byte[]> message, Map<String, String> state) {
+        return mapping.apply(message, state);
       }
     };
   }

@@ -277,7 +277,7 @@ public final class TopicReader implements AutoCloseable {
     for (Map.Entry<TopicPartition, PartitionCursor> partition : cursors.entrySet()) {
       PartitionCursor cursor = partition.getValue();
       for (ConsumerRecord<byte[], byte[]> message : messages.records(partition.getKey())) {
-        List<Increment> increments = reading.readAll(message);
+        List<Increment> increments = reading.readAll(message, cursor.position().state());
         if (!increments.isEmpty() && !source.isOpen() && rewindIfReplaced()) {
           return false;
         }

@@ -16,6 +16,20 @@ final class CheckpointTest {
   }
 
   @Test
+  void commitsAsMuchStateAsABrokerAccepts() {
+    Checkpoint start = Checkpoint.startingAt(0, "a-b_c");
+    start.state().put("empty", "");
+    for (long key = 10_000_000_000_000_000L; start.state().size() < 500; key++) {
+      start.state().put(Long.toString(key), Long.toString(key));
+    }
+
+    OffsetAndMetadata commit = start.at(5, Optional.empty()).forCounts(1).toCommit();
+
+    assertThat(commit.metadata()).hasSizeLessThan(4_096);
+    assertThat(Checkpoint.of(commit, true).state()).hasSize(100).containsEntry("empty", "");
+  }
+
+  @Test
   void readsACommitWithoutATopicId() {
     assertThat(Checkpoint.of(new OffsetAndMetadata(9, "counts=5 from=7"), true))
         .isEqualTo(new Checkpoint(9, Optional.empty(), 7, 5, null));

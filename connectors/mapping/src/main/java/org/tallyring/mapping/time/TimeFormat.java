@@ -27,8 +27,8 @@ public final class TimeFormat {
 
   /** The valid values of {@code --time-format}, for messages. */
   static final String RULE =
-      "epoch_s, epoch_ms, epoch_us, epoch_ns, iso, dmy, mdy, ymd, excel, or a pattern of java.time"
-          + " such as 'yyyy-MM-dd HH:mm:ss'";
+      "epoch_s, epoch_ms, epoch_us, epoch_ns, epoch_day, iso, dmy, mdy, ymd, excel, or a pattern of"
+          + " java.time such as 'yyyy-MM-dd HH:mm:ss'";
 
   private static final String ANY_RULE =
       "a date with an optional time, such as 2026-11-24 05:10; set other formats with"
@@ -88,6 +88,15 @@ public final class TimeFormat {
     EpochUnit unit = EpochUnit.ofFormat(text);
     if (unit != null) {
       return new TimeFormat(text, unit::millis);
+    }
+    if (text.equals("epoch_day")) {
+      return new TimeFormat(
+          text,
+          day ->
+              LocalDate.ofEpochDay(Integer.parseInt(day))
+                  .atStartOfDay(local)
+                  .toInstant()
+                  .toEpochMilli());
     }
     if (text.equals(SpreadsheetDay.FORMAT)) {
       return new TimeFormat(text, time -> SpreadsheetDay.millis(time, local));
