@@ -212,9 +212,7 @@ final class ForeignEvents {
         new RowParser(
             "body",
             () -> LineSpan.NONE,
-            timeFormat == null
-                ? TimeFormat.any(ZoneOffset.UTC, null)
-                : TimeFormat.of(timeFormat, ZoneOffset.UTC),
+            TimeFormat.ofMessages(timeFormat, ZoneOffset.UTC, columns.changes()),
             new AmountParser(columns, metric == null ? "" : metric, metrics, this::metric),
             new TextNormalizer(/* exact= */ true),
             events));

@@ -31,6 +31,11 @@ final class MappedMetrics implements Metrics {
   }
 
   @Override
+  public int deletions(String name) {
+    return namespace.getDeletedMetricsOrDefault(name, 0);
+  }
+
+  @Override
   public boolean existed(String name) {
     return definition(name) != null;
   }

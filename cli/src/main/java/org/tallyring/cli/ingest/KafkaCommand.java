@@ -204,7 +204,7 @@ public final class KafkaCommand implements Callable<Integer> {
               .onFailure(
                   failed ->
                       rejections.add(
-                          failed.increment().toString(),
+                          messages.describe(failed.increment()),
                           String.valueOf(failed.cause().getMessage())))
               .build();
       parts.push(client);
@@ -212,7 +212,8 @@ public final class KafkaCommand implements Callable<Integer> {
           TopicReader.open(
               client,
               settings,
-              RecordReading.ofAll(message -> read(message, avro, messages, rejections)),
+              RecordReading.withState(
+                  (message, state) -> read(message, state, mapping, avro, messages, rejections)),
               options);
       if (from != null && reader.isStartOverridden()) {
         console.note(
@@ -250,14 +251,18 @@ public final class KafkaCommand implements Callable<Integer> {
 
   private List<Increment> read(
       ConsumerRecord<byte[], byte[]> message,
+      Map<String, String> state,
+      Columns mapping,
       @Nullable AvroRecords avro,
       MessageReader messages,
       Rejections rejections) {
     String origin = topic + "-" + message.partition();
     try {
       byte[] value =
-          avro == null || message.value() == null ? message.value() : avro.toJson(message.value());
-      return messages.read(origin, message.offset(), value, message.timestamp());
+          avro == null || message.value() == null
+              ? message.value()
+              : avro.toJson(message.value(), /* withSchema= */ mapping.changes());
+      return messages.read(origin, message.offset(), value, message.timestamp(), state);
     } catch (IOException malformed) {
       rejections.add(origin + ":" + message.offset(), "message: " + malformed.getMessage());
       return List.of();

@@ -50,6 +50,11 @@ final class FileRows implements RowHandler {
   }
 
   @Override
+  public Map<String, String> state() {
+    return parser.state();
+  }
+
+  @Override
   public void retracts() {
     parser.retracts();
   }

@@ -71,15 +71,21 @@ public final class MessageReader {
    * @param position the message's offset in its origin
    * @param value the payload; may be null
    * @param timeMillis the event time if the message has none; negative for the current time
+   * @param state what the earlier messages of the origin have shown; updated
    */
   public List<Increment> read(
-      String from, long position, byte @Nullable [] value, long timeMillis) {
+      String from,
+      long position,
+      byte @Nullable [] value,
+      long timeMillis,
+      Map<String, String> state) {
     if (value == null && plan.columns().changes()) {
       // The tombstone that follows a delete.
       return List.of();
     }
     rows.clear();
     RowParser parser = parsers.computeIfAbsent(from, this::parser);
+    parser.resume(state);
     String violation = value == null ? "message: null (expected: a JSON object)" : read(value);
     if (violation == null) {
       object.emit(position, parser);
@@ -139,9 +145,7 @@ public final class MessageReader {
     return new RowParser(
         from,
         () -> LineSpan.NONE,
-        plan.timeFormat() == null
-            ? TimeFormat.any(plan.zone(), null)
-            : TimeFormat.of(plan.timeFormat(), plan.zone()),
+        TimeFormat.ofMessages(plan.timeFormat(), plan.zone(), plan.columns().changes()),
         amounts,
         normalizer,
         rejections.sink(from, rows::add));

@@ -42,6 +42,7 @@ final class NamespaceMetrics implements Metrics {
 
   private final Set<String> existing = new LinkedHashSet<>();
   private final Map<String, MetricDefinition> definitions = new ConcurrentHashMap<>();
+  private final Map<String, Integer> deletions;
   private final @Nullable Creator creator;
   private final @Nullable String timeZone;
 
@@ -67,6 +68,7 @@ final class NamespaceMetrics implements Metrics {
       existing.add(metric.getName());
       definitions.put(metric.getName(), metric);
     }
+    deletions = namespace.getDeletedMetricsMap();
     this.creator = creator;
     TimeZone zone = namespace.getTimeZone();
     timeZone =
@@ -85,6 +87,11 @@ final class NamespaceMetrics implements Metrics {
       }
     }
     return result.isEmpty() ? null : result;
+  }
+
+  @Override
+  public int deletions(String name) {
+    return deletions.getOrDefault(name, 0);
   }
 
   @Override

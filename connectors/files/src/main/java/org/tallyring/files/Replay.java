@@ -3,6 +3,7 @@ package org.tallyring.files;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,7 @@ public final class Replay {
 
   private final RepeatedEventIds repeatedIds;
 
+  private final Map<String, String> readerState = new HashMap<>();
   private long leftOut;
 
   /**
@@ -132,6 +134,7 @@ public final class Replay {
    * counted.
    */
   public Totals run(Metrics metrics, IncrementSink sink) {
+    readerState.clear();
     RuntimeException unreadable = null;
     AmountParser amounts = plan.newAmountParser(metrics, notes);
     OptionEffects effects = new OptionEffects(plan, metrics.timeZone(), notes);
@@ -233,6 +236,7 @@ public final class Replay {
                 normalizer,
                 rejections.sink(file.name(), mayHaveTotal ? total : recording(form, sink)));
         amounts.readWith(files.newNumberReader(file));
+        parser.resume(readerState);
         handler.passTo(parser);
         rows.begin(handler);
         while (rows.readNext(handler)) {

@@ -160,6 +160,6 @@ public record ReplayPlan(
           : TimeFormat.any(zone, form.order());
     }
     TimeFormat given = TimeFormat.of(timeFormat, zone);
-    return form.format().hasTypedCells() ? given.orDate(zone) : given;
+    return form.format().hasTypedCells() || columns.changes() ? given.orDate(zone) : given;
   }
 }

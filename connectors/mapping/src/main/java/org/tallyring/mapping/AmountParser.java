@@ -11,10 +11,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.topology.name.EventIdRules;
 
 /** Resolves the metrics of rows and computes their amounts, for one import. Not thread-safe. */
 public final class AmountParser {
@@ -128,6 +130,19 @@ public final class AmountParser {
               definition);
     }
     return counts ? parsed : List.of();
+  }
+
+  /**
+   * The id of a change in the metrics of its row. A namespace shares its event ids, but the same
+   * change must also count in another metric, and in one that was deleted and created again.
+   */
+  byte[] scopedId(String change, List<Row.Amount> amounts) {
+    return EventIdRules.within(
+        amounts.stream()
+            .map(amount -> amount.metric() + "/" + metrics.deletions(amount.metric()))
+            .sorted()
+            .collect(Collectors.joining(",")),
+        change);
   }
 
   private static int scale(@Nullable MetricDefinition metric) {

@@ -5,13 +5,13 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.math.BigDecimal;
-import java.math.BigInteger;
-import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,90 +26,153 @@ final class ChangeEvents implements JsonEvents {
           .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
           .build();
 
-  private static final String DECIMAL = "org.apache.kafka.connect.data.Decimal";
-  private static final String VARIABLE_DECIMAL = "io.debezium.data.VariableScaleDecimal";
+  /** Starts an event id that {@link AmountParser#scopedId} must complete. */
+  static final String DERIVED_ID = "\0change";
 
+  private static final String WHOLE_ROWS_ADVICE =
+      ", so the old row cannot be retracted. Make the database log whole rows:"
+          + " REPLICA IDENTITY FULL in PostgreSQL, or binlog_row_image=FULL in MySQL";
+
+  private final Columns columns;
   private final JsonObjectReader reader;
-  private JsonNode envelope = MissingNode.getInstance();
+  private final KeyOnlyDetector detector;
+  private final List<String> times;
+  private final List<String> keyAndAmounts;
+  private final List<String> givenId;
+  private ChangeEvent event = new ChangeEvent(MissingNode.getInstance(), MissingNode.getInstance());
 
-  ChangeEvents(JsonObjectReader reader) {
+  ChangeEvents(Columns columns, JsonObjectReader reader) {
+    this.columns = columns;
     this.reader = reader;
+    detector = new KeyOnlyDetector(columns);
+    times = columns.legacy() ? List.of() : fields(Stream.of(columns.time(), columns.clock()));
+    keyAndAmounts = fields(Stream.concat(Stream.of(columns.key()), columns.numbers().stream()));
+    givenId = fields(Stream.of(columns.eventId()));
+  }
+
+  /** The fields of the row or of the envelope at which the paths of columns start. */
+  static List<String> fields(Stream<@Nullable ColumnRef> paths) {
+    return paths
+        .filter(Objects::nonNull)
+        .map(path -> path.text().replaceFirst("^after\\.", "").split("\\.", 2)[0])
+        .toList();
   }
 
   @Override
   public @Nullable String read(JsonParser parser) throws IOException {
     JsonNode message = TREES.readTree(parser);
-    boolean hasSchema = message.has("schema") && message.path("payload").isObject();
+    JsonNode schema = message.path("schema");
     try {
-      envelope = hasSchema ? decoded(message.get("payload"), message.get("schema")) : message;
+      event =
+          message.has("schema") && message.path("payload").isObject()
+              ? new ChangeEvent(ConnectValues.decode(message.get("payload"), schema, times), schema)
+              : new ChangeEvent(message, MissingNode.getInstance());
     } catch (IllegalArgumentException malformed) {
       return "decimal: " + malformed.getMessage() + " (expected: Base64, as its schema declares)";
     }
-    return envelope.has("op") || envelope.has("__op")
-        ? null
-        : "op: missing (expected: a change event of Debezium)";
-  }
-
-  /** Kafka Connect writes a decimal as its unscaled bytes, and the scale into the schema. */
-  private static JsonNode decoded(JsonNode value, JsonNode schema) {
-    String type = schema.path("name").asText();
-    if (value.isTextual() && type.equals(DECIMAL)) {
-      return decimal(value, schema.path("parameters").path("scale"));
-    }
-    if (value.isObject() && type.equals(VARIABLE_DECIMAL)) {
-      return decimal(value.path("value"), value.path("scale"));
-    }
-    if (value instanceof ObjectNode struct) {
-      for (JsonNode field : schema.path("fields")) {
-        String name = field.path("field").asText();
-        if (struct.has(name)) {
-          struct.set(name, decoded(struct.get(name), field));
-        }
-      }
-    }
-    return value;
-  }
-
-  private static JsonNode decimal(JsonNode base64, JsonNode scale) {
-    return DecimalNode.valueOf(
-        new BigDecimal(new BigInteger(Base64.getDecoder().decode(base64.asText())), scale.asInt()));
+    return event.is("") ? "op: missing (expected: a change event of Debezium)" : null;
   }
 
   @Override
   public void emit(long line, RowHandler handler) {
-    // The transformation ExtractNewRecordState leaves one row, and prefixes the envelope's fields.
-    boolean flat = !envelope.has("op") || envelope.has("__op");
-    String operation = envelope.path(flat ? "__op" : "op").asText();
-    JsonNode before =
-        flat
-            ? (operation.equals("d") ? envelope : MissingNode.getInstance())
-            : envelope.path("before");
-    switch (operation) {
-      case "c", "r" -> {}
-      case "u", "d" -> {
-        if (!before.isObject()) {
-          throw missingRow(
-              line,
-              flat
-                  ? "was flattened by ExtractNewRecordState, which drops before"
-                  : "has no before");
-        }
-        emit(line, handler, before, /* retracts= */ true);
+    boolean selectsSnapshots = false;
+    for (RowCondition condition : columns.rows().where()) {
+      String path = condition.column().text();
+      String value = envelopeValue(path);
+      // An event that is excluded need not be countable.
+      if (value != null && !condition.accepts(value)) {
+        handler.skipped(line, condition.option());
+        return;
       }
-      case "m" -> handler.leftOut(line);
-      default ->
-          throw new MappingException(
-              "record " + line + ": op",
-              operation,
-              "c, r, u or d; a truncation cannot be retracted");
+      selectsSnapshots |=
+          path.equals("source.snapshot") && condition.operator() == RowCondition.Operator.EQUALS;
     }
-    if (!operation.equals("d") && !operation.equals("m")) {
-      emit(line, handler, flat ? envelope : envelope.path("after"), /* retracts= */ false);
+    if (event.is("m")) {
+      handler.leftOut(line);
+      return;
+    }
+    requireCountable(line);
+    String violation = columns.legacy() ? null : violation(handler.state(), selectsSnapshots);
+    if (violation != null) {
+      handler.rejected(line, violation);
+      return;
+    }
+    // A primary key identifies a snapshot's row even in another snapshot, but not a change.
+    boolean keepsGivenId =
+        event.is("r") && event.columns(event.after()).anyMatch(givenId::contains);
+    String identity =
+        columns.legacy() || keepsGivenId || !event.hasPosition()
+            ? null
+            : DERIVED_ID + keyAndAmounts + event.identity();
+    if (event.is("u") || event.is("d")) {
+      emit(line, handler, event.before(), identity, /* retracts= */ true);
+    }
+    if (!event.is("d")) {
+      emit(line, handler, event.after(), identity, /* retracts= */ false);
     }
   }
 
-  private void emit(long line, RowHandler handler, JsonNode row, boolean retracts) {
-    ObjectNode view = TREES.createObjectNode().setAll((ObjectNode) envelope);
+  /** The value at a path of the envelope; null if it has none, or a column hides it. */
+  private @Nullable String envelopeValue(String path) {
+    String field = path.split("\\.", 2)[0];
+    boolean isOfRow =
+        field.equals("after")
+            || event
+                .columns(event.is("d") ? event.before() : event.after())
+                .anyMatch(field::equals);
+    return isOfRow ? null : event.envelope().at("/" + path.replace('.', '/')).asText(null);
+  }
+
+  private void requireCountable(long line) {
+    String record = "record " + line;
+    if (!List.of("c", "r", "u", "d").contains(event.field("op"))) {
+      throw new MappingException(
+          record + ": op", event.field("op"), "c, r, u or d; a truncation cannot be retracted");
+    }
+    if ((event.is("u") || event.is("d")) && !event.before().isObject()) {
+      throw new MappingException(
+          record
+              + (event.isFlat()
+                  ? " was flattened by ExtractNewRecordState, which drops before"
+                  : " has no before")
+              + WHOLE_ROWS_ADVICE);
+    }
+    for (String field : keyAndAmounts) {
+      if (event.is("u") && event.after().has(field) && !event.before().has(field)) {
+        throw new MappingException(record + " has no " + field + " in before" + WHOLE_ROWS_ADVICE);
+      }
+    }
+    for (String field : givenId) {
+      if (!event.hasPosition()
+          && event.before().hasNonNull(field)
+          && event.before().get(field).equals(event.after().get(field))) {
+        throw new MappingException(
+            record
+                + " is an update that keeps its event id "
+                + field
+                + ", so the new row would be a duplicate. Omit the event id, or keep the field source in the events");
+      }
+    }
+  }
+
+  private @Nullable String violation(Map<String, String> state, boolean selectsSnapshots) {
+    // Only the snapshot that a table starts with has rows that no other event adds.
+    String snapshot = event.is("r") ? event.position() : "";
+    boolean isFirst = state.computeIfAbsent(event.table(), table -> snapshot).equals(snapshot);
+    boolean isIncremental = event.source("snapshot").equals("incremental");
+    if (event.is("r") && (isIncremental || !isFirst) && !selectsSnapshots) {
+      return "op: a row of "
+          + (isIncremental ? "an incremental" : "a second")
+          + " snapshot, which may be counted already. If the counts lack rows or changes, count a new initial snapshot into a new metric";
+    }
+    return detector.isKeyOnly(event, state)
+        ? "before: this delete seems to have only its primary key" + WHOLE_ROWS_ADVICE
+        : null;
+  }
+
+  private void emit(
+      long line, RowHandler handler, JsonNode row, @Nullable String identity, boolean retracts) {
+    ObjectNode view = TREES.createObjectNode().setAll((ObjectNode) event.envelope());
     view.set("after", row);
     if (row instanceof ObjectNode fields) {
       view.setAll(fields);
@@ -118,22 +181,12 @@ final class ChangeEvents implements JsonEvents {
       parser.nextToken();
       String violation = reader.read(parser);
       if (violation == null) {
-        reader.emit(line, handler, retracts);
+        reader.emit(line, handler, retracts, identity);
       } else {
         handler.rejected(line, violation);
       }
     } catch (IOException e) {
       throw new AssertionError("a tree is read from memory", e);
     }
-  }
-
-  static MappingException missingRow(long line, String problem) {
-    return new MappingException(
-        "record "
-            + line
-            + " "
-            + problem
-            + ", so the old row cannot be retracted. Make the database log whole rows:"
-            + " REPLICA IDENTITY FULL in PostgreSQL, or binlog_row_image=FULL in MySQL");
   }
 }

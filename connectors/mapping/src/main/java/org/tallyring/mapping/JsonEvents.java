@@ -42,7 +42,7 @@ public interface JsonEvents {
       throw new MappingException("--key: missing (expected: the column of the key)");
     }
     JsonObjectReader reader = new JsonObjectReader(columns, optionalColumns);
-    return columns.changes() ? new ChangeEvents(reader) : reader;
+    return columns.changes() ? new ChangeEvents(columns, reader) : reader;
   }
 
   /**

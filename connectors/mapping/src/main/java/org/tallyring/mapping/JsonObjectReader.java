@@ -113,12 +113,17 @@ final class JsonObjectReader implements JsonEvents {
 
   @Override
   public void emit(long line, RowHandler handler) {
-    emit(line, handler, /* retracts= */ false);
+    emit(line, handler, /* retracts= */ false, /* identity= */ null);
   }
 
-  /** Passes on the rows of the last object, which may take back those of an earlier one. */
-  void emit(long line, RowHandler handler, boolean retracts) {
+  /**
+   * Passes on the rows of the last object, which may take back those of an earlier one.
+   *
+   * @param identity that of a change event, which the event ids of its rows start with
+   */
+  void emit(long line, RowHandler handler, boolean retracts, @Nullable String identity) {
     if (arrayCount == 0) {
+      values[EVENT_ID] = identity == null ? values[EVENT_ID] : identity + values[EVENT_ID];
       emitRow(line, handler, values, retracts, null);
       return;
     }
@@ -135,9 +140,13 @@ final class JsonObjectReader implements JsonEvents {
               .map(name -> name != null && depth(name) > 0 ? "0" : null)
               .toArray(String[]::new));
     }
+    int ordinal = 0;
     for (@Nullable String[] element : elements) {
       inheritEnclosingFields(element);
-      element[EVENT_ID] = list.eventId(element[KEY], element[EVENT_ID]);
+      element[EVENT_ID] =
+          identity != null
+              ? identity + element[EVENT_ID] + "#" + ++ordinal
+              : list.eventId(element[KEY], element[EVENT_ID]);
       emitRow(line, handler, element, retracts, list);
     }
   }
@@ -175,16 +184,19 @@ final class JsonObjectReader implements JsonEvents {
               + " from Debezium, and would count as a new row. Add --changes debezium, or count only inserts with --where op=c");
     }
     for (int i = 0; i < names.length; i++) {
-      boolean isRequired = (i < USER && !optionalColumns) || i >= firstOperand;
-      if (retracts
-          && names[i] != null
-          && (i == KEY || i == DELTA || i >= firstOperand)
-          && isEmpty(row[i])) {
-        throw ChangeEvents.missingRow(line, "has no " + names[i] + " in before");
-      }
+      boolean isOptional = optionalColumns && !(expectsChanges && i == DELTA);
+      boolean isRequired = (i < USER && !isOptional) || i >= firstOperand;
       ColumnRef column = refs[i];
       if (column != null && column.fallback() != null) {
         row[i] = column.orDefault(Objects.requireNonNullElse(row[i], ""));
+      }
+      if (retracts
+          && operation.equals("u")
+          && "".equals(row[i])
+          && (i == KEY || i == METRIC || (i == TIME && isRequired))) {
+        // The old row was rejected when it was added.
+        handler.leftOut(line);
+        return;
       }
       if (column != null && row[i] == null && isRequired) {
         String advice = i == DELTA || i >= firstOperand ? NumberReader.defaultAdvice(column) : "";
@@ -193,7 +205,7 @@ final class JsonObjectReader implements JsonEvents {
         return;
       }
       if (names[i] != null && isEmpty(row[i])) {
-        row[i] = i > KEY && i < USER && optionalColumns ? null : "";
+        row[i] = i > KEY && i < USER && isOptional ? null : "";
       }
     }
     if (columns.hasNumbers()) {
@@ -253,9 +265,11 @@ final class JsonObjectReader implements JsonEvents {
     boolean name = isName(path);
     if (token.isScalarValue()) {
       if (name) {
+        // A database's NULL is an empty cell, not a missing column.
+        String empty = expectsChanges ? "" : null;
         set(
             path,
-            token == JsonToken.VALUE_NULL ? null : parser.getText(),
+            token == JsonToken.VALUE_NULL ? empty : parser.getText(),
             token == JsonToken.VALUE_NUMBER_FLOAT);
       }
       return null;

@@ -25,6 +25,11 @@ public interface Metrics {
     return false;
   }
 
+  /** How often a metric of this name was deleted. */
+  default int deletions(String name) {
+    return 0;
+  }
+
   /** The name of the namespace's time zone; null if it is UTC or unknown. */
   default @Nullable String timeZone() {
     return null;

@@ -83,6 +83,12 @@ public final class NumberReader {
    * @throws IllegalArgumentException with the reason, if a cell is invalid or a divisor is 0
    */
   public BigDecimal amount(String metric, int scale, List<String> cells) {
+    if (columns.changes()
+        && !columns.legacy()
+        && columns.numbersOf(metric).stream().map(cells::get).anyMatch(String::isEmpty)) {
+      // As in SQL, a formula with a NULL adds nothing to a sum.
+      return BigDecimal.ZERO;
+    }
     return columns.amounts().isEmpty()
         ? read(0, cells.get(0), metric, scale)
         : columns.amounts().evaluate(metric, index -> read(index, cells.get(index), metric, scale));

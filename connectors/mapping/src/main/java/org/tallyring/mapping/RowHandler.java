@@ -1,5 +1,6 @@
 package org.tallyring.mapping;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,6 +40,13 @@ public interface RowHandler {
    * @param omitted the metrics that the row does not count; see {@link ListAmounts}
    */
   default void operands(List<String> cells, Set<String> omitted) {}
+
+  /**
+   * What readers have learned from earlier records of the import, request or partition. Mutable.
+   */
+  default Map<String, String> state() {
+    return new HashMap<>();
+  }
 
   /** Makes the next row take back an earlier one. */
   default void retracts() {}

@@ -57,6 +57,7 @@ public final class RowParser implements RowHandler {
   private Set<String> omitted = Set.of();
   private boolean retracts;
 
+  private Map<String, String> state = new HashMap<>();
   private boolean stopped;
   private long leftOut;
 
@@ -91,6 +92,16 @@ public final class RowParser implements RowHandler {
   /** Whether the sink has stopped accepting rows. */
   public boolean stopped() {
     return stopped;
+  }
+
+  /** Continues from the state of earlier input. */
+  public void resume(Map<String, String> earlier) {
+    state = earlier;
+  }
+
+  @Override
+  public Map<String, String> state() {
+    return state;
   }
 
   @Override
@@ -139,7 +150,7 @@ public final class RowParser implements RowHandler {
                     userBytes,
                     parsed,
                     timeMillis,
-                    eventId(eventId),
+                    eventId(eventId, parsed),
                     checkedLabels()));
       }
     } catch (InvalidRow invalid) {
@@ -183,7 +194,11 @@ public final class RowParser implements RowHandler {
     }
   }
 
-  private static byte @Nullable [] eventId(@Nullable String text) throws InvalidRow {
+  private byte @Nullable [] eventId(@Nullable String text, List<Row.Amount> parsed)
+      throws InvalidRow {
+    if (text != null && text.startsWith(ChangeEvents.DERIVED_ID)) {
+      return amounts.scopedId(text, parsed);
+    }
     byte[] id = text == null ? null : EventIdRules.parse(text);
     if (text != null && id == null) {
       throw new InvalidRow(

@@ -2,6 +2,8 @@ package org.tallyring.systemtests.driver;
 
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.debezium.engine.ChangeEvent;
 import io.debezium.engine.DebeziumEngine;
 import io.debezium.engine.format.Json;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.slf4j.LoggerFactory;
 
 /** Runs Debezium's embedded engine on a {@link PostgresServer}. */
 public final class DebeziumConnector {
@@ -26,6 +29,10 @@ public final class DebeziumConnector {
    */
   public static List<ChangeEvent<String, String>> runUntil(
       PostgresServer server, Path offsets, String last) throws IOException {
+    // Each start would log its whole configuration.
+    for (String name : List.of("io.debezium", "org.apache.kafka.common.config")) {
+      ((Logger) LoggerFactory.getLogger(name)).setLevel(Level.WARN);
+    }
     Properties settings = new Properties();
     settings.put("name", "shop");
     settings.put("topic.prefix", "shop");

@@ -137,6 +137,18 @@ public final class TimeFormat {
         });
   }
 
+  /**
+   * The format of messages, which are not inspected first.
+   *
+   * @param given the {@code --time-format} value; null for any
+   * @param isTyped whether a schema may have converted the times
+   */
+  public static TimeFormat ofMessages(@Nullable String given, ZoneId local, boolean isTyped) {
+    return given == null
+        ? any(local, null)
+        : isTyped ? of(given, local).orDate(local) : of(given, local);
+  }
+
   /** Also accepts ISO 8601, which typed date cells yield regardless of how they are displayed. */
   public TimeFormat orDate(ZoneId local) {
     boolean utc = local.equals(ZoneOffset.UTC);
