@@ -127,7 +127,10 @@ final class DebeziumIT {
   /** Changes rows at random, and ends with a row that has the marker as its key. */
   private static void change(Statement sql, String marker) throws SQLException {
     // The rows of one COPY share an LSN.
-    sql.execute("COPY lines (sku, qty, price, sold, status) FROM PROGRAM '" + "echo p0,2,1.50,2020-03-01,paid;".repeat(10) + "' CSV");
+    sql.execute(
+        "COPY lines (sku, qty, price, sold, status) FROM PROGRAM '"
+            + "echo p0,2,1.50,2020-03-01,paid;".repeat(10)
+            + "' CSV");
     for (int i = 0; i < 60; i++) {
       String some = " WHERE sku LIKE 'p%' AND id % 17 = " + random.nextInt(17);
       sql.execute(

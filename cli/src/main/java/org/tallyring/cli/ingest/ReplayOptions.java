@@ -70,7 +70,7 @@ final class ReplayOptions {
       paramLabel = "FORMAT",
       description = {
         "The format of --time: dmy, mdy or ymd (the order of day, month and year),"
-            + " epoch_s, epoch_ms, epoch_us or epoch_ns (since 1970), excel (days since"
+            + " epoch_s, epoch_ms, epoch_us, epoch_ns or epoch_day (since 1970), excel (days since"
             + " 1900), iso, or a java.time pattern such as 'yyyy-MM-dd HH:mm:ss'. Default:"
             + " detected, unless it is ambiguous.",
         "Fields that a pattern omits are taken from 1970-01-01T00:00."
