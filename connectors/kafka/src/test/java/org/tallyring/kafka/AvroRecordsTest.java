@@ -81,7 +81,22 @@ final class AvroRecordsTest {
         .isEqualTo("199.9");
   }
 
+  @Test
+  void describesDebeziumsTypesAsKafkaConnectDoes() throws IOException {
+    String schema =
+        "{'type':'record','name':'Row','fields':[{'name':'sold','type':['null',{'type':'int','connect.name':'io.debezium.time.Date','connect.default':0}]}]}";
+
+    assertThat(read(schema, schema, "{'sold':{'int':20807}}", /* withSchema= */ true))
+        .isEqualTo(
+            "{'schema':{'name':null,'optional':false,'default':null,'fields':[{'name':'io.debezium.time.Date','optional':true,'default':0,'field':'sold'}]},'payload':{'sold':20807}}");
+  }
+
   private static String read(String writer, String latest, String value) throws IOException {
+    return read(writer, latest, value, /* withSchema= */ false);
+  }
+
+  private static String read(String writer, String latest, String value, boolean withSchema)
+      throws IOException {
     Schema schema = new Schema.Parser().parse(writer.replace('\'', '"'));
     ByteArrayOutputStream framed = new ByteArrayOutputStream();
     framed.write(new byte[] {0, 0, 0, 0, 1});
@@ -106,7 +121,8 @@ final class AvroRecordsTest {
     registry.start();
     try {
       URI url = URI.create("http://127.0.0.1:" + registry.getAddress().getPort());
-      return new String(new AvroRecords(url, "orders").toJson(framed.toByteArray()), UTF_8)
+      return new String(
+              new AvroRecords(url, "orders").toJson(framed.toByteArray(), withSchema), UTF_8)
           .replace('"', '\'');
     } finally {
       registry.stop(0);
