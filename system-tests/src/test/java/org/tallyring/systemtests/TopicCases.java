@@ -1,6 +1,7 @@
 package org.tallyring.systemtests;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -27,6 +28,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.kafka.TopicReader;
@@ -37,6 +40,7 @@ import org.tallyring.systemtests.driver.KafkaBroker;
 import org.tallyring.systemtests.driver.SchemaRegistryStub;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Seed;
 
 /** Scenarios for Kafka topics and their readers. Each case has its own topic and namespace. */
 abstract class TopicCases {
@@ -361,6 +365,97 @@ abstract class TopicCases {
                       entry ->
                           entry.getKey().topic().equals(topic)
                               && entry.getValue().offset() == offset));
+    }
+  }
+
+  /** Without a decimal mark, a file has the evidence of its other rows, and a message has none. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "point", "comma"})
+  void ordersCountTheSameInEveryLocaleAndFormatOrAreRejected(String mark, @TempDir Path directory)
+      throws IOException, SQLException {
+    String name = "locales" + mark;
+    List<LocalizedOrders> locales =
+        LocalizedOrders.generate(new Random(Seed.get())).stream()
+            .filter(orders -> mark.isEmpty() || mark.equals(orders.decimalMark()))
+            .toList();
+    List<String> mapping =
+        new ArrayList<>(List.of("key=sku", "amount=units=qty", "amount=revenue=qty*price"));
+    if (!mark.isEmpty()) {
+      mapping.add("decimal_mark=" + mark);
+    }
+    cluster().api().post("/v1/namespaces", Orders.definition(name));
+    cluster().awaitNamespace(name);
+    List<String> messages =
+        locales.stream().flatMap(orders -> orders.json("topic").stream()).toList();
+    createTopic(name, 1);
+    // The producer writes one byte per character.
+    send(name, 0, messages.size(), i -> new String(messages.get(i).getBytes(UTF_8), ISO_8859_1));
+    TallyProcess reader = command(name, name, options(mapping, "--group", name));
+    awaitCommitted(name, name, messages.size());
+    reader.terminate();
+
+    String cause = "expected: an unambiguous number";
+    assertThat(reader.stderr().contains(cause)).as(reader.stderr()).isEqualTo(mark.isEmpty());
+    for (LocalizedOrders orders : locales) {
+      List<LocalizedOrders.Order> rejected =
+          mark.isEmpty() ? orders.ambiguous().orders() : List.of();
+      assertOrders(name, "topic", orders, rejected);
+
+      var posted =
+          cluster()
+              .api()
+              .post(
+                  "/v1/namespaces/" + name + "/events?partial=true&" + String.join("&", mapping),
+                  String.join("\n", orders.json("rest")));
+      assertThat(posted.body().findValuesAsText("message"))
+          .hasSameSizeAs(rejected)
+          .allMatch(message -> message.contains(cause));
+      assertOrders(name, "rest", orders, rejected);
+
+      for (String format : LocalizedOrders.FORMATS) {
+        if (!rejected.isEmpty()) {
+          Path undecidable = orders.ambiguous().write(directory, format, format);
+          Tally.Outcome stopped =
+              cluster()
+                  .tally()
+                  .run(
+                      "replay",
+                      "--key=sku",
+                      "--amount=units=qty",
+                      "--namespace",
+                      name,
+                      undecidable.toString());
+          assertThat(stopped.exitCode()).as(stopped.stderr()).isEqualTo(2);
+          assertThat(stopped.stderr()).contains(cause);
+        }
+        Path file = orders.write(directory, format, format);
+        Tally.Outcome replay =
+            cluster().tally().run("replay", options(mapping, "--namespace", name, file.toString()));
+        assertThat(replay.exitCode()).as(replay.stderr()).isZero();
+        assertOrders(name, format, orders, List.of());
+      }
+    }
+  }
+
+  /** REST parameters as options of a command, followed by further arguments. */
+  private static String[] options(List<String> parameters, String... further) {
+    return Stream.concat(
+            parameters.stream()
+                .flatMap(each -> Stream.of(("--" + each.replace('_', '-')).split("=", 2))),
+            Stream.of(further))
+        .toArray(String[]::new);
+  }
+
+  private void assertOrders(
+      String namespace,
+      String prefix,
+      LocalizedOrders orders,
+      List<LocalizedOrders.Order> rejected) {
+    for (String metric : List.of("units", "revenue")) {
+      Map<String, Long> expected = orders.counts(prefix, metric, rejected);
+      assertThat(cluster().api().counts(namespace, metric, List.copyOf(expected.keySet())))
+          .as(metric)
+          .isEqualTo(expected);
     }
   }
 
