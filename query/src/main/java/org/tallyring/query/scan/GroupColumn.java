@@ -1,13 +1,13 @@
 package org.tallyring.query.scan;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
+import org.apache.datasketches.hll.HllSketch;
+import org.apache.datasketches.hll.TgtHllType;
 import org.apache.datasketches.hll.Union;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Sum;
@@ -31,6 +31,33 @@ final class GroupColumn {
     void accept(int slot, long count);
   }
 
+  /** Unites a key's sketches as they arrive, so that a scan does not retain what it reads. */
+  private record UnitedUsers(Union union) implements Users {
+
+    static Users of(Users earlier, Users next) {
+      HllSketch sketch = next.sketch();
+      if (earlier instanceof UnitedUsers united) {
+        united.union.update(sketch);
+        return united;
+      }
+      Union union = new Union(sketch.getLgConfigK());
+      union.update(earlier.sketch());
+      union.update(sketch);
+      return new UnitedUsers(union);
+    }
+
+    /** The default estimator depends on the order of the parts, which a restore changes. */
+    @Override
+    public long users() {
+      return Math.round(union.getCompositeEstimate());
+    }
+
+    @Override
+    public HllSketch sketch() {
+      return union.getResult(TgtHllType.HLL_8);
+    }
+  }
+
   private static final int INITIAL_CAPACITY = 16;
   private static final long[] NO_COUNTS = {};
   private static final int[] NO_SLOTS = {};
@@ -38,7 +65,7 @@ final class GroupColumn {
   private final Mode mode;
   private final int keys;
   private final Aggregate sum = new Aggregate();
-  private final Map<Integer, List<Users>> users = new HashMap<>();
+  private final Map<Integer, Users> users = new HashMap<>();
 
   /** By slot if dense, otherwise next to {@link #slots}. */
   private long[] counts = NO_COUNTS;
@@ -90,7 +117,7 @@ final class GroupColumn {
     if (mode == Mode.SUM) {
       sum.add(ofSlot.sketch());
     } else {
-      users.computeIfAbsent(slot, none -> new ArrayList<>(1)).add(ofSlot);
+      users.merge(slot, ofSlot, UnitedUsers::of);
     }
   }
 
@@ -109,7 +136,7 @@ final class GroupColumn {
     if (mode == Mode.SUM && !other.empty) {
       add(0, Aggregate.valueOf(other.sum.toProto()).orElse(0));
     }
-    other.users.forEach((slot, parts) -> add(slot, estimate(parts)));
+    other.users.forEach((slot, ofKey) -> add(slot, ofKey.users()));
   }
 
   Mode mode() {
@@ -150,17 +177,8 @@ final class GroupColumn {
     return dense;
   }
 
-  private static long estimate(@Nullable List<Users> parts) {
-    if (parts == null) {
-      return 0;
-    }
-    if (parts.size() == 1) {
-      return parts.get(0).users();
-    }
-    Union union = new Union(parts.get(0).sketch().getLgConfigK());
-    parts.forEach(part -> union.update(part.sketch()));
-    // The default estimator depends on the order of the parts, which a restore changes.
-    return Math.round(union.getCompositeEstimate());
+  private static long estimate(@Nullable Users ofKey) {
+    return ofKey == null ? 0 : ofKey.users();
   }
 
   /**
@@ -196,9 +214,9 @@ final class GroupColumn {
       }
     }
     users.forEach(
-        (slot, parts) -> {
+        (slot, ofKey) -> {
           if (selected.test(slot)) {
-            parts.forEach(part -> total.add(part.sketch()));
+            total.add(ofKey.sketch());
           }
         });
     return total.toProto();

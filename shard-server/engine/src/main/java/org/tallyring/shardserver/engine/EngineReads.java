@@ -46,7 +46,7 @@ public final class EngineReads {
     NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
     return namespace == null
         ? KeyMatches.NONE
-        : KeyMatches.of(namespace, KeySelection.of(namespace, entry));
+        : KeyMatches.of(namespace, KeySelection.withHistory(namespace, entry));
   }
 
   /** Returns the rows that each metric has counted from the source part in the entry. */

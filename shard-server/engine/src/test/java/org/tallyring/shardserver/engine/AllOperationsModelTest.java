@@ -118,7 +118,16 @@ class AllOperationsModelTest {
       random = new Random(seed);
       cluster = new ModelCluster(1 << random.nextInt(2), StorageFormat.LATEST, seed);
       METRICS.forEach(name -> definition.addMetricsBuilder().setName(name));
-      metric("users").setDistinct(Distinct.getDefaultInstance()).addLabels("country");
+      metric("users").setDistinct(Distinct.getDefaultInstance());
+      if (random.nextBoolean()) {
+        metric("users").addLabels("country");
+      }
+      definition
+          .addRulesBuilder()
+          .setName("popular")
+          .setMetric("users")
+          .setWindow(Window.WINDOW_DAY)
+          .setLimit(2);
       definition
           .addRulesBuilder()
           .setName("busy")
@@ -368,7 +377,9 @@ class AllOperationsModelTest {
         case 2 -> metric.setSlidingWindow(SlidingWindow.newBuilder().setHorizonMillis(HOUR));
         case 3 -> metric.setMorris(Morris.getDefaultInstance());
         case 4 -> metric.setDistinct(Distinct.getDefaultInstance());
-        default -> metric.setHeavyHitters(HeavyHitters.getDefaultInstance());
+        default ->
+            metric.setHeavyHitters(
+                HeavyHitters.newBuilder().setMaxMapSize(32 << random.nextInt(2)));
       }
       if (before.hasDistinct() != metric.hasDistinct()) {
         model.clear(metric.getName());
@@ -402,6 +413,8 @@ class AllOperationsModelTest {
     private void changeMetric() {
       if (metric("sales").getLabelsCount() == 0) {
         metric("sales").addLabels("country");
+      } else if (metric("users").getLabelsCount() == 0) {
+        metric("users").addLabels("country");
       } else if (random.nextBoolean()) {
         definition.getRetentionBuilder().setHourMillis(pick(List.of(2 * DAY, 40 * DAY)));
       } else {
@@ -487,6 +500,11 @@ class AllOperationsModelTest {
       boolean ofUsers = metric(metric).hasDistinct();
       long expected = model.count(metric, ofUsers, key, time, hit -> true);
       long count = engine.reads().count(UID, metric, time, Batches.bytes(key));
+      long deferred =
+          cluster
+              .owner(cluster.rangeOf(key))
+              .deferred(same -> same.reads().count(UID, metric, time, Batches.bytes(key)));
+      assertThat(deferred).as("the count without a read on the writer").isEqualTo(count);
       if (!inexact.contains(metric) || (quality.maxError() == 0 && quality.standardError() == 0)) {
         assertThat(count).as("%s of %s in %s", metric, key, time).isEqualTo(expected);
         if (metric(metric).getLabelsCount() > 0) {

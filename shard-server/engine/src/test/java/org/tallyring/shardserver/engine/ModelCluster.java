@@ -100,9 +100,13 @@ final class ModelCluster {
         new NamespaceSplit(
             Batches.NAMESPACE,
             target.table,
-            (range, piece) ->
-                target.apply(
-                    range, HistoryTest.restored(defined, ++sequences[range], piece), nowMillis));
+            (range, piece) -> {
+              target.apply(
+                  range, HistoryTest.restored(defined, ++sequences[range], piece), nowMillis);
+              if (sequences[range] % 64 == 0) {
+                target.owner(range).step();
+              }
+            });
     for (int range = 0; range < ranges(); range++) {
       split.begin(range, ranges());
       Objects.requireNonNull(

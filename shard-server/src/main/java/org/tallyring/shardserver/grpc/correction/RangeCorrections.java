@@ -54,10 +54,22 @@ public final class RangeCorrections {
             .setKeysDeleted(keys)
             .setStorageFormat(request.hasMetricKeys() ? StorageFormat.V5 : StorageFormat.V3)
             .build();
+    // A deletion reads no file, so only a query counts the heavy hitters that are on disk.
+    CompletableFuture<@Nullable KeyMatches> found =
+        range.read(engine -> engine.reads().matches(keys));
     CompletableFuture<@Nullable KeyMatches> result =
         named.getDryRun()
-            ? range.read(engine -> engine.reads().matches(keys))
-            : range.append(entry, RangeEngine::lastDeleted);
+            ? found
+            : found
+                .exceptionally(unreadable -> null)
+                .thenCompose(
+                    before ->
+                        range.append(
+                            entry,
+                            engine ->
+                                before != null && before.count() > engine.lastDeleted().count()
+                                    ? before
+                                    : engine.lastDeleted()));
     return result.thenApply(
         matches -> {
           if (matches == null) {

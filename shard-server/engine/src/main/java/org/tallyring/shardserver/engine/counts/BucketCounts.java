@@ -1,14 +1,22 @@
 package org.tallyring.shardserver.engine.counts;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.layer.SketchCell;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -21,12 +29,12 @@ import org.tallyring.topology.window.WindowLevel;
  */
 public final class BucketCounts {
 
-  /** The heap overhead of this object and its store, excluding the counts. */
-  private static final int OBJECT_BYTES = 88;
+  /** The heap overhead of this object, its store, interval and map entry, excluding the counts. */
+  private static final int OBJECT_BYTES = 200;
 
   private final Interval interval;
 
-  /** Empty while there is a summary. */
+  /** While there is a summary, this has no head, and the layers of the summary. */
   private final ExactStore exact;
 
   private @Nullable Summary summary;
@@ -96,12 +104,12 @@ public final class BucketCounts {
     return true;
   }
 
-  /** The exact counts; empty if the bucket holds a summary. */
+  /** The exact counts, or the layers of the summary. */
   public ExactStore exact() {
     return exact;
   }
 
-  /** The summary, or null if the counts are exact. */
+  /** The cells that are on the heap, or null if the counts are exact. */
   public @Nullable Summary summary() {
     return summary;
   }
@@ -114,13 +122,78 @@ public final class BucketCounts {
   }
 
   /**
+   * Copies cells from the layers to the summary, so that an addition continues them. Blocks.
+   *
+   * @param cellOf maps a slot of the summary to its {@linkplain CellCursor#cellOf cell}
+   */
+  public void resume(int[] slots, int from, int to, IntToLongFunction cellOf) {
+    Summary head = summary;
+    if (head == null || exact.layers().isEmpty()) {
+      return;
+    }
+    for (int i = from; i < to; i++) {
+      int slot = slots[i];
+      if (head.get(slot) == 0) {
+        SketchCell.find(exact.layers(), cellOf.applyAsLong(slot))
+            .ifPresent(cell -> head.put(slot, cell));
+      }
+    }
+  }
+
+  /** The summary, or if it has layers a copy with their cells. Not for counts by label. Blocks. */
+  public Summary wholeSummary() {
+    Summary head = Objects.requireNonNull(summary);
+    if (exact.layers().isEmpty()) {
+      return head;
+    }
+    Summary whole = head.emptied();
+    List<Layer> layers = new ArrayList<>(exact.layers());
+    layers.add(frozenHead(null));
+    for (CellCursor cells = CellCursor.sumOf(layers); cells.next(); ) {
+      whole.put(cells.slot(), cells.sketch());
+    }
+    return whole;
+  }
+
+  /** See {@link ExactStore#frozenHead}. */
+  public Layer frozenHead(@Nullable LabelSetStore sets) {
+    return summary == null
+        ? exact.frozenHead(sets)
+        : new FrozenSummary(summary.frozen(), Layer.generationOf(exact.layers()) + 1, sets);
+  }
+
+  /** The heap that {@link #freeze} would move into a layer. */
+  long freezableBytes(History owner) {
+    if (summary == null) {
+      return exact.freezableBytes();
+    }
+    return summary.entries() > 0 && owner.isAtLeast(StorageFormat.V5) ? summary.bytes() : 0;
+  }
+
+  /** See {@link ExactStore#freeze}. */
+  void freeze(History owner, @Nullable LabelSetStore sets) {
+    if (summary == null) {
+      exact.freeze(owner, sets);
+    } else if (freezableBytes(owner) > 0) {
+      exact.restoreLayer(frozenHead(sets), owner);
+      summary = summary.emptied();
+    }
+  }
+
+  /** Drops all counts. No cursor may point to the bucket. */
+  public void clear() {
+    exact.clear();
+    summary = summary == null ? null : summary.emptied();
+  }
+
+  /**
    * Adds {@code deltas[i]} to {@code slots[i]} for each {@code i} in {@code [from, to)}. A summary
    * is first converted to exact counts.
    */
   public void add(int[] slots, long[] deltas, int from, int to) {
     if (summary != null) {
       inherited = quality();
-      exact.convertFrom(summary);
+      exact.convertFrom(counts());
       summary = null;
     }
     exact.add(slots, deltas, from, to);
@@ -143,12 +216,17 @@ public final class BucketCounts {
     exact.share(other.asExact(), owner);
   }
 
+  /** Gives this bucket's summary the layers of another one's. See {@link ExactStore#share}. */
+  public void shareLayersOf(BucketCounts other) {
+    exact.shareLayers(other.exact);
+  }
+
   private ExactStore asExact() {
     if (summary == null) {
       return exact;
     }
     ExactStore estimates = new ExactStore();
-    summary.forEachRising(estimates::addOne);
+    counts().forEachRising(estimates::addOne);
     return estimates;
   }
 
@@ -158,9 +236,8 @@ public final class BucketCounts {
    * @param listed the same slots
    */
   void remove(BitSet slots, int[] listed, Deletions deletions) {
-    if (summary == null) {
-      exact.remove(slots, listed, deletions);
-    } else {
+    exact.remove(slots, listed, deletions);
+    if (summary != null) {
       summary.remove(slots, listed);
     }
   }
@@ -174,7 +251,12 @@ public final class BucketCounts {
 
   /** The counts, valid only until the next addition, which may replace the object. */
   public SlotCounts counts() {
-    return summary == null ? exact.counts() : summary;
+    if (summary == null) {
+      return exact.counts();
+    }
+    return exact.layers().isEmpty()
+        ? summary
+        : new LayeredSummary(summary, exact.layers(), exact.reads());
   }
 
   public long get(int slot) {
@@ -183,7 +265,7 @@ public final class BucketCounts {
 
   /** The sum of the counts of all slots; empty if it overflows 64 bits. */
   public OptionalLong total() {
-    return summary == null ? exact.total() : TotalCount.of(summary);
+    return summary == null ? exact.total() : TotalCount.of(counts());
   }
 
   /**
@@ -195,17 +277,17 @@ public final class BucketCounts {
   public Ranking ranking(KeyTable keys, int k, long likelyFloor, long floor) {
     return summary == null
         ? exact.ranking(keys, revision, k, likelyFloor, floor)
-        : summary.ranking(keys, revision, k, likelyFloor, floor);
+        : wholeSummary().ranking(keys, revision, k, likelyFloor, floor);
   }
 
   /** The number of stored counts. A slot counts once per layer that holds it. */
   public long size() {
-    return summary == null ? exact.entries() : summary.entries();
+    return exact.entries() + (summary == null ? 0 : summary.entries());
   }
 
   /** The approximate heap size. */
   public long bytes() {
-    return OBJECT_BYTES + (summary == null ? exact.bytes() : summary.bytes());
+    return OBJECT_BYTES + exact.bytes() + (summary == null ? 0 : summary.bytes());
   }
 
   /** Whether the next addition must decompress the counts. */

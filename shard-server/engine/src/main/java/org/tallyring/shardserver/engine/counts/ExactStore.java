@@ -14,6 +14,7 @@ import org.tallyring.query.scan.ValueChoice;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.layer.HistoryReads;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
 import org.tallyring.shardserver.engine.layer.LayerSum;
@@ -120,9 +121,10 @@ public final class ExactStore {
   }
 
   /** Replaces the counts with the estimates of a summary. */
-  void convertFrom(Summary summary) {
+  void convertFrom(SlotCounts summary) {
     SparseCounts table = new SparseCounts(SparseCounts.capacityFor(Math.max(1, summary.size())));
     summary.forEach(Long.MIN_VALUE, table::put);
+    layers = List.of();
     head = table;
     total = RunningTotal.UNKNOWN;
   }
@@ -196,7 +198,7 @@ public final class ExactStore {
   }
 
   long bytes() {
-    long bytes = head.bytes();
+    long bytes = freezableBytes();
     for (Layer layer : layers) {
       bytes += layer.heapBytes();
     }
@@ -241,6 +243,11 @@ public final class ExactStore {
     return layers;
   }
 
+  /** How the layers must be read. */
+  public HistoryReads reads() {
+    return history == null ? HistoryReads.DIRECT : history.reads();
+  }
+
   /** The heap that {@link #freeze} would move into a layer. */
   long freezableBytes() {
     return head == CompressedCounts.EMPTY ? 0 : head.bytes();
@@ -266,11 +273,15 @@ public final class ExactStore {
    * identity, so that a flush in progress replaces them in both stores.
    */
   void share(ExactStore other, History owner) {
-    other.layers.forEach(layer -> restoreLayer(layer, owner));
-    sharesLayers = true;
+    shareLayers(other);
     if (other.head != CompressedCounts.EMPTY) {
       restoreLayer(other.frozenHead(null), owner);
     }
+  }
+
+  void shareLayers(ExactStore other) {
+    other.layers.forEach(layer -> restoreLayer(layer, Objects.requireNonNull(other.history)));
+    sharesLayers = true;
   }
 
   /** Replaces layers with the result of a flush. */

@@ -211,9 +211,9 @@ public final class MetricBuckets {
    *
    * @param cutoffs for each level, the latest end of a bucket that may be frozen
    */
-  public long freezableBytes(ToLongFunction<WindowLevel> cutoffs) {
+  public long freezableBytes(ToLongFunction<WindowLevel> cutoffs, History history) {
     long[] bytes = {0};
-    forEachUpTo(cutoffs, bucket -> bytes[0] += bucket.exact().freezableBytes());
+    forEachUpTo(cutoffs, bucket -> bytes[0] += bucket.freezableBytes(history));
     return bytes[0];
   }
 
@@ -227,13 +227,13 @@ public final class MetricBuckets {
   }
 
   /**
-   * Turns the exact heads of buckets into layers. The caller must drop its cursor.
+   * Turns the heads of buckets into layers. The caller must drop its cursor.
    *
    * @param sets resolves label set slots; null if the slots are key slots
    */
   public void freeze(
       ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
-    forEachUpTo(cutoffs, bucket -> bucket.exact().freeze(history, sets));
+    forEachUpTo(cutoffs, bucket -> bucket.freeze(history, sets));
   }
 
   private void forEachUpTo(ToLongFunction<WindowLevel> cutoffs, Consumer<BucketCounts> action) {

@@ -2,18 +2,35 @@ package org.tallyring.shardserver.engine.counts;
 
 import com.google.protobuf.ByteString;
 import java.util.BitSet;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.CellCursor;
+import org.tallyring.shardserver.engine.layer.SketchCell;
 
 /**
- * The contents of a bucket whose strategy does not keep exact sums. A summary stays on the heap: it
- * is never compressed or flushed to layers.
+ * The head of a bucket whose strategy does not keep exact sums. A flush moves its {@link
+ * SketchCell}s to a layer. A later event copies a cell back and continues it, so no estimate
+ * depends on flushes.
  */
 public interface Summary extends SlotCounts {
 
   /** A view that later changes do not affect. Any thread may read it. */
   Summary frozen();
+
+  /** A summary with the same parameters and error, and no cells. */
+  Summary emptied();
+
+  /** Visits the cells with their slots, in ascending order. Each is encoded on demand. */
+  void forEachCell(ObjIntConsumer<Supplier<SketchCell>> consumer);
+
+  /** Adds a cell that the summary does not have. */
+  void put(int slot, SketchCell cell);
+
+  /** The count that {@link #get} would return for a cell. Any thread may call it. */
+  long estimate(SketchCell cell);
 
   /**
    * The accuracy of the counts.
@@ -43,11 +60,11 @@ public interface Summary extends SlotCounts {
   }
 
   /**
-   * Serializes the summary as at least one piece, in a deterministic order.
+   * Serializes the summary's parameters and some cells as at least one piece.
    *
    * @param state describes the bucket, and receives the counts of each piece in turn
    * @param maxContentBytes the size limit of a piece's counts
    * @param emit writes {@code state} as a piece
    */
-  void write(BucketState.Builder state, int maxContentBytes, Runnable emit);
+  void write(CellCursor cells, BucketState.Builder state, int maxContentBytes, Runnable emit);
 }

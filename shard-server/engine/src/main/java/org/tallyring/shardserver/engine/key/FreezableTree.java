@@ -44,9 +44,12 @@ public final class FreezableTree<V> {
     }
   }
 
+  /** Never owned, so never mutated. Each flushed bucket of sketches keeps empty trees. */
+  private static final Node EMPTY = new Node(new @Nullable Object[FANOUT]);
+
   private final UnaryOperator<V> copy;
-  private Node root = new Node(new @Nullable Object[FANOUT]);
-  private boolean ownsRoot = true;
+  private Node root = EMPTY;
+  private boolean ownsRoot;
 
   /** The shift that extracts the root's child index from a number; 0 if the root is a leaf. */
   private int rootShift;
@@ -152,7 +155,7 @@ public final class FreezableTree<V> {
 
   /** The approximate heap size of the nodes, excluding the values. */
   public long bytes() {
-    return (long) nodes * NODE_BYTES;
+    return root == EMPTY ? 0 : (long) nodes * NODE_BYTES;
   }
 
   private boolean isWithin(int number) {

@@ -1,10 +1,13 @@
 package org.tallyring.shardserver.engine.layer;
 
+import com.google.common.primitives.Bytes;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import me.lemire.integercompression.IntWrapper;
 import me.lemire.integercompression.NewPFD;
 
@@ -17,7 +20,8 @@ import me.lemire.integercompression.NewPFD;
  * dense run of slots or of ones takes no bits.
  *
  * <p>A block of values continues with their times and their orders. Each is the lowest one in two
- * ints, the number of digits, and the digits of the differences to it.
+ * ints, the number of digits, and the digits of the differences to it. If cells have bytes, their
+ * lengths follow in the same form, and then the bytes.
  */
 final class CellBlock {
 
@@ -28,7 +32,7 @@ final class CellBlock {
 
   private static final int DIGIT_BITS = 28;
   private static final long DIGIT_MASK = (1L << DIGIT_BITS) - 1;
-  private static final int MAX_COLUMNS = 12;
+  private static final int MAX_COLUMNS = 13;
 
   private static final int SIZE_MASK = 0xFFFF;
   private static final int LABELLED = 1 << 16;
@@ -36,6 +40,10 @@ final class CellBlock {
   private static final int DIGITS_SHIFT = 18;
   private static final int DIGITS_MASK = 3;
   private static final int VALUED = 1 << 20;
+  private static final int WITH_BYTES = 1 << 21;
+
+  /** A block ends once its cells have this many bytes, because a lookup reads all of them. */
+  private static final int FULL_BYTES = 16 << 10;
 
   final int[] slots = new int[CAPACITY];
   final int[] combinations = new int[CAPACITY];
@@ -48,6 +56,12 @@ final class CellBlock {
   long[] times = {};
   long[] orders = {};
 
+  /** The bytes of cell {@code i} lie between {@code starts[i]} and {@code starts[i + 1]}. */
+  private byte[] contents = {};
+
+  private long[] starts = {};
+  private boolean withBytes;
+
   private final NewPFD codec = new NewPFD();
   private final int[] column = new int[CAPACITY];
   private int[] words = {};
@@ -58,6 +72,35 @@ final class CellBlock {
       times = new long[CAPACITY];
       orders = new long[CAPACITY];
     }
+  }
+
+  /** Sets the bytes of the next cell. Either all cells of a block have some, or none has. */
+  void setNextBytes(ByteString bytes) {
+    setWithBytes(!bytes.isEmpty());
+    if (withBytes) {
+      int start = (int) starts[size];
+      contents = Bytes.ensureCapacity(contents, start + bytes.size(), FULL_BYTES);
+      bytes.copyTo(contents, start);
+      starts[size + 1] = starts[size] + bytes.size();
+    }
+  }
+
+  private void setWithBytes(boolean present) {
+    withBytes = present;
+    if (present && starts.length == 0) {
+      starts = new long[CAPACITY + 1];
+    }
+  }
+
+  boolean isFull() {
+    return size == CAPACITY || (withBytes && starts[size] >= FULL_BYTES);
+  }
+
+  ByteString bytes(int index) {
+    return withBytes
+        ? ByteString.copyFrom(
+            contents, (int) starts[index], (int) (starts[index + 1] - starts[index]))
+        : ByteString.EMPTY;
   }
 
   void visit(int index, Layer.CellConsumer consumer) {
@@ -88,7 +131,8 @@ final class CellBlock {
             | (labelled ? LABELLED : 0)
             | (signed ? SIGNED : 0)
             | digits << DIGITS_SHIFT
-            | (valued ? VALUED : 0);
+            | (valued ? VALUED : 0)
+            | (withBytes ? WITH_BYTES : 0);
     words[1] = slots[0];
     IntWrapper end = new IntWrapper(2);
     for (int i = 0; i < size; i++) {
@@ -111,7 +155,13 @@ final class CellBlock {
       encodeRelative(times, end);
       encodeRelative(orders, end);
     }
-    ByteBuffer bytes = ByteBuffer.allocate(end.get() * Integer.BYTES);
+    if (withBytes) {
+      encodeRelative(
+          IntStream.range(0, size).mapToLong(i -> starts[i + 1] - starts[i]).toArray(), end);
+    }
+    int contentBytes = withBytes ? (int) starts[size] : 0;
+    ByteBuffer bytes = ByteBuffer.allocate(end.get() * Integer.BYTES + contentBytes);
+    bytes.put(end.get() * Integer.BYTES, contents, 0, contentBytes);
     bytes.order(ByteOrder.LITTLE_ENDIAN).asIntBuffer().put(words, 0, end.get());
     return bytes.array();
   }
@@ -155,6 +205,15 @@ final class CellBlock {
     if (valued) {
       decodeRelative(times, position);
       decodeRelative(orders, position);
+    }
+    setWithBytes((header & WITH_BYTES) != 0);
+    if (withBytes) {
+      contents = bytes;
+      decodeRelative(starts, position);
+      starts[size] = (long) offset + length;
+      for (int i = size - 1; i >= 0; i--) {
+        starts[i] = starts[i + 1] - starts[i];
+      }
     }
   }
 

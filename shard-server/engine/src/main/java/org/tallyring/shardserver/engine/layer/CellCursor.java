@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.layer;
 
+import com.google.protobuf.ByteString;
 import java.util.Comparator;
 import java.util.List;
 import org.tallyring.proto.internal.v1.ValueRule;
@@ -16,6 +17,9 @@ public abstract class CellCursor {
   protected long timeMillis;
   protected long order;
 
+  // Only for sketches.
+  protected ByteString bytes = ByteString.EMPTY;
+
   /** Packs a slot and a combination into a cell's sort key. */
   public static long cellOf(int slot, int combination) {
     return (long) slot << Integer.SIZE | combination;
@@ -23,7 +27,12 @@ public abstract class CellCursor {
 
   /** The sum of layers, without cells that add up to 0; or the values that their rule chooses. */
   public static CellCursor sumOf(List<? extends Layer> layers) {
-    return layers.size() == 1 ? layers.get(0).cursor() : new MergingCursor(layers);
+    return layers.size() == 1 ? layers.get(0).cursor() : new MergingCursor(layers, Layer::cursor);
+  }
+
+  /** As {@link #sumOf}, for layers of sketches, without the cells before one. */
+  public static CellCursor from(List<Layer> layers, long first) {
+    return new MergingCursor(layers, layer -> layer.cursorFrom(first));
   }
 
   /** Moves to the next cell; false at the end. */
@@ -47,6 +56,10 @@ public abstract class CellCursor {
 
   public final long order() {
     return order;
+  }
+
+  public final SketchCell sketch() {
+    return new SketchCell(count, bytes);
   }
 
   protected final void set(long value, long valueTimeMillis, long valueOrder) {

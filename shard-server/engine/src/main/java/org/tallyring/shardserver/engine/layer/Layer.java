@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.layer;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
@@ -41,6 +42,16 @@ public interface Layer {
     return ValueRule.VALUE_RULE_NONE;
   }
 
+  /** Positive for a layer of {@link SketchCell}s: the highest order of its cells. */
+  default long generation() {
+    return 0;
+  }
+
+  /** The highest generation of some layers; 0 if there is none. */
+  static long generationOf(List<Layer> layers) {
+    return layers.stream().mapToLong(Layer::generation).max().orElse(0);
+  }
+
   /** The number of cells. */
   long cells();
 
@@ -69,4 +80,9 @@ public interface Layer {
 
   /** The cells by ascending slot and combination. */
   CellCursor cursor();
+
+  /** Like {@link #cursor}, but may skip the cells before one, and does not read ahead. */
+  default CellCursor cursorFrom(long first) {
+    return cursor();
+  }
 }

@@ -252,7 +252,8 @@ public final class LayerFlush {
         HistoryFileWriter open = open();
         written.put(
             baseOf(inputs.get(0)),
-            StoredLayer.write(cells, CellCursor.ruleOf(inputs), block, open));
+            StoredLayer.write(cells, CellCursor.ruleOf(inputs), block, open)
+                .setGeneration(Layer.generationOf(inputs)));
       }
       for (Layer input : inputs) {
         replacements.put(baseOf(input), List.of());

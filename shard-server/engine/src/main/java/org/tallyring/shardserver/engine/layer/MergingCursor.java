@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.layer;
 
 import java.util.List;
+import java.util.function.Function;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.proto.namespace.Values;
 
@@ -11,11 +12,11 @@ final class MergingCursor extends CellCursor {
   private final ValueRule rule;
   private int open;
 
-  MergingCursor(List<? extends Layer> layers) {
+  MergingCursor(List<? extends Layer> layers, Function<Layer, CellCursor> cursorOf) {
     rule = ruleOf(layers);
     inputs = new CellCursor[layers.size()];
     for (Layer layer : layers) {
-      CellCursor input = layer.cursor();
+      CellCursor input = cursorOf.apply(layer);
       if (input.next()) {
         inputs[open++] = input;
       }
@@ -47,6 +48,7 @@ final class MergingCursor extends CellCursor {
                       timeMillis,
                       order))) {
             set(input.count, input.timeMillis, input.order);
+            bytes = input.bytes;
             chosen = true;
           }
           if (!input.next()) {

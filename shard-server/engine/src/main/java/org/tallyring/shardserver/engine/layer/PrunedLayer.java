@@ -51,13 +51,19 @@ public final class PrunedLayer implements Layer {
     return deletions.of(slot) > before;
   }
 
+  private boolean hides(CellCursor cell) {
+    return cell.slot() == SketchCell.BY_NAME
+        ? deletions.of(cell.bytes) > before
+        : hides(cell.slot());
+  }
+
   /**
    * Whether the base layer has a cell of a deleted key. Blocks.
    *
    * @param slots the slots that this view hides
    */
   boolean hidesAny(int[] slots) {
-    if (slots.length <= MAX_LOOKUPS) {
+    if (slots.length <= MAX_LOOKUPS && deletions.names().isEmpty()) {
       boolean[] found = {false};
       for (int i = 0; i < slots.length && !found[0]; i++) {
         base.forEachOf(slots[i], (slot, combination, count) -> found[0] = true);
@@ -65,7 +71,7 @@ public final class PrunedLayer implements Layer {
       return found[0];
     }
     for (CellCursor cells = base.cursor(); cells.next(); ) {
-      if (hides(cells.slot())) {
+      if (hides(cells)) {
         return true;
       }
     }
@@ -120,6 +126,11 @@ public final class PrunedLayer implements Layer {
   }
 
   @Override
+  public long generation() {
+    return base.generation();
+  }
+
+  @Override
   public ValueRule rule() {
     return base.rule();
   }
@@ -133,13 +144,22 @@ public final class PrunedLayer implements Layer {
 
   @Override
   public CellCursor cursor() {
-    CellCursor all = base.cursor();
+    return visible(base.cursor());
+  }
+
+  @Override
+  public CellCursor cursorFrom(long first) {
+    return visible(base.cursorFrom(first));
+  }
+
+  private CellCursor visible(CellCursor all) {
     return new CellCursor() {
       @Override
       public boolean next() {
         while (all.next()) {
-          if (!hides(all.slot())) {
+          if (!hides(all)) {
             cell = all.cell;
+            bytes = all.bytes;
             set(all.count, all.timeMillis, all.order);
             return true;
           }

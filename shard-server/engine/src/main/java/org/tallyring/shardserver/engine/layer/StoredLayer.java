@@ -25,6 +25,7 @@ public final class StoredLayer implements Layer {
     this.reference = reference;
     if (reference.getCells() <= 0
         || reference.getOffset() < 0
+        || reference.getBlocks() < 0
         || reference.getSubtotalBytes() < 0
         || reference.getLength()
             <= (long) blocks() * INDEX_ENTRY_BYTES + reference.getSubtotalBytes()
@@ -48,17 +49,20 @@ public final class StoredLayer implements Layer {
     long count = 0;
     long total = 0;
     boolean more = true;
+    boolean shortBlocks = false;
     while (more) {
-      for (block.size = 0; more && block.size < CellBlock.CAPACITY; more = cells.next()) {
+      for (block.size = 0; more && !block.isFull(); more = cells.next()) {
         block.slots[block.size] = cells.slot();
         block.combinations[block.size] = cells.combination();
         if (block.valued) {
           block.times[block.size] = cells.timeMillis();
           block.orders[block.size] = cells.order();
         }
+        block.setNextBytes(cells.bytes);
         block.counts[block.size++] = cells.count();
       }
       count += block.size;
+      shortBlocks |= more && block.size < CellBlock.CAPACITY;
       subtotals.add(block);
       total = RunningTotal.add(total, RunningTotal.of(block.counts, 0, block.size));
       index.writeBytes(
@@ -78,6 +82,7 @@ public final class StoredLayer implements Layer {
         .setLength(Math.toIntExact(file.size() - start))
         .setSubtotalBytes(trailer.length)
         .setCells(count)
+        .setBlocks(shortBlocks ? index.size() / INDEX_ENTRY_BYTES : 0)
         .setTotal(block.valued ? RunningTotal.UNKNOWN : total)
         .setRule(rule);
   }
@@ -108,6 +113,11 @@ public final class StoredLayer implements Layer {
   }
 
   @Override
+  public long generation() {
+    return reference.getGeneration();
+  }
+
+  @Override
   public long cells() {
     return reference.getCells();
   }
@@ -119,7 +129,7 @@ public final class StoredLayer implements Layer {
 
   @Override
   public long heapBytes() {
-    return 112;
+    return 128;
   }
 
   @Override
@@ -158,25 +168,39 @@ public final class StoredLayer implements Layer {
 
   @Override
   public CellCursor cursor() {
+    return cursor(0, READ_BYTES);
+  }
+
+  @Override
+  public CellCursor cursorFrom(long first) {
+    return cursor(first, 0);
+  }
+
+  private CellCursor cursor(long first, int readAhead) {
     Blocks blocks = new Blocks();
     return new CellCursor() {
       private final CellBlock block = blocks.block;
-      private int nextBlock;
+      private int nextBlock = blocks.lastBefore((int) (first >>> Integer.SIZE));
       private int nextCell;
 
       @Override
       public boolean next() {
-        if (nextCell == block.size) {
+        while (nextCell == block.size) {
           if (nextBlock == blocks()) {
             return false;
           }
-          blocks.decode(nextBlock++, READ_BYTES);
+          blocks.decode(nextBlock++, readAhead);
           nextCell = 0;
+          while (nextCell < block.size
+              && cellOf(block.slots[nextCell], block.combinations[nextCell]) < first) {
+            nextCell++;
+          }
         }
         cell = cellOf(block.slots[nextCell], block.combinations[nextCell]);
         if (block.valued) {
           timeMillis = block.times[nextCell];
           order = block.orders[nextCell];
+          bytes = block.bytes(nextCell);
         }
         count = block.counts[nextCell++];
         return true;
@@ -185,7 +209,9 @@ public final class StoredLayer implements Layer {
   }
 
   private int blocks() {
-    return (int) ((reference.getCells() + CellBlock.CAPACITY - 1) / CellBlock.CAPACITY);
+    return reference.getBlocks() > 0
+        ? reference.getBlocks()
+        : (int) ((reference.getCells() + CellBlock.CAPACITY - 1) / CellBlock.CAPACITY);
   }
 
   private byte[] read(int offset, int length) {

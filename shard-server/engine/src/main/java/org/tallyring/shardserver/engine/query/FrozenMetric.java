@@ -4,23 +4,29 @@ import com.google.common.primitives.Ints;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.IntConsumer;
 import java.util.function.IntToLongFunction;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.RangeKeys;
 import org.tallyring.query.scan.Scan;
+import org.tallyring.query.scan.Users;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.ExactStore;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
+import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.state.LabelSets;
@@ -147,7 +153,7 @@ final class FrozenMetric implements MetricCells {
     }
     if (source.counts.strategy() instanceof CellStrategy strategy) {
       for (BucketCounts bucket : source.counts.buckets().covering(interval)) {
-        visitCells(source, strategy.cells(bucket), visitor);
+        visitCells(source, strategy.cells(bucket), bucket.exact().layers(), visitor);
       }
       return;
     }
@@ -227,13 +233,39 @@ final class FrozenMetric implements MetricCells {
     }
   }
 
-  private void visitCells(Source source, CellStrategy.Cells cells, Visitor visitor) {
+  private void visitCells(
+      Source source, CellStrategy.Cells head, List<Layer> layers, Visitor visitor) {
+    Set<Long> replaced = new HashSet<>();
     IntConsumer visit =
-        slot -> cells.visit(slot, index(source.keySlot(slot)), source.combination(slot), visitor);
+        slot -> {
+          Users users = head.users(slot);
+          if (users != null) {
+            visitor.users(index(source.keySlot(slot)), source.combination(slot), users);
+            if (!layers.isEmpty()) {
+              replaced.add(CellCursor.cellOf(source.keySlot(slot), source.combination(slot)));
+            }
+          }
+        };
     if (source.selectedSlots == null) {
-      cells.forEachSlot(visit);
+      head.forEachSlot(visit);
     } else {
       Arrays.stream(source.selectedSlots).forEach(visit);
+    }
+    ObjIntConsumer<CellCursor> visitUpTo =
+        (cells, lastSlot) -> {
+          while (cells.next() && cells.slot() <= lastSlot) {
+            if ((named == null || named.containsKey(cells.slot()))
+                && !replaced.contains(CellCursor.cellOf(cells.slot(), cells.combination()))) {
+              visitor.users(index(cells.slot()), cells.combination(), head.users(cells.sketch()));
+            }
+          }
+        };
+    if (named == null || named.size() > LOOKUPS_PER_SCAN) {
+      visitUpTo.accept(CellCursor.sumOf(layers), Integer.MAX_VALUE);
+    } else {
+      for (int slot : named.keySet()) {
+        visitUpTo.accept(CellCursor.from(layers, CellCursor.cellOf(slot, 0)), slot);
+      }
     }
   }
 
@@ -242,14 +274,23 @@ final class FrozenMetric implements MetricCells {
   }
 
   FrequentKeys frequent(Interval interval) {
+
     return frequent.computeIfAbsent(interval, plain.counts.reads()::frequent);
   }
 
   @Override
   public IntToLongFunction heavyHitters(Interval interval) {
-    FrequentKeys held = frequent(interval);
+    FrequentKeys held =
+        named == null ? frequent(interval) : plain.counts.reads().frequent(interval);
     RangeKeys bySlot = keys.get();
-    return slot -> held.count(UnsafeByteOperations.unsafeWrap(bySlot.get(slot)));
+    IntToLongFunction lookup =
+        slot -> held.count(UnsafeByteOperations.unsafeWrap(bySlot.get(slot)));
+    if (named == null) {
+      return lookup;
+    }
+    // A series must not retain the sketches of all its buckets.
+    long[] counts = IntStream.range(0, bySlot.size()).mapToLong(lookup).toArray();
+    return slot -> counts[slot];
   }
 
   @Override

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.engine.snapshot;
 import com.google.common.collect.Lists;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -11,15 +12,18 @@ import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotLayers;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.counts.Summary;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.strategy.CellStrategy;
 
-/** Serializes the frozen exact counts of one bucket as snapshot pieces. */
+/** Serializes the frozen counts or sketches of one bucket as snapshot pieces. */
 final class BucketPieces {
 
   private static final int COUNT_BYTES = 5 + 10;
@@ -28,6 +32,10 @@ final class BucketPieces {
 
   private final SnapshotBucket header;
   private final Layer head;
+
+  /** An empty summary that encodes the cells; null for exact counts. */
+  private final @Nullable Summary codec;
+
   private final List<Layer> layers;
   private final boolean labelled;
   private final boolean valued;
@@ -53,7 +61,9 @@ final class BucketPieces {
             .setStartMillis(bucket.startMillis())
             .setRevision(bucket.revision())
             .build();
-    this.head = bucket.exact().frozenHead(sets);
+    this.head = bucket.frozenHead(sets);
+    Summary summary = bucket.summary();
+    this.codec = summary == null ? null : summary.emptied();
     this.layers = bucket.exact().layers();
     this.labelled = sets != null;
     this.valued =
@@ -108,12 +118,20 @@ final class BucketPieces {
     writeReferences(pieces);
   }
 
+  /** See {@link Summary#write}. */
+  void writeSummary(BucketState.Builder state, Runnable emit, Consumer<SnapshotPiece> pieces) {
+    Objects.requireNonNull(codec).write(CellCursor.sumOf(inline()), state, maxContentBytes, emit);
+    writeReferences(pieces);
+  }
+
   /** Writes counts by key and combination, in at least one piece. */
   void writeCells(KeyStore combinations, Consumer<SnapshotPiece> pieces) {
     LabelledCellsWriter writer =
         new LabelledCellsWriter(header, combinations::get, maxContentBytes, pieces);
     for (CellCursor cells = CellCursor.sumOf(inline()); cells.next(); ) {
-      if (valued) {
+      if (codec instanceof CellStrategy.Cells sketches) {
+        writer.add(cells.slot(), cells.combination(), sketches.encode(cells.sketch()));
+      } else if (valued) {
         writer.addValue(
             cells.slot(),
             cells.combination(),

@@ -1,18 +1,27 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.DeletedNames;
+import org.tallyring.proto.internal.v1.SnapshotLayers;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
+import org.tallyring.shardserver.engine.state.DeletedKeys;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.topology.name.KeyRules;
 
 /**
  * A snapshot that names history files instead of holding their contents.
@@ -30,6 +39,9 @@ public final class Checkpoint {
   private final CapturedSnapshot.Parts parts = new CapturedSnapshot.Parts();
   private final CapturedSnapshot cut;
 
+  /** The number of each namespace's deletions that the flush applies; empty without a flush. */
+  private final Map<DeletedKeys, Integer> applied = new HashMap<>();
+
   /**
    * Cuts a state.
    *
@@ -42,6 +54,10 @@ public final class Checkpoint {
       state
           .buckets()
           .forEach(buckets -> buckets.sorted().forEach(bucket -> bucket.exact().unshareLayers()));
+      state
+          .namespaces
+          .values()
+          .forEach(each -> applied.put(each.deletedKeys(), each.deletedKeys().count()));
       HistoryFiles stored = state.history.files();
       parts.later(
           pieces -> {
@@ -82,6 +98,31 @@ public final class Checkpoint {
   public void install() {
     state.buckets().forEach(buckets -> buckets.install(layers));
     eventIds.forEach(FrozenEventIds::install);
+    if (!skippedFiles()) {
+      applied.forEach(DeletedKeys::dropNames);
+    }
+  }
+
+  /** Writes the keys that a metric's layers still hide. An erasure requires omitting all others. */
+  void addDeletedNames(int metricIndex, List<DeletedNames> names, int maxContentBytes) {
+    int perPiece = maxContentBytes / (KeyRules.MAX_LENGTH + 3);
+    parts.later(
+        pieces -> {
+          if (!applied.isEmpty() && !skippedFiles()) {
+            return;
+          }
+          for (DeletedNames deleted : names) {
+            SnapshotPiece.Builder piece = SnapshotPiece.newBuilder();
+            SnapshotLayers.Builder content = piece.getLayersBuilder().setMetricIndex(metricIndex);
+            content.setDeleted(deleted.toBuilder().clearKeys());
+            pieces.accept(piece.build());
+            for (List<ByteString> keys : Lists.partition(deleted.getKeysList(), perPiece)) {
+              content.setDeleted(
+                  DeletedNames.newBuilder().setNumber(deleted.getNumber()).addAllKeys(keys));
+              pieces.accept(piece.build());
+            }
+          }
+        });
   }
 
   void add(BucketCounts bucket) {

@@ -243,6 +243,10 @@ public final class SnapshotReader {
         piece.getLabelled()
             ? LabelPieces.labelled(namespace, piece.getMetricIndex()).counts()
             : metric(namespace, piece.getMetricIndex());
+    if (piece.hasDeleted()) {
+      namespace.deletedKeys().addNames(metric.name(), piece.getDeleted());
+      return;
+    }
     BucketCounts bucket =
         metric.buckets().find(SnapshotFormat.levelOf(piece.getWindow()), piece.getStartMillis());
     if (bucket == null) {
@@ -258,8 +262,10 @@ public final class SnapshotReader {
           new StoredLayer(
               state.history.files(), reference.toBuilder().clearDeletionsBefore().build());
       require(
-          reference.getRule() == metric.valueRule(), "the snapshot has layers of another strategy");
-      require(bucket.summary() == null, "the snapshot has layers of counts that are not exact");
+          bucket.summary() == null
+              ? reference.getGeneration() == 0 && reference.getRule() == metric.valueRule()
+              : reference.getGeneration() > 0,
+          "the snapshot has layers of another strategy");
       bucket.exact().restoreLayer(PrunedLayer.of(stored, before, deletions), state.history);
     }
   }

@@ -25,7 +25,6 @@ import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -185,12 +184,11 @@ public final class SnapshotWriter {
       MetricCounts metric = namespace.metrics().get(i);
       StrategyWriter strategy = new StrategyWriter(i, maxContentBytes, parts);
       strategy.writeMetric(metric);
-      for (BucketCounts bucket : metric.buckets().sorted()) {
-        if (strategy.writeBucket(bucket)) {
-          BucketPieces counts = new BucketPieces(i, bucket, null, checkpoint, maxContentBytes);
-          parts.later(pieces -> counts.writeBySlot(SnapshotPiece.Builder::setBucket, pieces));
-        }
+      if (checkpoint != null) {
+        checkpoint.addDeletedNames(
+            i, namespace.deletedKeys().namesOf(metric.name()), maxContentBytes);
       }
+      metric.buckets().sorted().forEach(bucket -> strategy.writeBucket(bucket, checkpoint));
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
       LabelledCounts labelled = namespace.labelled(namespace.metrics().get(i).name());
@@ -206,14 +204,9 @@ public final class SnapshotWriter {
     if ((withHistory || labelled.counts().cellStrategy() != null) && wholeRange) {
       parts.later(LabelPieces.dictionary(metricIndex, sets, labelled.limits(), maxContentBytes));
     }
-    if (labelled.counts().strategy() instanceof CellStrategy strategy) {
-      for (BucketCounts bucket : labelled.counts().buckets().sorted()) {
-        LabelledSketches sketches = new LabelledSketches(metricIndex, bucket, strategy, sets);
-        parts.later(pieces -> sketches.write(maxContentBytes, pieces));
-      }
-      return;
-    }
-    boolean bySet = !withHistory || (restoring && labelled.sets().isPositional());
+    boolean bySet =
+        labelled.counts().cellStrategy() == null
+            && (!withHistory || (restoring && labelled.sets().isPositional()));
     if (bySet) {
       parts.later(pieces -> LabelPieces.writeSets(metricIndex, sets, maxContentBytes, pieces));
     }

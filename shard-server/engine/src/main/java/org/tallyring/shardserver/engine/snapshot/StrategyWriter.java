@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.snapshot;
 
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotStrategy;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
@@ -9,12 +10,11 @@ import org.tallyring.proto.internal.v1.SnapshotStrategy.MetricState;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
-import org.tallyring.shardserver.engine.counts.Summary;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 
 /**
- * Writes one metric's strategy state other than exact counts.
+ * Writes one metric's strategy state and buckets.
  *
  * <p>Hits and summaries are frozen, and serialized by {@link CapturedSnapshot#write}.
  */
@@ -79,12 +79,8 @@ final class StrategyWriter {
     pieces.accept(piece(SnapshotStrategy.newBuilder().setHits(hits)));
   }
 
-  /**
-   * Writes a bucket's state other than exact counts.
-   *
-   * @return whether the bucket has exact counts, which the caller must write
-   */
-  boolean writeBucket(BucketCounts bucket) {
+  /** Writes a bucket's error, and its summary or exact counts. */
+  void writeBucket(BucketCounts bucket, @Nullable Checkpoint checkpoint) {
     CountQuality inherited = bucket.inheritedQuality();
     BucketState.Builder state =
         BucketState.newBuilder()
@@ -93,19 +89,23 @@ final class StrategyWriter {
             .setRevision(bucket.revision())
             .setMaxError(inherited.maxError())
             .setStandardError(inherited.standardError());
-    Summary summary = bucket.summary();
-    if (summary != null) {
-      Summary frozen = summary.frozen();
+    BucketPieces counts = new BucketPieces(metricIndex, bucket, null, checkpoint, maxContentBytes);
+    if (bucket.summary() != null) {
       parts.later(
-          pieces ->
-              frozen.write(
-                  state,
-                  maxContentBytes,
-                  () -> pieces.accept(piece(SnapshotStrategy.newBuilder().setBucket(state)))));
-    } else if (!inherited.equals(CountQuality.EXACT)) {
+          pieces -> {
+            // A copy, or the snapshot would retain the last piece of every bucket.
+            BucketState.Builder filled = state.clone();
+            counts.writeSummary(
+                filled,
+                () -> pieces.accept(piece(SnapshotStrategy.newBuilder().setBucket(filled))),
+                pieces);
+          });
+      return;
+    }
+    if (!inherited.equals(CountQuality.EXACT)) {
       parts.now(piece(SnapshotStrategy.newBuilder().setBucket(state)));
     }
-    return summary == null;
+    parts.later(pieces -> counts.writeBySlot(SnapshotPiece.Builder::setBucket, pieces));
   }
 
   private SnapshotPiece piece(SnapshotStrategy.Builder content) {

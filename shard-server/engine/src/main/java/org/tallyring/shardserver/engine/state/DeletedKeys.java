@@ -1,10 +1,14 @@
 package org.tallyring.shardserver.engine.state;
 
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
+import org.tallyring.proto.internal.v1.DeletedNames;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.key.SlotInts;
 import org.tallyring.shardserver.engine.layer.Deletions;
@@ -23,6 +27,9 @@ public final class DeletedKeys {
   private final SlotInts ticks = new SlotInts();
   private final SlotInts addedAfter = new SlotInts();
   private final Map<String, OfMetric> byMetric = new TreeMap<>();
+
+  /** By metric, the keys that layers of heavy hitters hide until a flush has rewritten them. */
+  private final Map<String, List<DeletedNames>> names = new HashMap<>();
 
   /** No reserved slot was deleted before this tick. */
   private int oldestTick = Integer.MAX_VALUE;
@@ -80,14 +87,32 @@ public final class DeletedKeys {
         (metric, of) ->
             metrics.put(metric, new OfMetric(of.numbers.frozen(), of.idsBefore.frozen())));
     return new Frozen(
-        new Deletions(count, numbers.frozen(), new SlotInts()), ticks.frozen()::get, metrics);
+        new Deletions(count, numbers.frozen(), new SlotInts(), List.of()),
+        ticks.frozen()::get,
+        metrics);
   }
 
   /** The deletions that the layers of a metric must hide. */
   public Deletions of(String metric) {
     OfMetric deleted = byMetric.get(metric);
     return new Deletions(
-        count, numbers.frozen(), deleted == null ? new SlotInts() : deleted.numbers.frozen());
+        count,
+        numbers.frozen(),
+        deleted == null ? new SlotInts() : deleted.numbers.frozen(),
+        namesOf(metric));
+  }
+
+  public List<DeletedNames> namesOf(String metric) {
+    return List.copyOf(names.getOrDefault(metric, List.of()));
+  }
+
+  public void addNames(String metric, DeletedNames deleted) {
+    names.computeIfAbsent(metric, absent -> new ArrayList<>()).add(deleted);
+  }
+
+  /** Drops the names of the deletions up to a number, which all layers reflect. */
+  public void dropNames(int reflected) {
+    names.values().forEach(list -> list.removeIf(deleted -> deleted.getNumber() <= reflected));
   }
 
   /**
@@ -124,6 +149,7 @@ public final class DeletedKeys {
 
   void dropMetric(String metric) {
     byMetric.remove(metric);
+    names.remove(metric);
   }
 
   /** Restores {@link #count}, which no slot shows if the last deletion's metric was dropped. */

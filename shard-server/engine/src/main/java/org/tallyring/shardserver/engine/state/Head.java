@@ -10,8 +10,8 @@ import org.tallyring.topology.window.WindowLevel;
 
 /**
  * The part of a range's state that a flush moves to history files: event ids, counts by label, and
- * the exact counts or values of closed buckets. Keys, open buckets and all-time counts stay on the
- * heap.
+ * the counts, values or sketches of closed buckets. Keys, open buckets and all-time counts stay on
+ * the heap.
  */
 public final class Head {
 
@@ -36,9 +36,9 @@ public final class Head {
       EventIds ids = namespace.eventIds();
       bytes += ids == null ? 0 : ids.freezableBytes();
       for (MetricCounts metric : namespace.metrics()) {
-        bytes += metric.buckets().freezableBytes(cutoffs(namespace, metric));
+        bytes += metric.buckets().freezableBytes(cutoffs(namespace, metric), state.history);
         LabelledCounts labelled = freezableLabels(namespace, metric);
-        bytes += labelled == null ? 0 : labelled.freezableBytes();
+        bytes += labelled == null ? 0 : labelled.freezableBytes(cutoffs(namespace, metric));
       }
     }
     return bytes;
@@ -59,7 +59,7 @@ public final class Head {
         metric.freeze(cutoffs(namespace, metric), state.history, null);
         LabelledCounts labelled = freezableLabels(namespace, metric);
         if (labelled != null) {
-          labelled.freeze();
+          labelled.freeze(cutoffs(namespace, metric));
         }
       }
       namespace.afterFreeze();
@@ -75,14 +75,14 @@ public final class Head {
     for (MetricCounts metric : namespace.metrics()) {
       ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
       if (metric.buckets().hasCompressedHead(cutoffs)) {
-        frozenEarlyBytes += metric.buckets().freezableBytes(cutoffs);
+        frozenEarlyBytes += metric.buckets().freezableBytes(cutoffs, state.history);
         metric.freeze(cutoffs, state.history, null);
       }
       LabelledCounts labelled = freezableLabels(namespace, metric);
       if (labelled != null
           && labelled.counts().buckets().hasCompressedHead(level -> Long.MAX_VALUE)) {
-        frozenEarlyBytes += labelled.freezableBytes();
-        labelled.freeze();
+        frozenEarlyBytes += labelled.freezableBytes(cutoffs);
+        labelled.freeze(cutoffs);
       }
     }
     namespace.afterFreeze();
@@ -90,10 +90,8 @@ public final class Head {
 
   private @Nullable LabelledCounts freezableLabels(NamespaceCounts namespace, MetricCounts metric) {
     LabelledCounts labelled = namespace.labelled(metric.name());
-    // Cells stay on the heap, and so do the label sets that index them.
-    return labelled == null
-            || metric.cellStrategy() != null
-            || (isRestoring(namespace) && labelled.sets().isPositional())
+
+    return labelled == null || (isRestoring(namespace) && labelled.sets().isPositional())
         ? null
         : labelled;
   }

@@ -49,7 +49,10 @@ public final class KeyRemoval {
     KeyActivity activity = namespace.activity();
     int day = expiryDay(namespace);
     if (activity != null && day > expiryDayBefore && state.history.isEnabled()) {
-      delete(namespace, KeySelection.idleBefore(day, activity, namespace.keys()), "");
+      KeySelection idle = KeySelection.idleBefore(day, activity, namespace.keys());
+      if (idle.size() > 0) {
+        delete(namespace, idle, "");
+      }
     }
   }
 
@@ -60,9 +63,16 @@ public final class KeyRemoval {
    */
   public void delete(NamespaceCounts namespace, KeySelection keys, String only) {
     Predicate<String> affected = metric -> only.isEmpty() || only.equals(metric);
+    BitSet slots = keys.slots();
+    // Only a file could show whether heavy hitters hold a key, so the deletion assumes that they
+    // do.
+    boolean byNameOnly = slots.isEmpty() && state.history.isAtLeast(StorageFormat.V5);
     List<MetricCounts> metrics =
-        namespace.metrics().stream().filter(metric -> affected.test(metric.name())).toList();
-    if (keys.size() == 0) {
+        namespace.metrics().stream()
+            .filter(metric -> affected.test(metric.name()))
+            .filter(metric -> !byNameOnly || !metric.strategy().usesSlots())
+            .toList();
+    if (byNameOnly ? metrics.isEmpty() : keys.size() == 0) {
       return;
     }
     deletions++;
@@ -71,11 +81,14 @@ public final class KeyRemoval {
     state.events.removeThresholdEvents(namespace.name(), affected, keys.matches());
     for (MetricCounts metric : metrics) {
       metric.buckets().sorted().forEach(bucket -> bucket.removeKeys(keys.matches()));
+      if (!metric.strategy().usesSlots() && state.history.isAtLeast(StorageFormat.V5)) {
+        DeletedKeys deleted = namespace.deletedKeys();
+        deleted.addNames(metric.name(), keys.names().get().setNumber(deleted.count() + 1).build());
+      }
       metric.revise(
           batch, keys.beforeMillis(), state.journalTimeMillis, latenessMillis, state.events);
     }
-    BitSet slots = keys.slots();
-    if (slots.isEmpty()) {
+    if (slots.isEmpty() && !byNameOnly) {
       return;
     }
     state.head.freezeCompressed(namespace);

@@ -2,15 +2,20 @@ package org.tallyring.shardserver.engine.state;
 
 import com.google.protobuf.ByteString;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.tallyring.proto.internal.v1.DeletedNames;
 import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.layer.CellCursor;
+import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 
 /**
@@ -20,12 +25,27 @@ import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
  * @param frequent the selected keys that only heavy hitter sketches hold
  * @param matches whether a key is selected; valid only until the key table changes
  * @param beforeMillis no selected key has counts from this time on
+ * @param names the same selection for layers of heavy hitters; valid as long as {@code matches}
  */
 public record KeySelection(
-    BitSet slots, Set<ByteString> frequent, Predicate<ByteString> matches, long beforeMillis) {
+    BitSet slots,
+    Set<ByteString> frequent,
+    Predicate<ByteString> matches,
+    long beforeMillis,
+    Supplier<DeletedNames.Builder> names) {
 
-  /** The keys that a journal entry names. */
+  /** The keys that a journal entry names. {@link #frequent} omits those only in history files. */
   public static KeySelection of(NamespaceCounts namespace, KeysDeleted entry) {
+    return select(namespace, entry, false);
+  }
+
+  /** As {@link #of}, but reads history files to complete {@link #frequent}. */
+  public static KeySelection withHistory(NamespaceCounts namespace, KeysDeleted entry) {
+    return select(namespace, entry, true);
+  }
+
+  private static KeySelection select(
+      NamespaceCounts namespace, KeysDeleted entry, boolean withHistory) {
     KeyTable keys = namespace.keys();
     Set<ByteString> named = Set.copyOf(entry.getKeysList());
     ByteString prefix = entry.getPrefix();
@@ -41,15 +61,39 @@ public record KeySelection(
     }
     Set<ByteString> frequent = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
     for (MetricCounts metric : namespace.metrics()) {
-      for (BucketCounts bucket : metric.buckets().sorted()) {
-        FrequentKeys held = HeavyHittersStrategy.sketchIn(bucket);
-        if (held != null) {
-          held.forEachKey(matches, frequent::add);
+      if (metric.strategy() instanceof HeavyHittersStrategy hitters) {
+        List<BucketCounts> buckets = metric.buckets().sorted();
+        buckets.forEach(bucket -> hitters.head(bucket).forEachKey(matches, frequent::add));
+        List<Layer> layers =
+            buckets.stream().flatMap(bucket -> bucket.exact().layers().stream()).toList();
+        if (withHistory && !layers.isEmpty()) {
+          frequent.addAll(
+              namespace
+                  .history()
+                  .reads()
+                  .get(Map.entry(layers, entry), () -> keysIn(layers, matches), Set.of()));
         }
       }
     }
     frequent.removeIf(key -> keys.slotOf(key.toByteArray()) != KeyTable.NO_SLOT);
-    return new KeySelection(slots, frequent, matches, Long.MAX_VALUE);
+    return new KeySelection(
+        slots,
+        frequent,
+        matches,
+        Long.MAX_VALUE,
+        () -> DeletedNames.newBuilder().addAllKeys(entry.getKeysList()).setPrefix(prefix));
+  }
+
+  private static Set<ByteString> keysIn(List<Layer> layers, Predicate<ByteString> matches) {
+    Set<ByteString> found = new HashSet<>();
+    for (Layer layer : layers) {
+      for (CellCursor cells = layer.cursor(); cells.next(); ) {
+        if (matches.test(cells.sketch().bytes())) {
+          found.add(cells.sketch().bytes());
+        }
+      }
+    }
+    return found;
   }
 
   /** The keys that have had no increment on a UTC day or later. */
@@ -60,7 +104,15 @@ public record KeySelection(
           int slot = keys.slotOf(key.toByteArray());
           return slot != KeyTable.NO_SLOT && slots.get(slot);
         };
-    return new KeySelection(slots, Set.of(), matches, day * KeyActivity.DAY_MILLIS);
+    return new KeySelection(
+        slots,
+        Set.of(),
+        matches,
+        day * KeyActivity.DAY_MILLIS,
+        () ->
+            DeletedNames.newBuilder()
+                .addAllKeys(
+                    slots.stream().mapToObj(slot -> ByteString.copyFrom(keys.key(slot))).toList()));
   }
 
   public int size() {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.ReceivedLabels;
@@ -75,7 +76,7 @@ public final class LabelledCounts {
 
     // The key table is unused, because these slots are those of label sets.
     this.counts = new MetricCounts("", metric.name(), new KeyTable(""), buckets, metric.strategy());
-    counts.setPrimary(metric);
+    counts.setPrimary(metric, sets);
   }
 
   public List<String> labels() {
@@ -103,16 +104,25 @@ public final class LabelledCounts {
   }
 
   /** The heap that {@link #freeze} would move into layers or free. */
-  long freezableBytes() {
-    return sets.clearableBytes() + counts.buckets().freezableBytes(level -> Long.MAX_VALUE);
+  long freezableBytes(ToLongFunction<WindowLevel> closed) {
+    return counts.cellStrategy() != null
+        ? counts.buckets().freezableBytes(closed, history)
+        : sets.clearableBytes() + counts.buckets().freezableBytes(level -> Long.MAX_VALUE, history);
   }
 
   /**
    * Turns the heads of all buckets into layers, open ones included: there are far more sets than
-   * keys, so even the all-time counts would outgrow the heap.
+   * keys, so even the all-time counts would outgrow the heap. Sketches of open buckets stay, with
+   * their sets, because the next event would have to read them back.
+   *
+   * @param closed for each level, the latest end of a bucket that is closed
    */
-  void freeze() {
-    counts.freeze(level -> Long.MAX_VALUE, history, sets.clear());
+  void freeze(ToLongFunction<WindowLevel> closed) {
+    if (counts.cellStrategy() != null) {
+      counts.freeze(closed, history, sets.frozen().store());
+    } else {
+      counts.freeze(level -> Long.MAX_VALUE, history, sets.clear());
+    }
   }
 
   /** Removes the counts of some keys. */
@@ -150,8 +160,8 @@ public final class LabelledCounts {
       if (plain.strategy() instanceof CellStrategy strategy) {
         CellStrategy.Cells source = strategy.cells(from);
         CellStrategy.Cells target = strategy.cells(to);
-        source.forEachSlot(
-            slot -> target.restore(sets.add(slot, combination), source.encode(slot)));
+        source.forEachCell((cell, slot) -> target.put(sets.add(slot, combination), cell.get()));
+        to.shareLayersOf(from);
       } else {
         to.shareCountsOf(from, history);
       }
@@ -331,7 +341,7 @@ public final class LabelledCounts {
     if (!history.isEnabled()) {
       return sets.wouldAdd(keySlot, rowValues);
     }
-    // A flush frees the sets of exact counts, but neither combinations nor cells.
+    // A flush frees the sets of exact counts, but neither combinations nor all-time sketches.
     int combination = sets.combinationOf(rowValues);
     return combination == KeyTable.NO_SLOT
         || (counts.cellStrategy() != null && sets.find(keySlot, combination) == KeyTable.NO_SLOT);

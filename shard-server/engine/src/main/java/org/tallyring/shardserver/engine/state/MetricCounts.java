@@ -5,6 +5,7 @@ import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSI
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
@@ -18,6 +19,7 @@ import org.tallyring.shardserver.engine.counts.OpenWindows;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.RunningTotal;
@@ -83,6 +85,9 @@ public final class MetricCounts {
 
   /** The metric whose counts by label this object holds; otherwise {@code this}. */
   private MetricCounts primary = this;
+
+  /** Maps a slot of a head to its cell in the layers. */
+  private IntToLongFunction cellOf = slot -> CellCursor.cellOf(slot, 0);
 
   MetricCounts(
       String namespace, String name, KeyTable keys, MetricBuckets buckets, Strategy strategy) {
@@ -289,8 +294,9 @@ public final class MetricCounts {
   }
 
   /** Marks this object as the counts by label of a metric. */
-  void setPrimary(MetricCounts metric) {
+  void setPrimary(MetricCounts metric, LabelSets sets) {
     primary = metric;
+    cellOf = set -> CellCursor.cellOf(sets.keySlot(set), sets.combination(set));
   }
 
   /** Whether a coarser bucket may differ from the sum of the finer ones in it. */
@@ -307,7 +313,7 @@ public final class MetricCounts {
   void discard(WindowLevel level, long startMillis) {
     BucketCounts bucket = buckets.find(level, startMillis);
     if (bucket != null) {
-      bucket.exact().clear();
+      bucket.clear();
       cursor.drop();
       openWindows = new OpenWindows();
     }
@@ -389,6 +395,9 @@ public final class MetricCounts {
         } else if (exact) {
           bucket.add(rows.slots, rows.deltas, from, to);
         } else {
+          if (strategy.usesSlots()) {
+            bucket.resume(rows.slots, from, to, cellOf);
+          }
           pruned += strategy.add(bucket, rows, from, to);
         }
       }

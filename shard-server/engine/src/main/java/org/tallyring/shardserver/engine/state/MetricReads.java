@@ -40,8 +40,8 @@ public final class MetricReads {
 
   /** A key's count, or its value, which may be {@link Values#ABSENT}. */
   public long count(Interval interval, byte[] key) {
-    if (!metric.strategy().usesSlots()) {
-      return frequent(interval).count(ByteString.copyFrom(key));
+    if (metric.strategy() instanceof HeavyHittersStrategy hitters) {
+      return hitters.count(buckets.covering(interval), ByteString.copyFrom(key));
     }
     int slot = keys.slotOf(key);
     if (slot == KeyTable.NO_SLOT) {

@@ -2,10 +2,12 @@ package org.tallyring.shardserver.engine.strategy;
 
 import com.google.protobuf.ByteString;
 import java.util.function.IntConsumer;
-import org.tallyring.query.scan.MetricCells;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.query.scan.Users;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.Summary;
+import org.tallyring.shardserver.engine.layer.SketchCell;
 
 /**
  * A strategy that keeps one cell per slot and bucket, such as a sketch, which is not a sum. Cells
@@ -22,8 +24,8 @@ public interface CellStrategy extends Strategy {
     /** Visits the slots that have a cell, in ascending order. */
     void forEachSlot(IntConsumer consumer);
 
-    /** Serializes the cell of a slot that has one. */
-    ByteString encode(int slot);
+    /** Serializes a cell for a snapshot. */
+    ByteString encode(SketchCell cell);
 
     /**
      * Sets a cell to a result of {@link #encode}.
@@ -32,8 +34,11 @@ public interface CellStrategy extends Strategy {
      */
     void restore(int slot, ByteString cell);
 
-    /** Passes a slot's cell to a query, if there is one. */
-    void visit(int slot, int key, int combination, MetricCells.Visitor visitor);
+    /** The users of a slot; null if it has no cell. */
+    @Nullable Users users(int slot);
+
+    /** The users of a cell from a layer. */
+    Users users(SketchCell cell);
   }
 
   /** The cells of a bucket, created if absent. */

@@ -136,7 +136,18 @@ public final class FrequentKeys {
       size++;
       keyBytes += key.size();
     }
-    return size > mapSize / 4 * 3 ? purge() : 0;
+    return size > capacity() ? purge() : 0;
+  }
+
+  int capacity() {
+    return mapSize / 4 * 3;
+  }
+
+  /** A sketch with the same error bound and no keys. */
+  FrequentKeys emptied() {
+    FrequentKeys empty = new FrequentKeys(mapSize);
+    empty.maxError = maxError;
+    return empty;
   }
 
   /** Adds another sketch's counts and error bound. */
@@ -162,8 +173,7 @@ public final class FrequentKeys {
     if (removed.isEmpty()) {
       return this;
     }
-    FrequentKeys rest = new FrequentKeys(mapSize);
-    rest.maxError = maxError;
+    FrequentKeys rest = emptied();
     entries().stream()
         .filter(entry -> !removed.contains(entry.key))
         .forEach(entry -> rest.add(entry.key, entry.count));

@@ -3,11 +3,14 @@ package org.tallyring.shardserver.engine.strategy;
 import static com.google.common.base.Preconditions.checkArgument;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotStrategy;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
@@ -21,6 +24,9 @@ import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.counts.Summary;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.CellCursor;
+import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.layer.SketchCell;
 
 /** The keys with the highest counts only, in buckets. See {@link FrequentKeys}. */
 public record HeavyHittersStrategy(int mapSize) implements Strategy {
@@ -62,25 +68,74 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     return false;
   }
 
-  /** A bucket's sketch, or null if it holds other counts. */
+  private record Lookup(List<Layer> layers, Object subject) {}
+
+  /** A bucket's sketch, or null if it holds other counts. Blocks if it is in a layer. */
   public static @Nullable FrequentKeys sketchIn(BucketCounts bucket) {
-    return bucket.summary() instanceof Sketch held ? held.frequent : null;
+    return bucket.summary() instanceof Sketch ? ((Sketch) bucket.wholeSummary()).frequent : null;
   }
 
-  /** A bucket's sketch, created if absent. */
+  /**
+   * A bucket's sketch for writing. A new key can change every count, so a sketch leaves its layer
+   * whole: a bucket has either keys on the heap or one layer.
+   */
   private FrequentKeys sketch(BucketCounts bucket) {
-    FrequentKeys held = sketchIn(bucket);
-    return held != null ? held : bucket.replaceWith(new Sketch(new FrequentKeys(mapSize))).frequent;
+    return bucket.replaceWith(
+            bucket.summary() instanceof Sketch
+                ? (Sketch) bucket.wholeSummary()
+                : new Sketch(new FrequentKeys(mapSize)))
+        .frequent;
+  }
+
+  /** The part of a bucket's sketch that is on the heap. It always has the error bound. */
+  public FrequentKeys head(BucketCounts bucket) {
+    return bucket.summary() instanceof Sketch held ? held.frequent : new FrequentKeys(mapSize);
+  }
+
+  /**
+   * The matching keys in a bucket's layer, in byte order.
+   *
+   * @param subject equal for equal predicates
+   */
+  private static List<FrequentKeys.Entry> stored(
+      BucketCounts bucket, Object subject, Predicate<ByteString> matches) {
+    List<Layer> layers = bucket.exact().layers();
+    Supplier<List<FrequentKeys.Entry>> scan =
+        () -> {
+          List<FrequentKeys.Entry> found = new ArrayList<>();
+          for (CellCursor cells = CellCursor.sumOf(layers); cells.next(); ) {
+            if (matches.test(cells.sketch().bytes())) {
+              found.add(new FrequentKeys.Entry(cells.sketch().bytes(), cells.count()));
+            }
+          }
+          return found;
+        };
+    return layers.isEmpty()
+        ? List.of()
+        : bucket.exact().reads().get(new Lookup(layers, subject), scan, List.of());
   }
 
   /** The heavy hitters of consecutive buckets. The caller must not modify them. */
   public FrequentKeys merged(List<BucketCounts> buckets) {
-    if (buckets.size() == 1) {
-      return sketch(buckets.get(0));
+    return merged(buckets, this, key -> true);
+  }
+
+  private FrequentKeys merged(
+      List<BucketCounts> buckets, Object subject, Predicate<ByteString> needed) {
+    if (buckets.size() == 1 && buckets.get(0).exact().layers().isEmpty()) {
+      return head(buckets.get(0));
     }
     FrequentKeys merged = new FrequentKeys(mapSize);
-    buckets.forEach(bucket -> merged.merge(sketch(bucket)));
+    for (BucketCounts bucket : buckets) {
+      stored(bucket, subject, needed).forEach(entry -> merged.add(entry.key(), entry.count()));
+      merged.merge(head(bucket));
+    }
     return merged;
+  }
+
+  /** A key's count. In one bucket it depends on no other key, so a series loads no sketch. */
+  public long count(List<BucketCounts> buckets, ByteString key) {
+    return (buckets.size() == 1 ? merged(buckets, key, key::equals) : merged(buckets)).count(key);
   }
 
   @Override
@@ -106,11 +161,16 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
   @Override
   public void convert(BucketCounts old, BucketCounts bucket, KeyTable keys) {
     FrequentKeys sketch = sketch(bucket);
-    FrequentKeys oldSketch = sketchIn(old);
-    if (oldSketch != null) {
+    if (old.summary() instanceof Sketch held) {
       // The merge carries over the old sketch's own error.
       bucket.inherit(old.inheritedQuality());
-      sketch.merge(oldSketch);
+      if (old.size() <= sketch.capacity()) {
+        // No key is evicted, so a layer can stay on disk.
+        sketch.merge(held.frequent);
+        bucket.shareLayersOf(old);
+      } else {
+        sketch.merge(((Sketch) old.wholeSummary()).frequent);
+      }
       return;
     }
     bucket.inherit(old.quality());
@@ -191,6 +251,8 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     /** The maximum encoded size of a key's length and count. */
     private static final int KEY_BYTES = 3 + 10;
 
+    private static final int OBJECT_BYTES = 96;
+
     private FrequentKeys frequent;
 
     Sketch(FrequentKeys frequent) {
@@ -214,7 +276,29 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
 
     @Override
     public long bytes() {
-      return frequent.bytes();
+      return OBJECT_BYTES + frequent.bytes();
+    }
+
+    @Override
+    public Sketch emptied() {
+      return new Sketch(frequent.emptied());
+    }
+
+    @Override
+    public void forEachCell(ObjIntConsumer<Supplier<SketchCell>> consumer) {
+      for (FrequentKeys.Entry entry : frequent.entries()) {
+        consumer.accept(() -> new SketchCell(entry.count(), entry.key()), SketchCell.BY_NAME);
+      }
+    }
+
+    @Override
+    public void put(int slot, SketchCell cell) {
+      frequent.add(cell.bytes(), cell.count());
+    }
+
+    @Override
+    public long estimate(SketchCell cell) {
+      return 0;
     }
 
     @Override
@@ -245,7 +329,8 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     }
 
     @Override
-    public void write(BucketState.Builder state, int maxContentBytes, Runnable emit) {
+    public void write(
+        CellCursor cells, BucketState.Builder state, int maxContentBytes, Runnable emit) {
       SnapshotStrategy.FrequentKeys.Builder piece =
           state
               .getFrequentBuilder()
@@ -253,8 +338,9 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
               .setMaxError(frequent.maxError());
       ByteString.Output keys = ByteString.newOutput();
       int contentBytes = 0;
-      for (FrequentKeys.Entry entry : frequent.entries()) {
-        int needed = entry.key().size() + KEY_BYTES;
+      while (cells.next()) {
+        ByteString key = cells.sketch().bytes();
+        int needed = key.size() + KEY_BYTES;
         if (contentBytes + needed > maxContentBytes && contentBytes > 0) {
           piece.setKeys(keys.toByteString());
           emit.run();
@@ -262,8 +348,8 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
           keys.reset();
           contentBytes = 0;
         }
-        keys.write(entry.key().toByteArray(), 0, entry.key().size());
-        piece.addKeyLengths(entry.key().size()).addCounts(entry.count());
+        keys.write(key.toByteArray(), 0, key.size());
+        piece.addKeyLengths(key.size()).addCounts(cells.count());
         contentBytes += needed;
       }
       piece.setKeys(keys.toByteString());

@@ -2,8 +2,11 @@ package org.tallyring.shardserver.engine.strategy;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
+import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.MorrisCounters;
@@ -14,6 +17,8 @@ import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.counts.Summary;
 import org.tallyring.shardserver.engine.key.FreezableTree;
+import org.tallyring.shardserver.engine.layer.CellCursor;
+import org.tallyring.shardserver.engine.layer.SketchCell;
 
 /** Morris's approximate counters in buckets. See {@link MorrisScale}. */
 record MorrisStrategy(double base) implements Strategy {
@@ -52,8 +57,19 @@ record MorrisStrategy(double base) implements Strategy {
 
   @Override
   public int add(BucketCounts bucket, RowBlock rows, int from, int to) {
-    counters(bucket, rows.firstIncrement + from)
-        .add(rows, SnapshotFormat.numberOf(bucket.level()), from, to);
+    Counters counters = counters(bucket, rows.firstIncrement + from);
+    // The level makes the coin flips independent of those of other buckets with the same rows.
+    long salt = SnapshotFormat.numberOf(bucket.level());
+    for (int i = from; i < to; i++) {
+      char before = (char) counters.exponent(rows.slots[i]);
+      char after =
+          counters.scale.add(before, rows.deltas[i], Coins.flip(rows.firstIncrement + i, salt));
+      if (after == 0 && before != 0) {
+        // A counter of 0 has no cell, so it could not replace that of a layer.
+        counters = bucket.replaceWith((Counters) bucket.wholeSummary());
+      }
+      counters.restore(rows.slots[i], after);
+    }
     return 0;
   }
 
@@ -153,6 +169,7 @@ record MorrisStrategy(double base) implements Strategy {
     private static final int PAGE_BITS = 8;
     private static final int PAGE_SLOTS = 1 << PAGE_BITS;
     private static final int PAGE_MASK = PAGE_SLOTS - 1;
+    private static final int OBJECT_BYTES = 88;
 
     /** The maximum encoded size of a slot and its exponent. */
     private static final int COUNTER_BYTES = 5 + 3;
@@ -179,18 +196,26 @@ record MorrisStrategy(double base) implements Strategy {
       size = other.size;
     }
 
-    /**
-     * Adds rows.
-     *
-     * @param salt makes the coin flips independent of those of other buckets that get the same rows
-     */
-    void add(RowBlock rows, long salt, int from, int to) {
-      for (int i = from; i < to; i++) {
-        char[] page = pageOf(rows.slots[i]);
-        int offset = rows.slots[i] & PAGE_MASK;
-        double coin = Coins.flip(rows.firstIncrement + i, salt);
-        set(page, offset, scale.add(page[offset], rows.deltas[i], coin));
-      }
+    @Override
+    public Counters emptied() {
+      return new Counters(scale);
+    }
+
+    @Override
+    public void forEachCell(ObjIntConsumer<Supplier<SketchCell>> consumer) {
+      forEachRising(
+          (slot, count) ->
+              consumer.accept(() -> new SketchCell(exponent(slot), ByteString.EMPTY), slot));
+    }
+
+    @Override
+    public void put(int slot, SketchCell cell) {
+      restore(slot, (char) cell.count());
+    }
+
+    @Override
+    public long estimate(SketchCell cell) {
+      return scale.count((int) cell.count());
     }
 
     /** Sets a counter to an unbiased estimate of a count that the bucket held in another form. */
@@ -222,16 +247,16 @@ record MorrisStrategy(double base) implements Strategy {
     }
 
     @Override
-    public void write(BucketState.Builder state, int maxContentBytes, Runnable emit) {
+    public void write(
+        CellCursor cells, BucketState.Builder state, int maxContentBytes, Runnable emit) {
       MorrisCounters.Builder counters = state.getMorrisBuilder().setBase(scale.base());
-      forEachRising(
-          (slot, count) -> {
-            if (counters.getSlotsCount() == maxContentBytes / COUNTER_BYTES) {
-              emit.run();
-              counters.clearSlots().clearExponents();
-            }
-            counters.addSlots(slot).addExponents(exponent(slot));
-          });
+      while (cells.next()) {
+        if (counters.getSlotsCount() == maxContentBytes / COUNTER_BYTES) {
+          emit.run();
+          counters.clearSlots().clearExponents();
+        }
+        counters.addSlots(cells.slot()).addExponents((int) cells.count());
+      }
       emit.run();
     }
 
@@ -273,7 +298,7 @@ record MorrisStrategy(double base) implements Strategy {
 
     @Override
     public long bytes() {
-      return (long) pages.size() * PAGE_SLOTS * Character.BYTES + pages.bytes();
+      return OBJECT_BYTES + pages.size() * (16L + PAGE_SLOTS * Character.BYTES) + pages.bytes();
     }
 
     private char[] pageOf(int slot) {

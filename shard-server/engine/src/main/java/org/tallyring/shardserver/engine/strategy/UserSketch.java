@@ -27,7 +27,7 @@ final class UserSketch implements Users {
   static final int MAX_LOG2_REGISTERS = 16;
 
   /** The heap overhead of the objects, excluding their arrays. */
-  private static final int OBJECT_BYTES = 120;
+  private static final int OBJECT_BYTES = 80;
 
   /** HyperLogLog's standard error is this divided by the square root of the number of registers. */
   private static final double ERROR_FACTOR = 1.04;
@@ -67,12 +67,12 @@ final class UserSketch implements Users {
   }
 
   /** Estimates the distinct users in the union of several sketches. */
-  static long users(int log2Registers, List<UserSketch> sketches) {
+  static long users(int log2Registers, List<? extends Users> sketches) {
     if (sketches.size() == 1) {
       return sketches.get(0).users();
     }
     Union union = new Union(log2Registers);
-    sketches.forEach(each -> union.update(each.sketch));
+    sketches.forEach(each -> union.update(each.sketch()));
     // Unlike the default estimator, this one does not depend on the order of the sketches.
     return Math.round(union.getCompositeEstimate());
   }
