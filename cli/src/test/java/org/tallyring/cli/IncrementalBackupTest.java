@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.commons.io.file.PathUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -118,6 +119,20 @@ final class IncrementalBackupTest {
     assertThat(column(0, "backups prune --keep 0 --cluster " + legacy)).containsExactly(ids.get(1));
     assertThat(column(0, "backups prune --keep 0 --cluster a")).containsExactly(ids.get(3));
     assertThat(intactBackups()).containsExactly(ids.get(5));
+    assertThat(new DirectoryStore(directory).list("")).as("a manifest and a block").hasSize(2);
+  }
+
+  @Test
+  void releasedBackupsArePrunedOnlyExplicitly() throws IOException {
+    PathUtils.copyDirectory(Path.of("src/test/resources/backups-0.4.0"), directory);
+    List<String> released = intactBackups();
+    String legacy = column(4, "backups list").get(0);
+    String own = backUp(A, "--keep 1");
+
+    assertThat(column(0, "backups prune --keep 1")).containsExactly(released.get(0));
+    assertThat(intactBackups()).containsExactly(released.get(1), own);
+    assertThat(column(0, "backups prune --keep 0 --cluster " + legacy))
+        .containsExactly(released.get(1));
     assertThat(new DirectoryStore(directory).list("")).as("a manifest and a block").hasSize(2);
   }
 

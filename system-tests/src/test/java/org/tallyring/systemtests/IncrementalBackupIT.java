@@ -81,7 +81,8 @@ final class IncrementalBackupIT {
           backups("list", to).lines().stream().map(line -> line.split("\t", -1)[4]).toList();
       assertThat(clusters).hasSize(3).allMatch(id -> id.matches("[0-9a-f]{16}"));
       assertThat(clusters.get(0)).isEqualTo(clusters.get(1)).isNotEqualTo(clusters.get(2));
-      assertThat(run(tally, "restore " + to).stderr()).contains("has backups of 2 clusters");
+      assertThat(tally.run("restore", to, "--namespace", "shop").stderr())
+          .contains("has backups of 2 clusters");
 
       run(tally, "restore " + to + " --backup " + first[3]);
       assertThat(counts(tally)).isEqualTo(atFirst);
