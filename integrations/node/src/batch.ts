@@ -1,5 +1,6 @@
 import { TallyringError } from "./error.js";
 import { type Increment, needsOrder, type Outcome } from "./increment.js";
+import type { RequestIdentity } from "./request-ids.js";
 import type { Attempt } from "./transport.js";
 
 /** The longest time between two increments of a batch, and so the error of its one `age_ms`. */
@@ -9,12 +10,6 @@ const MAX_VALUE_SPAN = 1_000;
 const MAX_INCREMENTS = 5_000;
 /** At 3 bytes per character, this stays below the server's limit of 4 MiB. */
 const MAX_CHARACTERS = 1_000_000;
-
-/** A request's idempotency key. A higher sequence supersedes the earlier requests of the id. */
-export interface RequestIdentity {
-  readonly requestId: string;
-  readonly sequence: number;
-}
 
 /** A buffered increment. */
 export interface Entry {

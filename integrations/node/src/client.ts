@@ -17,6 +17,7 @@ import { type IncrementOptions, needsOrder, type Outcome, serialize } from "./in
 import { type CallOptions, type ClientOptions, inRange, MAX_TIMER } from "./options.js";
 import type { Count, Query, QueryParameters, Result } from "./queries.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
+import { RequestIds } from "./request-ids.js";
 import { backoff, type Request, Transport } from "./transport.js";
 import { wait } from "./wait.js";
 
@@ -31,6 +32,7 @@ export class Client {
   readonly #transport: Transport;
   readonly #reporter: FailureReporter;
   readonly #recorder: Recorder;
+  readonly #requestIds = new RequestIds();
   // Shared, because a stack trace for each dropped increment would slow the caller in an outage.
   readonly #bufferFull: TallyringError;
   #closed = false;
@@ -104,7 +106,7 @@ export class Client {
   async recordAndCount(metric: string, key: string, options: IncrementOptions & CallOptions = {}): Promise<Count> {
     const [call, fields] = split(options);
     const earlier = needsOrder(fields) ? this.#recorder.pendingValues() : undefined;
-    return countOf(await this.#decide(decisionBody(serialize(metric, key, fields)), call, earlier));
+    return countOf(await this.#decide(serialize(metric, key, fields), undefined, call, earlier));
   }
 
   /**
@@ -114,8 +116,7 @@ export class Client {
   async tryAcquire(metric: string, key: string, options: Quota & IncrementOptions & CallOptions): Promise<QuotaResult> {
     const { maximum, per, last, failOpen = false, signal, timeout = 1_000, ...fields } = options;
     try {
-      const body = decisionBody(serialize(metric, key, fields), { maximum, per, last });
-      return quotaOf(await this.#decide(body, { signal, timeout }));
+      return quotaOf(await this.#decide(serialize(metric, key, fields), { maximum, per, last }, { signal, timeout }));
     } catch (failure) {
       if (!(failure instanceof TallyringError && failure.inDoubt)) {
         throw failure;
@@ -226,8 +227,14 @@ export class Client {
     }
   }
 
-  #decide(body: string, call: CallOptions, after?: Promise<void>): Promise<Decision> {
-    return this.#call({ path: this.#settings.path + DECISION_ROUTE, body }, call, true, after);
+  async #decide(event: string, quota: Quota | undefined, call: CallOptions, after?: Promise<void>): Promise<Decision> {
+    const identity = this.#requestIds.take();
+    try {
+      const path = `${this.#settings.path}${DECISION_ROUTE}&sequence=${identity.sequence}`;
+      return await this.#call({ path, body: decisionBody(identity.requestId, event, quota) }, call, true, after);
+    } finally {
+      this.#requestIds.release(identity);
+    }
   }
 
   async #get(metric: string, route: string, options: Query & CallOptions = {}): Promise<Result> {

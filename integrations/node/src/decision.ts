@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { TallyringError } from "./error.js";
 import { type Amount, amountField } from "./increment.js";
 import type { Count } from "./queries.js";
@@ -36,9 +35,9 @@ export interface Decision extends Document {
 export const DECISION_ROUTE = "/events?partial=true&returning=count&numbers=text";
 
 /** Adds a request id to an event, so that every retry returns the result of the first attempt. */
-export function decisionBody(event: string, quota?: Quota): string {
+export function decisionBody(requestId: string, event: string, quota?: Quota): string {
   const limit = quota && { maximum: amountField("maximum", quota.maximum), per: quota.per, last: quota.last };
-  return `${JSON.stringify({ request_id: randomUUID(), ...limit }).slice(0, -1)},${event.slice(1)}`;
+  return `${JSON.stringify({ request_id: requestId, ...limit }).slice(0, -1)},${event.slice(1)}`;
 }
 
 export function countOf(decision: Decision): Count {

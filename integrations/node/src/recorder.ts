@@ -1,8 +1,8 @@
-import { randomUUID } from "node:crypto";
-import { Batch, type Entry, MAX_SPAN, type RequestIdentity } from "./batch.js";
+import { Batch, type Entry, MAX_SPAN } from "./batch.js";
 import { TallyringError } from "./error.js";
 import { type ExitHook, hasExited, listenForExit, setExitHook } from "./exit.js";
 import type { FailureReporter } from "./failure-reporter.js";
+import { RequestIds } from "./request-ids.js";
 import { type Attempt, backoff, type Transport } from "./transport.js";
 
 const MAX_IN_FLIGHT = 8;
@@ -34,8 +34,7 @@ export class Recorder implements ExitHook {
   readonly #batches = new Set<Batch>();
   /** For each waiting flush, the batches that it still waits for. */
   readonly #flushes = new Map<() => void, Set<Batch>>();
-  /** Request ids are reused, because every range stores each id for an hour. */
-  readonly #freeIdentities: RequestIdentity[] = [];
+  readonly #requestIds = new RequestIds();
   #newest: Batch | undefined;
   #buffered = 0;
   #inFlight = 0;
@@ -170,10 +169,7 @@ export class Recorder implements ExitHook {
     const { signal } = inFlight.cancellation;
     batch.attempts++;
     this.#inFlight++;
-    const { requestId, sequence } = (batch.identity ??= this.#freeIdentities.pop() ?? {
-      requestId: randomUUID(),
-      sequence: 0,
-    });
+    const { requestId, sequence } = (batch.identity ??= this.#requestIds.take());
     if (batch.hasValues && batch.attempts === 1) {
       batch.origin = Math.max(batch.origin, this.#valuesUntil);
     }
@@ -246,7 +242,7 @@ export class Recorder implements ExitHook {
 
   #remove(batch: Batch): void {
     if (this.#batches.delete(batch) && batch.identity) {
-      this.#freeIdentities.push({ ...batch.identity, sequence: batch.identity.sequence + 1 });
+      this.#requestIds.release(batch.identity);
     }
     for (const [done, batches] of this.#flushes) {
       if (batches.delete(batch) && batches.size === 0) {

@@ -25,6 +25,21 @@ test("a retry for a count has the same request id, and a rejection throws", asyn
   await assert.rejects(client.recordAndCount("m", "a", { delta: -9 }), { reason: "BELOW_MINIMUM" });
 });
 
+test("successive calls number one request id, and concurrent calls have their own", async (t) => {
+  const decided = respond(200, { counts: ["1"], quotas });
+  const server = await fakeServer(t, [disconnect, decided, respond(404, {}), decided]);
+  const { client } = connect(t, server);
+  const acquire = () => client.tryAcquire("m", "a", { maximum: 10, per: "day", timeout: 20_000 });
+  await acquire();
+  await assert.rejects(acquire());
+  await Promise.all([client.recordAndCount("m", "a"), acquire()]);
+  const sequences = {};
+  for (const { body, identity } of server.requests) {
+    (sequences[body.request_id] ??= []).push(identity[1]);
+  }
+  assert.deepEqual(Object.values(sequences), [[0, 0, 1, 2], [0]]);
+});
+
 test("a full quota is a result and no failure", async (t) => {
   const server = await fakeServer(t, [respond(200, { quotas }), rejected("ABOVE_MAXIMUM", { quotas })]);
   const { client } = connect(t, server);

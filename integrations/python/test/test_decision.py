@@ -23,6 +23,32 @@ class DecisionTest(ClientTestCase):
         self.assertEqual(first, retry)
         self.assertEqual(set(first), {"request_id", "metric", "key", "delta", "event_id"})
 
+    def identities(self):
+        return [(r.body["request_id"], int(r.parameters["sequence"])) for r in self.server.requests]
+
+    def test_successive_calls_number_one_request_id(self):
+        self.server.script += LOSE_RESPONSE, (200, {"counts": [1]}), (404, {})
+        self.server.default = 200, {"quotas": QUOTAS}
+        client = self.client()
+        client.record_and_count("m", "a")
+        self.assertRaises(TallyringError, client.record_and_count, "m", "a")
+        client.try_acquire("m", "a", 10, per="day", timeout=20)
+        asyncio.run(client.aio.try_acquire("m", "a", 10, per="day", timeout=20))
+        uuid = self.identities()[0][0]
+        self.assertEqual(self.identities(), [(uuid, sequence) for sequence in (0, 0, 1, 2, 3)])
+
+    def test_concurrent_calls_have_their_own_request_ids(self):
+        self.server.default = 200, {"counts": [1]}
+        client = self.client().aio
+
+        async def rounds():
+            for _ in range(2):
+                await asyncio.gather(*(client.record_and_count("m", "a") for _ in range(3)))
+
+        asyncio.run(rounds())
+        uuids = {uuid for uuid, _ in self.identities()}
+        self.assertCountEqual(self.identities(), [(uuid, n) for uuid in uuids for n in (0, 1)])
+
     def test_values_wait_for_the_retry_of_an_earlier_value(self):
         self.server.script += LOSE_RESPONSE, None, None, (200, {"counts": [3]})
         client = self.client()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Any, NamedTuple
+from uuid import uuid4
 
 from ._callbacks import OutcomeFuture, Reporter
 from ._model import Increment, Outcome, TallyringError
@@ -22,6 +23,23 @@ class RequestId(NamedTuple):
 
     uuid: str
     sequence: int
+
+
+class RequestIds:
+    """A thread-safe pool. Each range retains a UUID for an hour, so requests reuse a few."""
+
+    def __init__(self) -> None:
+        self._free: list[RequestId] = []
+
+    def take(self) -> RequestId:
+        try:
+            return self._free.pop()
+        except IndexError:
+            return RequestId(str(uuid4()), 0)
+
+    def release(self, used: RequestId) -> None:
+        """Call it once, when nothing waits for the request's outcome any more."""
+        self._free.append(RequestId(used.uuid, used.sequence + 1))
 
 
 class Batch:

@@ -14,7 +14,7 @@ from time import monotonic
 from typing import Any
 from uuid import UUID
 
-from ._batch import MAX_SPAN, needs_order
+from ._batch import MAX_SPAN, RequestIds, needs_order
 from ._callbacks import FailureHandler, OutcomeFuture
 from ._decision import Decision, Period, QuotaResult
 from ._model import Increment, Outcome, TallyringError
@@ -218,10 +218,11 @@ class Client(Queries[Result, dict[str, Any]]):
         return self._transport.call(method, path, body, timeout)
 
     def _decide(self, decision: Decision, timeout: float) -> Any:
-        with decision.in_doubt_on_timeout():
-            return self._call("POST", self._path + decision.ROUTE, decision.body, timeout)
+        with decision.request(self._request_ids) as (route, body):
+            return self._call("POST", self._path + route, body, timeout)
 
     def _reset(self) -> None:
+        self._request_ids = RequestIds()
         self._transport = Transport(self._servers, self._credentials)
         self._recorder = Recorder(self._settings, self._transport)
 
@@ -333,8 +334,8 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
                 recorder.put(increment, future, called, 0)
 
     async def _decide(self, decision: Decision, timeout: float) -> Any:
-        with decision.in_doubt_on_timeout():
-            return await self._call("POST", self._path + decision.ROUTE, decision.body, timeout)
+        with decision.request(self._client._request_ids) as (route, body):
+            return await self._call("POST", self._path + route, body, timeout)
 
     async def _call(self, method: str, path: str, body: bytes | None, timeout: float) -> Any:
         call = asyncio.to_thread(self._client._call, method, path, body, timeout)
@@ -355,7 +356,7 @@ def _check_range(name: str, value: float, minimum: float, maximum: float) -> Non
 
 
 def _reset_after_fork() -> None:
-    """Gives the child new buffers, locks and connections. The parent sends what it buffered."""
+    """Gives the child new buffers, locks, ids and connections. The parent sends its buffer."""
     for client in list(_clients):
         client._transport.close_inherited()
         client._reset()

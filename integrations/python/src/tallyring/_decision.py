@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal, cast
-from uuid import uuid4
 
+from ._batch import RequestIds
 from ._model import Increment, TallyringError, encode_document, encode_increment
 from ._queries import Number
 
@@ -36,20 +36,23 @@ class QuotaResult:
 class Decision:
     """One such write. Its request id makes every retry return the result of the first attempt."""
 
-    ROUTE = "/events?partial=true&returning=count"
-
     def __init__(self, increment: Increment, quota: Mapping[str, object] | None = None) -> None:
-        fields = encode_document({"request_id": str(uuid4()), **(quota or {})})
-        self.body = fields[:-1].encode() + b"," + encode_increment(increment)[1:]
+        self._event = encode_increment(increment)
+        self._quota = quota or {}
 
-    @staticmethod
     @contextlib.contextmanager
-    def in_doubt_on_timeout() -> Iterator[None]:
+    def request(self, ids: RequestIds) -> Iterator[tuple[str, bytes]]:
+        """Holds a request id, yields the route and the body, and marks errors as in doubt."""
+        request_id = ids.take()
+        route = f"/events?partial=true&returning=count&sequence={request_id.sequence}"
+        fields = encode_document({"request_id": request_id.uuid, **self._quota})
         try:
-            yield
+            yield route, fields[:-1].encode() + b"," + self._event[1:]
         except TallyringError as error:
             error.in_doubt = error.reason in ("DEADLINE", "INTERNAL", "BAD_RESPONSE")
             raise
+        finally:
+            ids.release(request_id)
 
     @staticmethod
     def count(document: dict[str, Any]) -> Number:

@@ -8,9 +8,8 @@ import sys
 import threading
 from time import monotonic
 from typing import NamedTuple
-from uuid import uuid4
 
-from ._batch import MAX_SPAN, Batch, RequestId
+from ._batch import MAX_SPAN, Batch, RequestIds
 from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter
 from ._model import Increment, TallyringError, encode_increment
 from ._transport import Response, Transport, backoff
@@ -51,8 +50,7 @@ class Recorder:
         self._progress = threading.Condition(self._lock)
         self._batches: dict[Batch, None] = {}  # An ordered set.
         self._open: Batch | None = None
-        # Each range retains a UUID for an hour, so batches take turns with as few as possible.
-        self._free_ids: list[RequestId] = []
+        self._request_ids = RequestIds()
         self._buffered = 0
         self._failures = 0
         self._paused_until = 0.0
@@ -228,7 +226,7 @@ class Recorder:
             batch.in_flight = True
             if batch.has_values and not batch.request_id:
                 batch.origin = max(batch.origin, self._values_until)
-            request_id = batch.request_id = batch.request_id or self._take_id()
+            request_id = batch.request_id = batch.request_id or self._request_ids.take()
         body = b"[" + b",".join(batch.events) + b"]"
         age = int((monotonic() - batch.origin) * 1000)
         if batch.first_age is None:
@@ -244,9 +242,6 @@ class Recorder:
                 counted = monotonic() - (batch.first_age if duplicate else age) / 1000
                 self._values_until = max(self._values_until, counted)
             self._conclude(batch, response, batch.apply(response))
-
-    def _take_id(self) -> RequestId:
-        return self._free_ids.pop() if self._free_ids else RequestId(str(uuid4()), 0)
 
     def _conclude(self, batch: Batch, response: Response, has_rows: bool) -> None:
         """Removes a batch after an attempt, or schedules its retry."""
@@ -281,7 +276,7 @@ class Recorder:
             del self._batches[batch]
             self._buffered -= len(batch.events)
             if used := batch.request_id:
-                self._free_ids.append(RequestId(used.uuid, used.sequence + 1))
+                self._request_ids.release(used)
             self._progress.notify_all()
 
 
