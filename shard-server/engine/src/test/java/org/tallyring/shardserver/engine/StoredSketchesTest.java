@@ -182,6 +182,20 @@ final class StoredSketchesTest {
   }
 
   @Test
+  void aLateHeavyHitterLeavesItsBucketOnDisk() {
+    ModelCluster cluster = cluster(StorageFormat.V5, 1);
+    FlushingEngine owner = cluster.owner(0);
+    for (int round = 0; round < 3; round++) {
+      owner.files.setUnavailable(true);
+      visit(cluster, "hitters", List.of("always", "k" + round));
+      owner.flush();
+    }
+    assertThat(owner.engine.reads().count(UID, "hitters", EARLIER, Batches.bytes("always")))
+        .isEqualTo(6);
+    cluster.assertOwnersEqualReplicas();
+  }
+
+  @Test
   void aHeavyHitterIsDeletedWithoutReadingFilesAndThenErased() {
     ModelCluster cluster = cluster(StorageFormat.V5, 1);
     FlushingEngine owner = cluster.owner(0);

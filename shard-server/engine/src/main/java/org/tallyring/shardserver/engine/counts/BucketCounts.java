@@ -159,7 +159,7 @@ public final class BucketCounts {
   public Layer frozenHead(@Nullable LabelSetStore sets) {
     return summary == null
         ? exact.frozenHead(sets)
-        : new FrozenSummary(summary.frozen(), Layer.generationOf(exact.layers()) + 1, sets);
+        : new FrozenSummary(summary.frozen(), Layer.generationOf(exact.layers()), sets);
   }
 
   /** The heap that {@link #freeze} would move into a layer. */

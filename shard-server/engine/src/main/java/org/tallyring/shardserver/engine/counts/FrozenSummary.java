@@ -18,12 +18,12 @@ import org.tallyring.shardserver.engine.layer.SketchCell;
 final class FrozenSummary implements Layer {
 
   /** Sorted cell ids, and the position of each in {@code cells}. */
-  private static final class Index {
+  private final class Index {
     final List<Supplier<SketchCell>> cells = new ArrayList<>();
     final long[] ids;
     final long[] positions;
 
-    Index(Summary summary, @Nullable LabelSetStore sets) {
+    Index() {
       ids = new long[summary.entries()];
       positions = LongStream.range(0, ids.length).toArray();
       summary.forEachCell(
@@ -31,7 +31,8 @@ final class FrozenSummary implements Layer {
             ids[cells.size()] =
                 sets != null
                     ? CellCursor.cellOf(sets.keySlot(slot), sets.combination(slot))
-                    : CellCursor.cellOf(slot, slot == SketchCell.BY_NAME ? cells.size() : 0);
+                    : CellCursor.cellOf(
+                        slot, summary.storesKeys() ? (int) previous + cells.size() : 0);
             cells.add(cell);
           });
       if (sets != null) {
@@ -41,6 +42,10 @@ final class FrozenSummary implements Layer {
   }
 
   private final Summary summary;
+
+  /** The generation of the bucket's earlier layers. */
+  private final long previous;
+
   private final long generation;
 
   /** Resolves label set slots; null if the slots are key slots. */
@@ -49,11 +54,13 @@ final class FrozenSummary implements Layer {
   /** Retained only after a lookup, because it can be larger than the summary. */
   private final Supplier<Index> forLookups;
 
-  FrozenSummary(Summary summary, long generation, @Nullable LabelSetStore sets) {
+  FrozenSummary(Summary summary, long previous, @Nullable LabelSetStore sets) {
     this.summary = summary;
-    this.generation = generation;
+    this.previous = previous;
+    // Cells by name must not replace earlier ones, so generations leave room for their numbers.
+    this.generation = previous + (summary.storesKeys() ? summary.entries() : 1);
     this.sets = sets;
-    this.forLookups = Suppliers.memoize(() -> new Index(summary, sets));
+    this.forLookups = Suppliers.memoize(Index::new);
   }
 
   @Override
@@ -88,7 +95,7 @@ final class FrozenSummary implements Layer {
 
   @Override
   public Layer copy() {
-    return new FrozenSummary(summary, generation, sets);
+    return new FrozenSummary(summary, previous, sets);
   }
 
   @Override
@@ -115,7 +122,7 @@ final class FrozenSummary implements Layer {
 
   @Override
   public CellCursor cursor() {
-    return cursor(new Index(summary, sets), 0);
+    return cursor(new Index(), 0);
   }
 
   private CellCursor cursor(Index index, int start) {

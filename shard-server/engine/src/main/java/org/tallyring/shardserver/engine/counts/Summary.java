@@ -26,7 +26,7 @@ public interface Summary extends SlotCounts {
   /** Visits the cells with their slots, in ascending order. Each is encoded on demand. */
   void forEachCell(ObjIntConsumer<Supplier<SketchCell>> consumer);
 
-  /** Adds a cell that the summary does not have. */
+  /** Adds a cell. A slot must not have one yet. */
   void put(int slot, SketchCell cell);
 
   /** The count that {@link #get} would return for a cell. Any thread may call it. */
@@ -45,6 +45,11 @@ public interface Summary extends SlotCounts {
    * @param listed the same slots
    */
   void remove(BitSet slots, int[] listed);
+
+  /** Whether the cells are {@link SketchCell#BY_NAME}. */
+  default boolean storesKeys() {
+    return false;
+  }
 
   /** Removes the matching keys, if the summary stores keys instead of slots. */
   default void removeKeys(Predicate<ByteString> matches) {}

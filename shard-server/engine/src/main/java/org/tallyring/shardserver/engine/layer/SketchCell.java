@@ -10,7 +10,10 @@ import java.util.Optional;
  */
 public record SketchCell(long count, ByteString bytes) {
 
-  /** The slot of all cells whose bytes are a key that has no slot. Combinations number them. */
+  /**
+   * The slot of all cells whose bytes are a key that has no slot. They are the exception: their
+   * combinations number them across all layers of a bucket, and the counts of a key add up.
+   */
   public static final int BY_NAME = Integer.MAX_VALUE;
 
   /** Reads the newest version of a {@linkplain CellCursor#cellOf cell}. Blocks. */

@@ -152,7 +152,22 @@ public final class FrequentKeys {
 
   /** Adds another sketch's counts and error bound. */
   void merge(FrequentKeys other) {
-    other.entries().forEach(entry -> add(entry.key, entry.count));
+    merge(other, List.of());
+  }
+
+  /** Adds a sketch that has further counts in a list, in which a key may repeat. */
+  void merge(FrequentKeys other, List<Entry> further) {
+    List<Entry> all = new ArrayList<>(further);
+    other.forEach((key, count) -> all.add(new Entry(key, count)));
+    all.sort(BY_KEY);
+    long count = 0;
+    for (int i = 0; i < all.size(); i++) {
+      count += all.get(i).count;
+      if (i + 1 == all.size() || !all.get(i + 1).key.equals(all.get(i).key)) {
+        add(all.get(i).key, count);
+        count = 0;
+      }
+    }
     maxError += other.maxError;
   }
 

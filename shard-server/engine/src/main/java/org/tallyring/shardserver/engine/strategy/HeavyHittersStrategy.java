@@ -76,15 +76,17 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
   }
 
   /**
-   * A bucket's sketch for writing. A new key can change every count, so a sketch leaves its layer
-   * whole: a bucket has either keys on the heap or one layer.
+   * A bucket's sketch for some additions. Counts add up until a purge, so the layers are loaded
+   * only if the additions may cause one. Otherwise scattered late events would load all of history.
    */
-  private FrequentKeys sketch(BucketCounts bucket) {
-    return bucket.replaceWith(
-            bucket.summary() instanceof Sketch
-                ? (Sketch) bucket.wholeSummary()
-                : new Sketch(new FrequentKeys(mapSize)))
-        .frequent;
+  private FrequentKeys sketch(BucketCounts bucket, int additions) {
+    if (!(bucket.summary() instanceof Sketch held)) {
+      return bucket.replaceWith(new Sketch(new FrequentKeys(mapSize))).frequent;
+    }
+    return bucket.exact().layers().isEmpty()
+            || bucket.size() + additions <= held.frequent.capacity()
+        ? held.frequent
+        : bucket.replaceWith((Sketch) bucket.wholeSummary()).frequent;
   }
 
   /** The part of a bucket's sketch that is on the heap. It always has the error bound. */
@@ -93,7 +95,7 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
   }
 
   /**
-   * The matching keys in a bucket's layer, in byte order.
+   * The matching keys in a bucket's layers. A key may repeat.
    *
    * @param subject equal for equal predicates
    */
@@ -127,8 +129,7 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     }
     FrequentKeys merged = new FrequentKeys(mapSize);
     for (BucketCounts bucket : buckets) {
-      stored(bucket, subject, needed).forEach(entry -> merged.add(entry.key(), entry.count()));
-      merged.merge(head(bucket));
+      merged.merge(head(bucket), stored(bucket, subject, needed));
     }
     return merged;
   }
@@ -140,7 +141,7 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
 
   @Override
   public int add(BucketCounts bucket, RowBlock rows, int from, int to) {
-    FrequentKeys sketch = sketch(bucket);
+    FrequentKeys sketch = sketch(bucket, to - from);
     int evicted = 0;
     for (int i = from; i < to; i++) {
       evicted += sketch.add(rows.key(i), rows.deltas[i]);
@@ -160,12 +161,12 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
 
   @Override
   public void convert(BucketCounts old, BucketCounts bucket, KeyTable keys) {
-    FrequentKeys sketch = sketch(bucket);
+    FrequentKeys sketch = sketch(bucket, 0);
     if (old.summary() instanceof Sketch held) {
       // The merge carries over the old sketch's own error.
       bucket.inherit(old.inheritedQuality());
       if (old.size() <= sketch.capacity()) {
-        // No key is evicted, so a layer can stay on disk.
+        // No key is evicted, so the layers can stay on disk.
         sketch.merge(held.frequent);
         bucket.shareLayersOf(old);
       } else {
@@ -189,7 +190,7 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
   @Override
   public void restore(BucketState piece, BucketCounts bucket, Restore target) {
     SnapshotStrategy.FrequentKeys stored = checked(piece);
-    FrequentKeys sketch = sketch(bucket);
+    FrequentKeys sketch = sketch(bucket, stored.getCountsCount());
     sketch.restore(Math.max(sketch.maxError(), stored.getMaxError()));
     byte[] keys = stored.getKeys().toByteArray();
     int start = 0;
@@ -280,6 +281,11 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     }
 
     @Override
+    public boolean storesKeys() {
+      return true;
+    }
+
+    @Override
     public Sketch emptied() {
       return new Sketch(frequent.emptied());
     }
@@ -338,9 +344,12 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
               .setMaxError(frequent.maxError());
       ByteString.Output keys = ByteString.newOutput();
       int contentBytes = 0;
+      Sketch whole = emptied();
       while (cells.next()) {
-        ByteString key = cells.sketch().bytes();
-        int needed = key.size() + KEY_BYTES;
+        whole.put(cells.slot(), cells.sketch());
+      }
+      for (FrequentKeys.Entry entry : whole.frequent.entries()) {
+        int needed = entry.key().size() + KEY_BYTES;
         if (contentBytes + needed > maxContentBytes && contentBytes > 0) {
           piece.setKeys(keys.toByteString());
           emit.run();
@@ -348,8 +357,8 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
           keys.reset();
           contentBytes = 0;
         }
-        keys.write(key.toByteArray(), 0, key.size());
-        piece.addKeyLengths(key.size()).addCounts(cells.count());
+        keys.write(entry.key().toByteArray(), 0, entry.key().size());
+        piece.addKeyLengths(entry.key().size()).addCounts(entry.count());
         contentBytes += needed;
       }
       piece.setKeys(keys.toByteString());
