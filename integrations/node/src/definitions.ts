@@ -29,4 +29,5 @@ export interface NamespaceOptions {
   max_metrics?: number;
   max_watchers?: number;
   max_bytes_in_flight?: number;
+  max_memory?: number;
 }

@@ -14,6 +14,7 @@ import picocli.CommandLine.Option;
 final class LimitOptions {
 
   private static final String NONE = "none";
+  private static final List<String> SIZE_UNITS = List.of("KiB", "MiB", "GiB", "TiB");
 
   @Option(
       names = "--max-rate",
@@ -51,6 +52,13 @@ final class LimitOptions {
           "The maximum size of unacknowledged increments in bytes, or none. Initially none.")
   private @Nullable String maxBytesInFlight;
 
+  @Option(
+      names = "--max-memory",
+      paramLabel = "SIZE",
+      description =
+          "The maximum heap on all shards together, such as 200MiB, or none. Initially none.")
+  private @Nullable String maxMemory;
+
   /** Returns the limits that are set to a number. */
   NamespaceLimits limits() {
     NamespaceLimits.Builder limits = NamespaceLimits.newBuilder();
@@ -78,16 +86,28 @@ final class LimitOptions {
   }
 
   private static long number(NamespaceLimit limit, String value) {
+    boolean isSize = limit == NamespaceLimit.MAX_MEMORY;
     try {
-      long number = Long.parseLong(value);
+      long number = isSize ? bytes(value) : Long.parseLong(value);
       if (number > 0) {
         return number;
       }
-    } catch (NumberFormatException malformed) {
+    } catch (NumberFormatException | ArithmeticException malformed) {
       // Reported below, like any other invalid value.
     }
     throw CliException.usage(
-        DefinitionOptions.flag(limit.text()), value, "a positive integer, or none");
+        DefinitionOptions.flag(limit.text()),
+        value,
+        isSize
+            ? "a positive integer of bytes, KiB, MiB, GiB or TiB, or none"
+            : "a positive integer, or none");
+  }
+
+  private static long bytes(String size) {
+    int unitStart = Math.max(0, size.length() - "KiB".length());
+    int power = SIZE_UNITS.indexOf(size.substring(unitStart)) + 1;
+    String digits = power == 0 ? size : size.substring(0, unitStart).strip();
+    return Math.multiplyExact(Long.parseLong(digits), 1L << (10 * power));
   }
 
   private Map<NamespaceLimit, String> given() {
@@ -97,6 +117,7 @@ final class LimitOptions {
     put(given, NamespaceLimit.MAX_METRICS, maxMetrics);
     put(given, NamespaceLimit.MAX_WATCHERS, maxWatchers);
     put(given, NamespaceLimit.MAX_BYTES_IN_FLIGHT, maxBytesInFlight);
+    put(given, NamespaceLimit.MAX_MEMORY, maxMemory);
     return given;
   }
 

@@ -19,7 +19,9 @@ public enum NamespaceLimit {
   /** Subscribers to rankings or events. */
   MAX_WATCHERS("watchers", GetNamespaceUseResponse::getWatchers),
   /** Bytes of unacknowledged batches. */
-  MAX_BYTES_IN_FLIGHT("bytes in flight", GetNamespaceUseResponse::getBytesInFlight);
+  MAX_BYTES_IN_FLIGHT("bytes in flight", GetNamespaceUseResponse::getBytesInFlight),
+  /** Bytes of heap that no flush frees. */
+  MAX_MEMORY("bytes of heap", GetNamespaceUseResponse::getMemory);
 
   private final String unit;
   private final FieldDescriptor field;

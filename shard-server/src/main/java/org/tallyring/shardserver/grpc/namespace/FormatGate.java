@@ -7,6 +7,7 @@ import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.Rounding;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -35,10 +36,18 @@ public final class FormatGate {
 
   /** Rejects a definition that a live shard would misread. */
   public void require(NamespaceDefinition definition) {
+    require(definition.getLimits());
     for (MetricDefinition metric : definition.getMetricsList()) {
       if (Values.areKeptBy(metric) || metric.getRound() != Rounding.ROUNDING_UNSPECIFIED) {
         require(StorageFormat.V4, "metric " + metric.getName());
       }
+    }
+  }
+
+  /** Rejects limits that a live shard would not enforce. */
+  void require(NamespaceLimits limits) {
+    if (limits.hasMaxMemory()) {
+      require(StorageFormat.V5, "max_memory");
     }
   }
 

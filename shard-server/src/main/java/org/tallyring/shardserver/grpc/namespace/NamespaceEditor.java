@@ -276,6 +276,7 @@ public final class NamespaceEditor {
       String name, NamespaceLimits limits, List<String> removed) {
     String namespace = checkedOrDefault(name);
     LimitChecks.check(limits);
+    formats.require(limits);
     List<NamespaceLimit> toRemove = removed.stream().map(LimitChecks::named).toList();
     return change(
         namespace,

@@ -124,6 +124,7 @@ public final class NamespaceUsageReader {
         .setKeys(sum.getKeys() + use.getKeys())
         .setWatchers(sum.getWatchers() + use.getWatchers())
         .setBytesInFlight(sum.getBytesInFlight() + use.getBytesInFlight())
+        .setMemory(sum.getMemory() + use.getMemory())
         .setShardsIncluded(sum.getShardsIncluded() + 1);
   }
 }

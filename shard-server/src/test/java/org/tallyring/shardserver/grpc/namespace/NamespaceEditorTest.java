@@ -99,6 +99,19 @@ class NamespaceEditorTest {
     assertThat(free.hasLimits()).isFalse();
   }
 
+  @Test
+  void maxMemoryNeedsFormat5() {
+    NamespaceEditor mixed = new NamespaceEditor(store, new FormatGate(() -> StorageFormat.V4));
+    NamespaceLimits limits = limits().setMaxMemory(1 << 20).build();
+
+    assertThatThrownBy(() -> mixed.create(shop().setLimits(limits).build()).join())
+        .hasMessageContaining("max_memory needs storage format 5");
+    mixed.create(shop().build()).join();
+    assertThatThrownBy(() -> mixed.setLimits("shop", limits, List.of()).join())
+        .hasMessageContaining("max_memory needs storage format 5");
+    assertThat(editor.setLimits("shop", limits, List.of()).join().getLimits()).isEqualTo(limits);
+  }
+
   private static NamespaceDefinition shopIn(String zone) {
     return shop().setTimeZone(TimeZone.newBuilder().setName(zone)).build();
   }
