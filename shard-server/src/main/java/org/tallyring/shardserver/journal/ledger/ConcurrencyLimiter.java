@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.journal.ledger;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -15,40 +17,44 @@ import java.util.function.Supplier;
  */
 final class ConcurrencyLimiter {
 
-  private final Queue<Runnable> waiting = new ArrayDeque<>();
-  private int permits;
+  private record Waiter(long weight, CompletableFuture<Void> start) {}
 
-  ConcurrencyLimiter(int maxConcurrency) {
-    permits = maxConcurrency;
+  private final Queue<Waiter> waiting = new ArrayDeque<>();
+  private final long maxPermits;
+  private long permits;
+
+  ConcurrencyLimiter(long maxPermits) {
+    this.maxPermits = maxPermits;
+    permits = maxPermits;
   }
 
   /** Runs a task once a permit is free, and holds the permit until its future completes. */
   <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> task) {
-    CompletableFuture<Void> permit = new CompletableFuture<>();
-    acquire(() -> permit.complete(null));
-    return permit.thenCompose(acquired -> task.get()).whenComplete((result, failure) -> release());
+    return run(1, task);
   }
 
-  private void acquire(Runnable start) {
+  /** Runs a task that takes several permits. One that needs more than there are runs alone. */
+  <T> CompletableFuture<T> run(long weight, Supplier<CompletableFuture<T>> task) {
+    Waiter waiter = new Waiter(Math.min(weight, maxPermits), new CompletableFuture<>());
     synchronized (this) {
-      if (permits == 0) {
-        waiting.add(start);
-        return;
-      }
-      permits--;
+      waiting.add(waiter);
     }
-    start.run();
+    release(0);
+    return waiter
+        .start
+        .thenCompose(acquired -> task.get())
+        .whenComplete((result, failure) -> release(waiter.weight));
   }
 
-  private void release() {
-    Runnable next;
+  private void release(long released) {
+    List<Waiter> ready = new ArrayList<>();
     synchronized (this) {
-      next = waiting.poll();
-      if (next == null) {
-        permits++;
-        return;
+      permits += released;
+      while (!waiting.isEmpty() && waiting.element().weight <= permits) {
+        permits -= waiting.element().weight;
+        ready.add(waiting.remove());
       }
     }
-    next.run();
+    ready.forEach(waiter -> waiter.start.complete(null));
   }
 }

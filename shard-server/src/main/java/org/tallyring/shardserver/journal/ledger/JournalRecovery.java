@@ -47,6 +47,13 @@ final class JournalRecovery {
   private static final Logger log = LoggerFactory.getLogger(JournalRecovery.class);
 
   /**
+   * A snapshot is on the heap next to its state while it is restored. All shards of a process share
+   * that heap.
+   */
+  private static final ConcurrencyLimiter SNAPSHOT_BYTES =
+      new ConcurrencyLimiter(Runtime.getRuntime().maxMemory() / 16);
+
+  /**
    * The result of a recovery.
    *
    * @param bytes the number of bytes replayed
@@ -245,7 +252,8 @@ final class JournalRecovery {
       return CompletableFuture.completedFuture(null);
     }
     List<SnapshotReference> candidates = JournalLayout.snapshots(range);
-    return restore(range, candidates, 0)
+    return SNAPSHOT_BYTES
+        .run(range.getSnapshot().getByteSize(), () -> restore(range, candidates, 0))
         .thenAccept(
             restored -> {
               snapshot = restored;
