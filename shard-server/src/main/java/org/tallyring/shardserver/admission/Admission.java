@@ -15,7 +15,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 
 /**
@@ -44,7 +44,7 @@ public final class Admission {
       WritePipeline pipeline,
       BatchValidator validator,
       InstantSource clock,
-      StateMemory memory,
+      StateReservation reservation,
       Quotas quotas) {
     this.engine = engine;
     this.pipeline = pipeline;
@@ -56,6 +56,7 @@ public final class Admission {
     sessions = new SessionCheck(dryRun, rate, clock.millis());
     minimums = new MinimumCheck(dryRun, pipeline);
     keyLimit = new KeyLimitCheck(engine, quotas);
+    MemoryCheck memory = new MemoryCheck(engine, pipeline, reservation, quotas);
     checks =
         List.of(
             // First, so that the retry of an admitted batch is never rejected.
@@ -63,10 +64,10 @@ public final class Admission {
             this::checkFormat,
             this::checkSize,
             rate,
-            new RowCheck(validator, dryRun),
+            new RowCheck(validator, dryRun, memory::checkRejection),
             this::checkRowFormat,
             new EventIdLookupCheck(engine.history()),
-            new MemoryCheck(dryRun, pipeline, memory),
+            memory,
             // A definition can change counts, as a restore does, so it precedes the checks of
             // counts.
             this::journalDefinition,

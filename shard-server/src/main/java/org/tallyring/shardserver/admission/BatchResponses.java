@@ -21,7 +21,6 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.RowViolation;
-import org.tallyring.shardserver.memory.StateMemory;
 
 /** Builds the responses to batches, so that each outcome is worded in one place. */
 public final class BatchResponses {
@@ -143,15 +142,29 @@ public final class BatchResponses {
   }
 
   /**
-   * Rejects rows with new keys for lack of memory. This can be frequent, so messages are built only
-   * for the described rows.
+   * Rejects a batch for lack of memory, which flushes or expiry may free.
    *
-   * @param rows all rejected rows
-   * @param use a description of the memory usage
+   * @param byQuota whether the limit is {@code max_memory}, and not the shard's
    */
-  static RecordStreamResponse.Builder tooManyKeys(int[] rows, String use) {
-    return newKeys(
-        rows, ErrorReason.ERROR_REASON_TOO_MANY_KEYS, use + ". " + StateMemory.REMEDY, Map.of());
+  static RecordStreamResponse.Builder noMemory(boolean byQuota, String why) {
+    return refused(
+        Errors.retryable(
+            Code.RESOURCE_EXHAUSTED,
+            byQuota ? ErrorReason.ERROR_REASON_NAMESPACE_BUSY : ErrorReason.ERROR_REASON_OVERLOADED,
+            "no memory for the batch: " + why,
+            OUT_OF_MEMORY_DELAY,
+            byQuota ? LimitErrors.metadata(NamespaceLimit.MAX_MEMORY) : Map.of()));
+  }
+
+  /** Rejects rows with new keys for lack of memory. */
+  static RecordStreamResponse.Builder tooManyKeys(int[] rows, boolean byQuota, String why) {
+    return byQuota
+        ? newKeys(
+            rows,
+            ErrorReason.ERROR_REASON_NAMESPACE_FULL,
+            why,
+            LimitErrors.metadata(NamespaceLimit.MAX_MEMORY))
+        : newKeys(rows, ErrorReason.ERROR_REASON_TOO_MANY_KEYS, why, Map.of());
   }
 
   /** Rejects rows with new keys because their namespace has reached its key limit. */

@@ -1,45 +1,172 @@
 package org.tallyring.shardserver.admission;
 
+import com.google.common.collect.Comparators;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.memory.Restriction;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
+import org.tallyring.shardserver.quota.Quotas;
 
-/** Rejects rows that would add a key or a label set while the shard has no memory for them. */
+/**
+ * Enforces the shard's memory budget and each namespace's {@code max_memory}.
+ *
+ * <p>An admitted batch is charged an upper estimate until it is measured. Estimates never reject a
+ * batch: when they exceed the free memory, the next batch waits for a measurement.
+ */
 final class MemoryCheck implements Check {
 
+  // The heap that a row can take beyond its own bytes.
+  private static final int COUNT_ROW_BYTES = 64;
+  private static final int LABELLED_ROW_BYTES = 256;
+  private static final int SKETCH_ROW_BYTES = 1_024;
+
+  /** The divisor for the part of {@code max_memory} that can always be in flight. */
+  private static final int QUOTA_DIVISOR = 16;
+
+  private final RangeEngine engine;
   private final DryRun dryRun;
-  private final WritePipeline pipeline;
+
+  private final StateReservation reservation;
   private final StateMemory memory;
+  private final Quotas quotas;
+  private final MemoryRejections rejections;
 
-  /** Whether a batch in flight may add keys that the engine does not have yet. */
-  private boolean newKeysInFlight;
+  /** The estimates of batches that are not measured yet, by namespace and in total. */
+  private final Map<Long, Long> charges = new TreeMap<>();
 
-  MemoryCheck(DryRun dryRun, WritePipeline pipeline, StateMemory memory) {
-    this.dryRun = dryRun;
-    this.pipeline = pipeline;
-    this.memory = memory;
+  private long charged;
+
+  /** The estimates of the batches in flight, oldest first. */
+  private final ArrayDeque<Charge> inFlight = new ArrayDeque<>();
+
+  private record Charge(long namespaceUid, long bytes, boolean mayAddKeys) {}
+
+  /** Whether the batch that passed last may add keys. */
+  private boolean mayAddKeys;
+
+  MemoryCheck(
+      RangeEngine engine, WritePipeline pipeline, StateReservation reservation, Quotas quotas) {
+    this.engine = engine;
+    this.dryRun = engine.dryRun();
+
+    this.reservation = reservation;
+    this.memory = reservation.memory();
+    this.quotas = quotas;
+    this.rejections = new MemoryRejections(engine, pipeline, memory);
   }
 
   @Override
   public @Nullable Verdict check(Candidate batch) {
-    if (memory.takesNewKeys()) {
-      newKeysInFlight = true;
+    long uid = batch.namespace.getUid();
+    if (isOverdrawn(batch)) {
+      reservation.measureChanged(engine, batch.nowMillis);
+      charges.clear();
+      charged = 0;
+      inFlight.forEach(this::charge);
+      if (isOverdrawn(batch)) {
+        return new Verdict.AwaitIdle();
+      }
+    }
+    Restriction ofQuota = quotaRestriction(batch);
+    Restriction restriction = Comparators.max(ofQuota, memory.restriction(uid));
+    mayAddKeys = true;
+    if (restriction == Restriction.NONE) {
       return null;
+    }
+    boolean byQuota = restriction == ofQuota;
+    if (rejectsSession(batch, restriction)
+        || (restriction == Restriction.GROWTH
+            && (rowBytes(batch) == SKETCH_ROW_BYTES
+                || dryRun.addsSourcePart(uid, batch.columns)))) {
+      rejections.advanceEventTime(batch);
+      return rejections.reject(batch, byQuota);
     }
     int[] rows = dryRun.rowsOfNewCounters(batch.inEffect, batch.columns);
     if (rows.length == 0) {
+      mayAddKeys = false;
       return null;
     }
-    if (newKeysInFlight && !pipeline.isIdle()) {
+    if (inFlight.stream().anyMatch(each -> each.namespaceUid == uid && each.mayAddKeys)) {
       return new Verdict.AwaitIdle();
     }
-    Verdict rejected = batch.respond(BatchResponses.tooManyKeys(rows, memory.use()));
-    pipeline.advanceTime();
-    return rejected;
+    return restriction == Restriction.NEW_KEYS
+            && dryRun.reusesSlots(batch.inEffect, batch.columns, rows)
+        ? null
+        : rejections.rejectRows(batch, rows, byQuota);
+  }
+
+  /** Checks an invalid batch, because a final rejection takes memory too. */
+  @Nullable Verdict checkRejection(Candidate batch) {
+    Restriction ofQuota = quotaRestriction(batch);
+    Restriction restriction =
+        Comparators.max(ofQuota, memory.restriction(batch.namespace.getUid()));
+    return batch.submission().batch().rejectionIsFinal() && rejectsSession(batch, restriction)
+        ? rejections.reject(batch, restriction == ofQuota)
+        : null;
+  }
+
+  private boolean rejectsSession(Candidate batch, Restriction restriction) {
+    Submission submission = batch.submission();
+    return restriction == Restriction.ALL_WRITES
+        || (restriction == Restriction.GROWTH
+            && submission.request() != null
+            && dryRun.lastSequence(submission.sessionId()) < 0);
+  }
+
+  private Restriction quotaRestriction(Candidate batch) {
+    NamespaceLimits limits = batch.inEffect.getLimits();
+    return limits.hasMaxMemory()
+        ? Restriction.ofQuota((double) quotas.of(batch.namespace).memory() / limits.getMaxMemory())
+        : Restriction.NONE;
+  }
+
+  private boolean isOverdrawn(Candidate batch) {
+    long limit = batch.inEffect.getLimits().getMaxMemory();
+    return charged > memory.allowance()
+        || (limit > 0
+            && charges.getOrDefault(batch.namespace.getUid(), 0L)
+                > memory.perRange(
+                    Math.max(limit / QUOTA_DIVISOR, limit - quotas.of(batch.namespace).memory())));
+  }
+
+  /** The estimate for the batch's most expensive metric. Hits count as sketches. */
+  private static int rowBytes(Candidate batch) {
+    for (MetricDefinition metric : batch.inEffect.getMetricsList()) {
+      boolean grows =
+          metric.hasSlidingWindow()
+              || metric.hasDistinct()
+              || metric.hasMorris()
+              || metric.hasHeavyHitters();
+      for (int i = 0; grows && i < batch.columns.metricCount(); i++) {
+        if (batch.columns.metric(i).equals(metric.getName())) {
+          return SKETCH_ROW_BYTES;
+        }
+      }
+    }
+    return batch.columns.receivedLabels() == null ? COUNT_ROW_BYTES : LABELLED_ROW_BYTES;
   }
 
   @Override
-  public void idle() {
-    newKeysInFlight = false;
+  public void admitted(Candidate batch) {
+    long bytes = batch.submission().bytes() + (long) batch.columns.rows() * rowBytes(batch);
+    inFlight.add(new Charge(batch.namespace.getUid(), bytes, mayAddKeys));
+    charge(inFlight.getLast());
+  }
+
+  private void charge(Charge charge) {
+    charges.merge(charge.namespaceUid, charge.bytes, Long::sum);
+    charged += charge.bytes;
+  }
+
+  @Override
+  public void applied(Candidate batch) {
+    inFlight.remove();
   }
 }

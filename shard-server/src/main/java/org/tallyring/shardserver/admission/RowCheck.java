@@ -10,10 +10,12 @@ final class RowCheck implements Check {
 
   private final BatchValidator validator;
   private final DryRun dryRun;
+  private final Check beforeRejection;
 
-  RowCheck(BatchValidator validator, DryRun dryRun) {
+  RowCheck(BatchValidator validator, DryRun dryRun, Check beforeRejection) {
     this.validator = validator;
     this.dryRun = dryRun;
+    this.beforeRejection = beforeRejection;
   }
 
   @Override
@@ -25,6 +27,10 @@ final class RowCheck implements Check {
       violation = dryRun.sourcesViolation(batch.namespace.getUid(), batch.columns);
     }
 
-    return violation == null ? null : batch.reject(violation);
+    if (violation == null) {
+      return null;
+    }
+    Verdict instead = beforeRejection.check(batch);
+    return instead == null ? batch.reject(violation) : instead;
   }
 }

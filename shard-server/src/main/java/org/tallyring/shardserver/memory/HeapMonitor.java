@@ -170,6 +170,11 @@ public final class HeapMonitor {
     return bytes;
   }
 
+  /** The size of the heap. */
+  long heapBytes() {
+    return heapBytes;
+  }
+
   /** Whether writes must be rejected. If so, periodically requests a full GC. */
   boolean isExhausted() {
     if (exhausted) {

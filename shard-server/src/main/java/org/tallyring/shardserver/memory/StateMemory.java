@@ -2,9 +2,11 @@ package org.tallyring.shardserver.memory;
 
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,9 +26,10 @@ import org.tallyring.shardserver.engine.counts.StateSize;
  *       keys continue in the next ones.
  * </ul>
  *
- * <p>At the limit, new keys are rejected. The remaining 25% of the heap is for the unbounded growth
- * of existing keys (user sketches, hits, heads that await a flush), batches in flight, responses
- * and the GC. {@link HeapMonitor} guards against its exhaustion. Batches in flight may use the
+ * <p>Near the limit, ranges flush early. Beyond it lies a reserve for existing keys and small
+ * namespaces, which {@link Restriction}s protect. The reserve ends where ranges are no longer
+ * opened, so a process can restart in its heap. The rest is for batches in flight, responses and
+ * the GC, and {@link HeapMonitor} guards against its exhaustion. Batches in flight may use the
  * budget that counts do not need yet.
  *
  * <p>Standbys borrow from that unused budget too. They do not count as usage, so they never cause a
@@ -54,6 +57,12 @@ public final class StateMemory {
 
   private static final int WARNING_END_PERCENT = 75;
   private static final int REJECTION_END_PERCENT = 97;
+
+  /** Percent of the limit from which ranges flush and expire early. */
+  private static final int PRESSURE_PERCENT = 90;
+
+  /** The divisor for a part of the reserve that is too small to endanger the process. */
+  private static final int NEGLIGIBLE_DIVISOR = 8;
 
   /** Percent of the limit that usage and standbys may reach with a new standby, and at all. */
   private static final int NEW_STANDBY_PERCENT = 80;
@@ -88,8 +97,8 @@ public final class StateMemory {
   private static final int IN_FLIGHT_DIVISOR = 32;
 
   /** Advice for error messages on how to free memory. */
-  public static final String REMEDY =
-      "Raise -Xmx, add shards, delete a namespace, or use the heavy_hitters strategy";
+  private static final String REMEDY =
+      "Run tally usage to find what to delete, raise -Xmx, or add shards";
 
   private static final StateMemory OF_PROCESS = new StateMemory(HeapMonitor.ofProcess());
 
@@ -101,6 +110,9 @@ public final class StateMemory {
   private final HeapMonitor heap;
   private final long limitBytes;
   private final long openingBytes;
+  private final long reserveBytes;
+
+  final NamespaceTotals namespaces = new NamespaceTotals();
 
   /** Bytes of unacknowledged batches. */
   private final AtomicLong inFlight = new AtomicLong();
@@ -120,6 +132,9 @@ public final class StateMemory {
   private volatile long standbyBytes;
   private StateSize sum = StateSize.NONE;
   private long largest;
+  private String loggedShortage = "";
+  private volatile int ranges = 1;
+  private volatile double reserveLeft = 1;
   private volatile long usedBytes;
   private volatile boolean full;
   private volatile boolean nearlyFull;
@@ -128,6 +143,7 @@ public final class StateMemory {
     this.heap = heap;
     this.limitBytes = share(heap.bytes(), NEW_KEYS_PERCENT);
     this.openingBytes = share(heap.bytes(), OPENING_PERCENT);
+    this.reserveBytes = Math.max(1, openingBytes - limitBytes);
   }
 
   private static long share(long heapBytes, int percent) {
@@ -202,6 +218,41 @@ public final class StateMemory {
     return !full;
   }
 
+  /** Whether ranges should free what they can, because rejections are near. */
+  public boolean isUnderPressure() {
+    return usedBytes >= limitBytes / 100 * PRESSURE_PERCENT;
+  }
+
+  /** The writes of a namespace for which the process has no memory. */
+  public Restriction restriction(long namespaceUid) {
+    if (!full) {
+      return Restriction.NONE;
+    }
+    long bytes = namespaces.bytes(namespaceUid);
+    Restriction restriction =
+        Restriction.ofShard(
+            (double) bytes / Math.max(1, namespaces.largest().bytes()), reserveLeft);
+    // A failover can take the whole reserve at once.
+    return restriction == Restriction.ALL_WRITES && bytes < reserveBytes / NEGLIGIBLE_DIVISOR
+        ? Restriction.GROWTH
+        : restriction;
+  }
+
+  /** Whether no other namespace uses more heap. */
+  public boolean isLargest(long namespaceUid) {
+    return namespaces.largest().uid() == namespaceUid;
+  }
+
+  /** By how much one range may grow before it is measured again. */
+  public long allowance() {
+    return perRange(Math.max(limitBytes - usedBytes, reserveBytes / NEGLIGIBLE_DIVISOR));
+  }
+
+  /** One range's equal share. */
+  public long perRange(long bytes) {
+    return bytes / ranges;
+  }
+
   /** False while the heap is exhausted. */
   public boolean takesIncrements() {
     return !heap.isExhausted();
@@ -225,7 +276,7 @@ public final class StateMemory {
    * Reserves memory for a range that is about to be opened or followed.
    *
    * @param bytes the minimum needed
-   * @return false if there is not enough, which is logged once
+   * @return false if there is not enough
    */
   synchronized boolean reserve(Object term, String shardId, int rangeId, long bytes) {
     AssignedRange range = new AssignedRange(shardId, rangeId);
@@ -235,10 +286,17 @@ public final class StateMemory {
       hold(term, new StateSize(needed, 0));
       return true;
     }
-    if (unopened.put(range, needed) == null) {
-      log.error("Range {} cannot be opened by {}: {}", rangeId, shardId, shortageMessage());
-    }
+    unopened.put(range, needed);
     return false;
+  }
+
+  /** Logs a new shortage. Call after all ranges were tried, so that the advice covers them. */
+  public synchronized void logShortage() {
+    String shortage = unopened.isEmpty() ? "" : shortageMessage();
+    if (!shortage.isEmpty() && !shortage.equals(loggedShortage)) {
+      log.error("{} ranges cannot be opened: {}", unopened.size(), shortage);
+    }
+    loggedShortage = shortage;
   }
 
   /**
@@ -321,30 +379,41 @@ public final class StateMemory {
   }
 
   private String shortageMessage() {
-    long needed = sum.bytes() + unopened.values().stream().mapToLong(Long::longValue).sum();
-    return ("the shard's ranges need about %d MiB, which does not fit in a"
+    LongSummaryStatistics sizes =
+        LongStream.concat(
+                held.values().stream().mapToLong(StateSize::bytes),
+                unopened.values().stream().mapToLong(Long::longValue))
+            .summaryStatistics();
+    // The size of a closed range lacks the rest of its journal, so it may be as large as any.
+    long needed = sum.bytes() + unopened.size() * sizes.getMax();
+    long advised =
+        Math.max(2 * heap.heapBytes(), heapFor(needed + sum.renewedBytes() + sizes.getMax()));
+    return ("the shard's ranges need at least %d MiB, which does not fit in a"
             + " heap of %d MiB. Use -Xmx%dm or more, or add shards")
-        .formatted(needed / MEBIBYTE, heap.bytes() / MEBIBYTE, heapFor(needed) / MEBIBYTE + 1);
+        .formatted(sizes.getSum() / MEBIBYTE, heap.heapBytes() / MEBIBYTE, advised / MEBIBYTE + 1);
   }
 
-  /** The heap size whose limit equals the given state size. */
-  private static long heapFor(long stateBytes) {
+  /** The heap size, including a young generation, in which a usage causes no warning. */
+  private long heapFor(long usage) {
     double share = NEW_KEYS_PERCENT / 100.0 - (double) PUBLISHED_COPIES / PUBLISHED_DIVISOR;
-    return (long) ((stateBytes + BASELINE_BYTES) / share);
+    return (long)
+        ((usage * 100.0 / WARNING_PERCENT + BASELINE_BYTES)
+            / share
+            * heap.heapBytes()
+            / heap.bytes());
   }
 
   private void replace(@Nullable StateSize before, StateSize after) {
     StateSize old = before == null ? StateSize.NONE : before;
-    sum =
-        new StateSize(
-            sum.bytes() - old.bytes() + after.bytes(),
-            sum.renewedBytes() - old.renewedBytes() + after.renewedBytes());
+    sum = sum.minus(old).plus(after);
+    ranges = Math.max(1, held.size());
     if (after.bytes() >= largest) {
       largest = after.bytes();
     } else if (old.bytes() == largest) {
       largest = held.values().stream().mapToLong(StateSize::bytes).max().orElse(0);
     }
     usedBytes = sum.bytes() + sum.renewedBytes() + largest;
+    reserveLeft = Math.min(1, (double) (openingBytes - sum.bytes() - largest) / reserveBytes);
     evictStandbys();
     checkThresholds();
   }
@@ -353,7 +422,10 @@ public final class StateMemory {
     long used = usedBytes;
     if (!full && used >= limitBytes) {
       full = true;
-      log.warn("New keys are rejected; existing keys are still counted: {}", fill());
+      log.warn(
+          "New keys are rejected in the largest namespaces: {}. Largest namespace: {}",
+          fill(),
+          namespaces.largest().name());
     } else if (full && used < limitBytes / 100 * REJECTION_END_PERCENT) {
       full = false;
       log.info("New keys are accepted again: {}", use());
@@ -376,6 +448,6 @@ public final class StateMemory {
   /** Describes the usage. */
   public String use() {
     return "%d of %d MiB for counts are in use, in a heap of %d MiB"
-        .formatted(usedBytes / MEBIBYTE, limitBytes / MEBIBYTE, heap.bytes() / MEBIBYTE);
+        .formatted(usedBytes / MEBIBYTE, limitBytes / MEBIBYTE, heap.heapBytes() / MEBIBYTE);
   }
 }

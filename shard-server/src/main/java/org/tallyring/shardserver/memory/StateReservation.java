@@ -1,26 +1,42 @@
 package org.tallyring.shardserver.memory;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.shardserver.engine.NamespaceSize;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.window.Elapsed;
 
 /**
  * Reports the size of one term's state to the process's memory budget. Thread-safe.
  *
- * <p>Measuring takes time proportional to the state's pages. So it happens when the keys have grown
- * by 1/32, and otherwise once a second while entries are applied.
+ * <p>Measuring takes time proportional to the state's pages. So it covers only the namespaces that
+ * have changed, and happens when they may have used up the range's {@linkplain
+ * StateMemory#allowance allowance}, and otherwise once a second while entries are applied.
  */
 public final class StateReservation {
 
   private static final long MEASURE_EVERY_MILLIS = 1_000;
 
-  /** Up to this many new keys do not trigger a measurement. */
-  private static final int FEW_KEYS = 1_024;
+  /** The heap that a byte of the journal can take, as a user in new sketches does. */
+  private static final int MAX_EXPANSION = 64;
 
   private final StateMemory memory;
   private final String shardId;
   private final int rangeId;
-  private long keys;
+  private final Map<Long, NamespaceSize> accounts = new HashMap<>();
+  private final Set<Long> changed = new TreeSet<>();
+  private StateSize accountsSum = StateSize.NONE;
+
+  /** Null until the range is served, so that a hand-off does not charge a namespace twice. */
+  private @Nullable Quotas quotas;
+
+  private long replayedBytes;
   private long measuredAtMillis = Elapsed.LONG_AGO;
   private boolean ended;
   private volatile boolean standby;
@@ -55,11 +71,43 @@ public final class StateReservation {
     return memory.reserveStandby(this, bytes, evicted);
   }
 
-  /** Measures after an applied entry, if that is due. */
-  public void applied(RangeEngine engine, long nowMillis) {
-    if (isDue(engine, nowMillis)) {
-      measure(engine, nowMillis);
+  public StateMemory memory() {
+    return memory;
+  }
+
+  /** Starts charging the namespaces for their state. */
+  public synchronized void serve(RangeEngine engine, Quotas ofShard, long nowMillis) {
+    quotas = ofShard;
+    accounts.clear();
+    accountsSum = StateSize.NONE;
+    measure(engine, nowMillis);
+  }
+
+  /** Measures after an applied entry, if that is due, and returns whether it was. */
+  public synchronized boolean applied(RangeEngine engine, JournalEntry entry, long nowMillis) {
+    switch (entry.getContentCase()) {
+      case BATCHES ->
+          entry
+              .getBatches()
+              .getBatchesList()
+              .forEach(batch -> changed.add(batch.getNamespaceUid()));
+      case BATCH_REJECTED -> changed.add(entry.getBatchRejected().getNamespaceUid());
+      case KEYS_DELETED -> changed.add(entry.getKeysDeleted().getNamespaceUid());
+      case NAMESPACE_DELETED -> changed.add(entry.getNamespaceDeleted().getNamespaceUid());
+      case NAMESPACE_DEFINED -> {
+        changed.add(entry.getNamespaceDefined().getDefinition().getUid());
+        changed.add(entry.getNamespaceDefined().getDefinition().getReplacesUid());
+      }
+      default -> {}
     }
+    boolean due =
+        !(entry.hasBatches() || entry.hasBatchRejected())
+            || replayedBytes * MAX_EXPANSION > memory.allowance()
+            || Elapsed.atLeast(MEASURE_EVERY_MILLIS, measuredAtMillis, nowMillis);
+    if (due) {
+      measureChanged(engine, nowMillis);
+    }
+    return due;
   }
 
   /**
@@ -67,9 +115,9 @@ public final class StateReservation {
    *
    * @throws IllegalStateException if the state no longer fits
    */
-  public void replayed(RangeEngine engine, long nowMillis) {
-    if (isDue(engine, nowMillis)) {
-      measure(engine, nowMillis);
+  public synchronized void replayed(RangeEngine engine, JournalEntry entry, long nowMillis) {
+    replayedBytes += entry.getSerializedSize();
+    if (applied(engine, entry, nowMillis)) {
       if (standby) {
         requireNotEnded();
       } else if (memory.isOver()) {
@@ -86,26 +134,55 @@ public final class StateReservation {
     }
   }
 
-  private boolean isDue(RangeEngine engine, long nowMillis) {
-    return engine.stats().keys() - keys > Math.max(FEW_KEYS, keys / 32)
-        || Elapsed.atLeast(MEASURE_EVERY_MILLIS, measuredAtMillis, nowMillis);
+  /** Measures all namespaces. Flushes and expiry also shrink those without entries. */
+  public synchronized void measure(RangeEngine engine, long nowMillis) {
+    changed.addAll(accounts.keySet());
+    changed.addAll(engine.stats().namespaceUids());
+    measureChanged(engine, nowMillis);
   }
 
-  /** Measures the state now. */
-  public synchronized void measure(RangeEngine engine, long nowMillis) {
-    keys = engine.stats().keys();
+  /** Measures the namespaces that have had entries since they were last measured. */
+  public synchronized void measureChanged(RangeEngine engine, long nowMillis) {
+    if (ended) {
+      return;
+    }
     measuredAtMillis = nowMillis;
+    replayedBytes = 0;
+    changed.forEach(uid -> update(engine, uid));
+    changed.clear();
+    StateSize size = accountsSum.plus(engine.stats().sharedSize());
     if (standby) {
-      standbyBytes = engine.stats().size().bytes();
+      standbyBytes = size.bytes();
       memory.holdStandby(this, standbyBytes);
-    } else if (!ended) {
-      memory.hold(this, engine.stats().size());
+    } else {
+      memory.hold(this, size);
+    }
+  }
+
+  private void update(RangeEngine engine, long uid) {
+    NamespaceSize after = engine.stats().size(uid);
+    NamespaceSize before = accounts.getOrDefault(uid, NamespaceSize.NONE);
+    accounts.put(uid, after);
+    accounts.remove(uid, NamespaceSize.NONE);
+    accountsSum = accountsSum.minus(before.counts()).plus(after.counts());
+    if (quotas != null && !after.equals(before)) {
+      memory.namespaces.add(
+          uid,
+          after.name().isEmpty() ? before.name() : after.name(),
+          after.bytes() - before.bytes());
+    }
+    if (quotas != null && before.quotaBytes() + after.quotaBytes() > 0) {
+      quotas.of(uid).holdMemory(engine, after.quotaBytes());
     }
   }
 
   /** Releases the reservation permanently. */
   public synchronized void end() {
     ended = true;
+    if (quotas != null) {
+      accounts.forEach((uid, size) -> memory.namespaces.add(uid, size.name(), -size.bytes()));
+    }
+    accounts.clear();
     memory.release(this);
   }
 }

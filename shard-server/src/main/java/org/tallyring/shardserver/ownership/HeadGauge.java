@@ -24,11 +24,17 @@ final class HeadGauge {
   /** A flush rewrites all keys, so the limit is at least this fraction of a snapshot. */
   private static final int SNAPSHOT_FRACTION = 4;
 
+  /** Under memory pressure, this fraction of the limit is flushed, at most once per interval. */
+  private static final int PRESSURE_FRACTION = 16;
+
+  private static final long PRESSURE_INTERVAL_MILLIS = 5_000;
+
   private final long configuredLimit;
   private final StateMemory memory;
   private long limit = Long.MAX_VALUE / FULL_MULTIPLE;
   private long bytes;
   private long appliedBytes;
+  private long frozenAtMillis = Elapsed.LONG_AGO;
   private long measuredAtMillis = Elapsed.LONG_AGO;
 
   /**
@@ -59,15 +65,19 @@ final class HeadGauge {
 
   /** Resets the size after the head is frozen. */
   void frozen() {
+    frozenAtMillis = measuredAtMillis;
     bytes = 0;
   }
 
   boolean isWorthFlushing() {
-    return bytes >= limit / WORTHWHILE_FRACTION;
+    return bytes >= limit / WORTHWHILE_FRACTION || needsFlush();
   }
 
   boolean needsFlush() {
-    return bytes >= limit;
+    return bytes >= limit
+        || (bytes > limit / PRESSURE_FRACTION
+            && memory.isUnderPressure()
+            && Elapsed.atLeast(PRESSURE_INTERVAL_MILLIS, frozenAtMillis, measuredAtMillis));
   }
 
   boolean isFull() {

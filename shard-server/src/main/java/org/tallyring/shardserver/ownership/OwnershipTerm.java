@@ -42,6 +42,9 @@ final class OwnershipTerm {
   /** Clients retry well within this time, so an older rejection is stale. */
   private static final long RETRY_MILLIS = 2_000;
 
+  /** A range without entries for this long journals the time, so that its state expires. */
+  private static final long IDLE_MILLIS = 60_000;
+
   private final int rangeId;
   private final RangeTable table;
   private final InstantSource clock;
@@ -309,7 +312,7 @@ final class OwnershipTerm {
             new BatchValidator(table),
             clock,
             loop,
-            memory,
+            reservation,
             quotas,
             meters,
             lease,
@@ -326,7 +329,7 @@ final class OwnershipTerm {
             journal.history().queries(),
             memory.publishedBytes() / Math.max(1, table.rangeCount()),
             lease));
-    reservation.measure(engine, clock.millis());
+    reservation.serve(engine, quotas, clock.millis());
     state = state.to(RangeState.SERVING);
     notifier.signal();
     eventListeners.attend(engine);
@@ -349,11 +352,7 @@ final class OwnershipTerm {
     ServedRange open = Objects.requireNonNull(served, "served");
     RangeEngine engine = open.engine();
     open.applied(position);
-    if (entry.hasNamespaceRestored() || entry.hasKeysDeleted()) {
-      reservation.measure(engine, clock.millis());
-    } else {
-      reservation.applied(engine, clock.millis());
-    }
+    reservation.applied(engine, entry, clock.millis());
     eventListeners.wake(engine.reads().eventCount());
     notifier.signal();
     snapshots.applied(open, entry);
@@ -371,13 +370,23 @@ final class OwnershipTerm {
     return snapshots.holdsRestoreBack(open);
   }
 
-  /** Continues erasures and failed flushes, and deletes obsolete ledgers. From any thread. */
+  /** Continues expiry, erasures and flushes, and deletes obsolete ledgers. From any thread. */
   void maintain() {
     loop.execute(
         () -> {
           ServedRange open = serving();
           if (open != null) {
             open.journal().cleanUp();
+            reservation.measure(open.engine(), clock.millis());
+            if (memory.isUnderPressure()
+                || clock.millis() - open.engine().journalTimeMillis() >= IDLE_MILLIS) {
+              open.intake().advanceTime();
+            }
+            if (memory.isUnderPressure()
+                && open.intake().format() > open.engine().history().format()) {
+              // Only an entry switches to the newer format, which can flush more.
+              var unused = open.intake().appendEmpty();
+            }
             snapshots.maintain(open);
           }
         });

@@ -26,7 +26,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
-import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.window.Elapsed;
 
@@ -67,7 +67,7 @@ final class RangeIntake implements WritePipeline {
       BatchValidator validator,
       InstantSource clock,
       Executor loop,
-      StateMemory memory,
+      StateReservation reservation,
       Quotas quotas,
       ShardMeters meters,
       @Nullable ReadLease lease,
@@ -90,7 +90,7 @@ final class RangeIntake implements WritePipeline {
             this::acknowledge,
             this::onIdle,
             this::lose);
-    this.admission = new Admission(engine, this, validator, clock, memory, quotas);
+    this.admission = new Admission(engine, this, validator, clock, reservation, quotas);
   }
 
   /** Admits or rejects a batch. The response goes to the submission's callback. */

@@ -216,7 +216,7 @@ final class RangeOpening {
         engine.apply(parsed);
         applied = position;
         snapshots.replayed(position, parsed);
-        reservation.replayed(engine, clock.millis());
+        reservation.replayed(engine, parsed, clock.millis());
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException(
             "journal of range " + rangeId + " at " + position + ": malformed entry", e);

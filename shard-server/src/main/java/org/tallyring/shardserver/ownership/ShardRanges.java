@@ -275,6 +275,7 @@ public final class ShardRanges {
   private synchronized void retryAfterMemoryShortage() {
     memoryRetryScheduled = false;
     fetchNext();
+    memory.logShortage();
   }
 
   /** The thread for work that reads a whole range. */

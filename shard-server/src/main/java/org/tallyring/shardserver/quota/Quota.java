@@ -28,10 +28,14 @@ public final class Quota {
   /** Key counts by range. */
   private final Map<Object, Long> keys = new HashMap<>();
 
+  /** The bytes that count against {@code max_memory}, by range. */
+  private final Map<Object, Long> memory = new HashMap<>();
+
   private @Nullable TokenBucket bucket;
   private List<NamespaceUse> others = List.of();
   private long watchers;
   private long bytes;
+  private long memoryHere;
 
   Quota(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -98,9 +102,21 @@ public final class Quota {
     keys.put(range, held);
   }
 
+  /** Sets the bytes of a range that count against {@code max_memory}. */
+  public synchronized void holdMemory(Object range, long held) {
+    Long before = held == 0 ? memory.remove(range) : memory.put(range, held);
+    memoryHere += held - (before == null ? 0 : before);
+  }
+
+  /** The bytes of all shards that count against {@code max_memory}. */
+  public synchronized long memory() {
+    return memoryHere + elsewhere(NamespaceUse::getMemory);
+  }
+
   /** Removes a range that has left this shard. */
   synchronized void release(Object range) {
     keys.remove(range);
+    holdMemory(range, 0);
   }
 
   /**
@@ -156,6 +172,7 @@ public final class Quota {
     return GetNamespaceUseResponse.newBuilder()
         .setRate(demand.perSecond(nanoTime.getAsLong()))
         .setKeys(keysHere())
+        .setMemory(memoryHere)
         .setMetrics(namespace.getMetricsCount())
         .setWatchers(watchers)
         .setBytesInFlight(bytes)
@@ -169,6 +186,7 @@ public final class Quota {
   /** The usage to report to other shards, without the keys. */
   public synchronized NamespaceUse.Builder use() {
     return NamespaceUse.newBuilder()
+        .setMemory(memoryHere)
         .setDebt(bucket == null ? 0 : bucket.debt(nanoTime.getAsLong()))
         .setRate(demand.perSecond(nanoTime.getAsLong()))
         .setWatchers(watchers)

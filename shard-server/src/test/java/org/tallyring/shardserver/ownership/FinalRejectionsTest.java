@@ -91,7 +91,8 @@ final class FinalRejectionsTest {
             engine -> true);
     harness.settle();
 
-    assertThat(harness.<Long>ask(range, engine -> engine.stats().size().bytes())).isZero();
+    assertThat(harness.<Long>ask(range, engine -> engine.stats().size(RangeHarness.UID).bytes()))
+        .isZero();
   }
 
   @Test

@@ -7,19 +7,26 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
 
 /** Tests admission when there is no memory for new keys, or the heap is exhausted. */
 final class FullMemoryTest {
@@ -134,6 +141,211 @@ final class FullMemoryTest {
         .isLessThan(harness.now - Duration.ofDays(1).toMillis());
   }
 
+  private static NamespaceDefinition.Builder shop() {
+    return RangeHarness.NAMESPACE.toBuilder().setRevision(1);
+  }
+
+  private static RecordBatch.Builder keys(String prefix, int count) {
+    return batch(0, IntStream.range(0, count).mapToObj(i -> prefix + i).toArray(String[]::new))
+        .toBuilder();
+  }
+
+  /** Sends a batch outside a producer session, and returns its outcome and message. */
+  private String send(NamespaceDefinition.Builder namespace, RecordBatch.Builder batch) {
+    return send(namespace, 0, batch);
+  }
+
+  private String send(
+      NamespaceDefinition.Builder namespace, int session, RecordBatch.Builder batch) {
+    harness.submit(
+        range, session, batch.setNamespace(namespace.getName()).build(), namespace.build());
+    harness.settle();
+    String message = harness.answers.get(0).getError().getMessage();
+    return (harness.takeAnswers().get(0).substring(2) + " " + message).strip();
+  }
+
+  private void maintainAfter(Duration time) {
+    harness.now += time.toMillis();
+    range.term().maintain();
+    harness.settle();
+  }
+
+  private long stateBytes() {
+    return Objects.requireNonNull(
+        harness.<Long>ask(range, engine -> engine.stats().size().bytes()));
+  }
+
+  /** Lets a larger range take the budget, and a part of the reserve of 13% of the heap. */
+  private void fillReserve(double fraction) {
+    maintainAfter(Duration.ZERO);
+    memory.hold(
+        other,
+        new StateSize((long) (memory.limitBytes() + fraction * 0.13 * HEAP - stateBytes()) / 2, 0));
+  }
+
+  @Test
+  void restrictsTheLargestNamespaceInStepsWhileASmallOneAddsKeys() {
+    NamespaceDefinition.Builder small = shop().setUid(8).setName("small");
+    RecordBatch.Builder request = keys("k", 1).setSequence(1).setRequestFingerprint(5);
+    send(shop(), keys("k", 40_000));
+
+    fillReserve(0.1);
+    assertThat(send(shop(), keys("new", 1)))
+        .startsWith("TOO_MANY_KEYS")
+        .contains("Namespace shop uses the most, mainly for keys. Delete keys");
+    assertThat(send(shop(), keys("new", 1).setBlind(true)))
+        .startsWith("TOO_MANY_KEYS")
+        .doesNotContain("mainly");
+    assertThat(send(shop(), A, request)).isEqualTo("APPLIED");
+
+    fillReserve(0.5);
+    assertThat(send(shop(), A, request)).isEqualTo("DUPLICATE");
+    assertThat(send(shop(), B, request)).startsWith("OVERLOADED");
+    RecordBatch.Builder fromSource = keys("k", 1).addSourceIndexes(0).addPositionOffsets(1);
+    fromSource.addSourcePartsBuilder().setSource("files").setPart("a");
+    assertThat(send(shop(), fromSource)).startsWith("OVERLOADED");
+    assertThat(send(shop(), keys("k", 1))).isEqualTo("APPLIED");
+
+    fillReserve(0.8);
+    assertThat(send(shop(), keys("k", 1))).startsWith("OVERLOADED");
+    assertThat(send(small, keys("new", 10))).isEqualTo("APPLIED");
+
+    fillReserve(1.1);
+    assertThat(send(small, keys("newer", 1))).startsWith("TOO_MANY_KEYS").doesNotContain("shop");
+    assertThat(send(small, keys("new", 10))).isEqualTo("APPLIED");
+  }
+
+  @Test
+  void batchesInFlightAreChargedBeforeTheyAreApplied() {
+    fillReserve(-0.1);
+    for (int i = 0; i < 20; i++) {
+      harness.submit(range, 0, keys(i + "-", 10_000).build());
+    }
+    harness.settle();
+
+    assertThat(harness.takeAnswers())
+        .hasSize(20)
+        .startsWith("0:APPLIED")
+        .endsWith("0:TOO_MANY_KEYS");
+    assertThat(stateBytes()).isLessThan(3 << 20);
+  }
+
+  @Test
+  void maxMemoryRejectsNewKeysUntilItIsRaised() {
+    NamespaceDefinition.Builder limited = shop();
+    limited.getLimitsBuilder().setMaxMemory(1 << 20);
+    for (int i = 0; i < 50; i++) {
+      harness.submit(range, 0, keys(i + "-", 1_000).build(), limited.build());
+    }
+    harness.settle();
+    assertThat(harness.takeAnswers()).endsWith("0:NAMESPACE_FULL");
+    assertThat(stateBytes()).isBetween(1L << 20, 5L << 18);
+    assertThat(send(limited, keys("new", 1))).contains("mainly for keys", "raise max_memory");
+    assertThat(send(limited, keys("0-", 1))).isEqualTo("APPLIED");
+
+    limited.setRevision(2).getLimitsBuilder().setMaxMemory(2 << 20);
+    assertThat(send(limited, keys("new", 1))).isEqualTo("APPLIED");
+
+    harness
+        .quotas
+        .of(RangeHarness.UID)
+        .setPeerUsage(List.of(harness.quotas.of(RangeHarness.UID).use().build()));
+    assertThat(send(limited, keys("newer", 1))).startsWith("NAMESPACE_FULL");
+  }
+
+  @Test
+  void eventIdsDoNotCountAgainstMaxMemoryAndAreFlushedUnderPressure() {
+    NamespaceDefinition.Builder limited = shop();
+    limited.getLimitsBuilder().setMaxMemory(1 << 18);
+    for (int i = 0; i < 20; i++) {
+      RecordBatch.Builder identified = keys("k", 1_000);
+      for (int row = 0; row < 1_000; row++) {
+        identified
+            .addEventIdLengths(2)
+            .setEventIds(identified.getEventIds().concat(ByteString.copyFromUtf8("" + (10 + i))));
+      }
+      assertThat(send(limited, identified)).isEqualTo("APPLIED");
+    }
+    maintainAfter(Duration.ofSeconds(10));
+    assertThat(send(limited, keys("new", 1))).isEqualTo("APPLIED");
+    assertThat(stateBytes()).isGreaterThan(1 << 19);
+
+    fillReserve(-0.1);
+    maintainAfter(Duration.ofSeconds(10));
+
+    assertThat(stateBytes()).isLessThan(1 << 18);
+  }
+
+  @Test
+  void hitsExpireByTheEventTimeOfRejectedBatchesAndNotByTheClock() {
+    harness.journals.allowFormat(StorageFormat.LATEST);
+    NamespaceDefinition.Builder sliding = shop();
+    sliding.getMetricsBuilder(0).getSlidingWindowBuilder().setHorizonMillis(60_000);
+    send(sliding, keys("k", 20_000));
+    fillReserve(0.3);
+
+    for (int i = 0; i < 2; i++) {
+      maintainAfter(Duration.ofMinutes(10));
+      assertThat(send(sliding, keys("k", 1).setBaseTimeMillis(RangeHarness.NOON)))
+          .startsWith("OVERLOADED")
+          .contains("hits of metric clicks");
+    }
+    maintainAfter(Duration.ofSeconds(10));
+    assertThat(send(sliding, keys("k", 1))).startsWith("OVERLOADED");
+    maintainAfter(Duration.ofSeconds(10));
+
+    assertThat(send(sliding, keys("k", 1))).isEqualTo("APPLIED");
+    assertThat(harness.count(range, "k0")).isEqualTo(2);
+  }
+
+  @Test
+  void idleKeysExpireAlthoughAllNewOnesAreRejected() {
+    NamespaceDefinition.Builder expiring = shop().setKeyTtlMillis(Duration.ofDays(1).toMillis());
+    send(expiring, keys("k", 1_000));
+    fillReserve(0.1);
+    maintainAfter(Duration.ofDays(3));
+
+    assertThat(send(expiring, keys("new", 1_000))).startsWith("TOO_MANY_KEYS");
+    assertThat(send(expiring, keys("new", 1_000))).isEqualTo("APPLIED");
+    assertThat(send(expiring, keys("newer", 1))).startsWith("TOO_MANY_KEYS");
+    assertThat(harness.count(range, "k0")).isZero();
+  }
+
+  @Test
+  void requestIdsExpireWithoutAnyWrite() {
+    for (int id = 1; id <= 3_000; id++) {
+      send(shop(), id, keys("k", 1).setSequence(1).setRequestFingerprint(id));
+    }
+    fillReserve(0.001);
+    maintainAfter(Duration.ofMinutes(59));
+    long before = memory.usedBytes();
+    assertThat(send(shop(), 1, keys("k", 1).setSequence(1).setRequestFingerprint(1)))
+        .isEqualTo("DUPLICATE");
+
+    for (int minute = 0; minute < 5; minute++) {
+      maintainAfter(Duration.ofMinutes(1));
+    }
+
+    assertThat(memory.usedBytes()).isLessThan(before - 3_000 * 16);
+  }
+
+  @Test
+  void theAdvisedHeapHoldsTheRangesWithAYoungGeneration() {
+    StateMemory small = withEightRanges(128L << 20);
+    Matcher advice = Pattern.compile("-Xmx([0-9]+)m").matcher(small.warning().orElseThrow());
+    assertThat(advice.find()).isTrue();
+
+    assertThat(withEightRanges(Long.parseLong(advice.group(1)) << 20).warning()).isEmpty();
+  }
+
+  private static StateMemory withEightRanges(long heapBytes) {
+    StateMemory serial =
+        new StateMemory(new HeapMonitor(heapBytes / 3 * 2, heapBytes, () -> {}, () -> 0));
+    IntStream.range(0, 8)
+        .forEach(id -> new StateReservation(serial, "shard-1", id).reserve(12 << 20));
+    return serial;
+  }
+
   private boolean remembersEventIds(RangeEngine engine) {
     return engine.clockEntry(harness.now) != null;
   }
@@ -190,7 +402,7 @@ final class FullMemoryTest {
     assertThat(harness.newRange().term().reserve(HEAP)).isFalse();
     assertThat(memory.warning().orElseThrow())
         .startsWith("1 ranges are closed")
-        .contains("-Xmx204m or more");
+        .contains("-Xmx422m or more");
 
     memory.notWanted("shard-1", RangeHarness.RANGE);
     assertThat(memory.warning()).isEmpty();

@@ -13,6 +13,7 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
@@ -32,7 +33,7 @@ final class GroupAppendTest {
           new BatchValidator(new RangeTable(1)),
           () -> Instant.ofEpochMilli(RangeHarness.NOON),
           Runnable::run,
-          StateMemory.ofProcess(),
+          new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
           new Quotas(() -> 0),
           new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
           null,

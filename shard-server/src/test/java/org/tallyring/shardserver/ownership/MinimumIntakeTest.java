@@ -24,6 +24,7 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
@@ -53,7 +54,7 @@ class MinimumIntakeTest {
           new BatchValidator(new RangeTable(1)),
           () -> Instant.ofEpochMilli(1_709_208_000_000L),
           Runnable::run,
-          StateMemory.ofProcess(),
+          new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
           new Quotas(System::nanoTime),
           new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
           null,

@@ -22,6 +22,7 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
@@ -43,7 +44,7 @@ class RedefinitionTest {
         new BatchValidator(new RangeTable(1)),
         InstantSource.fixed(Instant.parse("2024-02-29T12:00:00Z")),
         Runnable::run,
-        StateMemory.ofProcess(),
+        new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
         new Quotas(System::nanoTime),
         new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
         null,

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
@@ -16,6 +17,8 @@ import org.tallyring.shardserver.engine.state.NamespaceRestores;
 
 /** The sizes and lifetime counters of a range's applied state. Confined to the range's writer. */
 public final class EngineStats {
+
+  private static final long DELETED_UID_BYTES = 72;
 
   private final EngineState state;
 
@@ -78,6 +81,7 @@ public final class EngineStats {
     usage.add(
         new StateUsage(uid, name, "", StateKind.SOURCE_POSITIONS, namespace.sources().bytes(), 0));
     usage.add(new StateUsage(uid, name, "", StateKind.RULES, namespace.thresholds().bytes(), 0));
+    usage.add(new StateUsage(uid, name, "", StateKind.REQUESTS, requestBytes(uid), 0));
     EventIds ids = namespace.eventIds();
     if (ids != null) {
       usage.add(new StateUsage(uid, name, "", StateKind.EVENT_IDS, ids.bytes(), ids.diskBytes()));
@@ -85,12 +89,7 @@ public final class EngineStats {
     for (MetricCounts metric : namespace.metrics()) {
       usage.add(
           new StateUsage(
-              uid,
-              name,
-              metric.name(),
-              kindOf(metric),
-              metric.stats().bytes(),
-              metric.diskBytes()));
+              uid, name, metric.name(), kindOf(metric), metric.size().bytes(), metric.diskBytes()));
       LabelledCounts labelled = namespace.labelled(metric.name());
       if (labelled != null) {
         usage.add(
@@ -168,10 +167,45 @@ public final class EngineStats {
    * for 20 MB.
    */
   public StateSize size() {
-    StateSize size = new StateSize(state.sessions.bytes() + state.rejections.bytes(), 0);
+    StateSize size = sharedSize();
     for (NamespaceCounts namespace : state.namespaces.values()) {
       size = size.plus(namespace.size());
     }
+    return size;
+  }
+
+  /** The size of one namespace. */
+  public NamespaceSize size(long uid) {
+    NamespaceCounts namespace = state.namespaces.get(uid);
+    long requests = requestBytes(uid);
+    if (namespace == null) {
+      return new NamespaceSize("", StateSize.NONE, requests, requests);
+    }
+    StateSize counts = namespace.size();
+    long quotaBytes =
+        namespace.definition().getLimits().hasMaxMemory()
+            ? counts.bytes() + requests - state.head.flushableBytes(namespace)
+            : 0;
+    return new NamespaceSize(namespace.name(), counts, requests, quotaBytes);
+  }
+
+  private long requestBytes(long uid) {
+    return state.sessions.bytes(uid) + state.rejections.bytes(uid);
+  }
+
+  public Set<Long> namespaceUids() {
+    return Set.copyOf(state.namespaces.keySet());
+  }
+
+  /** The size of all but the {@linkplain NamespaceSize#counts counts} of the served namespaces. */
+  public StateSize sharedSize() {
+    StateSize size =
+        new StateSize(
+            state.sessions.bytes()
+                + state.rejections.bytes()
+                + state.events.bytes()
+                + DELETED_UID_BYTES * state.deletedNamespaceUids.size(),
+            0);
     for (NamespaceRestores.Restore restore : state.restores.all()) {
       size = size.plus(restore.counts().size());
     }

@@ -30,7 +30,7 @@ import org.tallyring.topology.window.WindowLevel;
 public final class BucketCounts {
 
   /** The heap overhead of this object, its store, interval and map entry, excluding the counts. */
-  private static final int OBJECT_BYTES = 200;
+  private static final int OBJECT_BYTES = 260;
 
   private final Interval interval;
 

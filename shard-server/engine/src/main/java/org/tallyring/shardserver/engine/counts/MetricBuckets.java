@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -272,6 +273,15 @@ public final class MetricBuckets {
   public void discard() {
     uncompressed.remove(Set.copyOf(sorted()));
     byLevel.forEach(NavigableMap::clear);
+  }
+
+  /** The heap size of the layers that are not in history files yet. */
+  public long frozenBytes() {
+    return sorted().stream()
+        .flatMap(bucket -> bucket.exact().layers().stream())
+        .filter(layer -> layer.reference() == null)
+        .mapToLong(Layer::heapBytes)
+        .sum();
   }
 
   /** The references of the layers that are in history files. */

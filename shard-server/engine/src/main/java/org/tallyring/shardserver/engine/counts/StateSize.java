@@ -14,4 +14,8 @@ public record StateSize(long bytes, long renewedBytes) {
   public StateSize plus(StateSize other) {
     return new StateSize(bytes + other.bytes, renewedBytes + other.renewedBytes);
   }
+
+  public StateSize minus(StateSize other) {
+    return new StateSize(bytes - other.bytes, renewedBytes - other.renewedBytes);
+  }
 }

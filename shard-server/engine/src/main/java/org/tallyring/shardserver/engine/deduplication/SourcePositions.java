@@ -163,7 +163,10 @@ public final class SourcePositions {
             .flatMap(byMetric -> byMetric.values().stream())
             .mapToLong(PartPosition::size)
             .sum();
-    return (long) parts.size() * PART_BYTES + positions * POSITION_BYTES;
+    return parts.keySet().stream()
+            .mapToLong(each -> PART_BYTES + each.source.length() + each.part.length())
+            .sum()
+        + positions * POSITION_BYTES;
   }
 
   /** All positions, in their snapshot form. */

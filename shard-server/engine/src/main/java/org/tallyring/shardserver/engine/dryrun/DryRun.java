@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.dryrun;
 
 import com.google.protobuf.ByteString;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
@@ -152,5 +153,22 @@ public final class DryRun {
         columns,
         true,
         state.history.isEnabled());
+  }
+
+  /** Whether the rows of {@link #rowsOfNewCounters} only take the place of deleted keys. */
+  public boolean reusesSlots(NamespaceDefinition definition, BatchColumns columns, int[] rows) {
+    NamespaceCounts namespace = state.namespaces.get(definition.getUid());
+    return namespace != null
+        && rows.length <= namespace.keys().reusableSlots()
+        && rows.length == rowsOfNewKeys(definition, columns).length;
+  }
+
+  /** Whether a batch has a source part that its namespace has not counted from. */
+  public boolean addsSourcePart(long namespaceUid, BatchColumns columns) {
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    return PositionColumn.isIn(columns)
+        && (namespace == null
+            || namespace.sources().sizeWith(PositionColumn.parts(columns))
+                > namespace.sources().sizeWith(List.of()));
   }
 }

@@ -34,12 +34,30 @@ public final class Head {
     long bytes = frozenEarlyBytes;
     for (NamespaceCounts namespace : state.all()) {
       EventIds ids = namespace.eventIds();
-      bytes += ids == null ? 0 : ids.freezableBytes();
-      for (MetricCounts metric : namespace.metrics()) {
-        bytes += metric.buckets().freezableBytes(cutoffs(namespace, metric), state.history);
-        LabelledCounts labelled = freezableLabels(namespace, metric);
-        bytes += labelled == null ? 0 : labelled.freezableBytes(cutoffs(namespace, metric));
-      }
+      bytes += (ids == null ? 0 : ids.freezableBytes()) + freezableCountBytes(namespace);
+    }
+    return bytes;
+  }
+
+  /** The heap of a namespace that flushes free, including a flush in progress. */
+  public long flushableBytes(NamespaceCounts namespace) {
+    EventIds ids = namespace.eventIds();
+    long bytes = (ids == null ? 0 : ids.bytes()) + freezableCountBytes(namespace);
+    for (MetricCounts metric : namespace.metrics()) {
+      LabelledCounts labelled = namespace.labelled(metric.name());
+      bytes +=
+          metric.buckets().frozenBytes()
+              + (labelled == null ? 0 : labelled.counts().buckets().frozenBytes());
+    }
+    return bytes;
+  }
+
+  private long freezableCountBytes(NamespaceCounts namespace) {
+    long bytes = 0;
+    for (MetricCounts metric : namespace.metrics()) {
+      bytes += metric.buckets().freezableBytes(cutoffs(namespace, metric), state.history);
+      LabelledCounts labelled = freezableLabels(namespace, metric);
+      bytes += labelled == null ? 0 : labelled.freezableBytes(cutoffs(namespace, metric));
     }
     return bytes;
   }

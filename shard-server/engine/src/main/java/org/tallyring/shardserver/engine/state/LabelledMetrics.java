@@ -74,6 +74,10 @@ final class LabelledMetrics {
     byName.values().forEach(each -> each.counts().dropCursor());
   }
 
+  void compact(long watermarkMillis) {
+    byName.values().forEach(each -> each.counts().compact(watermarkMillis));
+  }
+
   /** Drops the buckets before the retention cutoffs. */
   void retire() {
     byName.values().forEach(LabelledCounts::retire);

@@ -45,6 +45,9 @@ public final class MetricCounts {
 
   private static final WindowLevel[] LEVELS = WindowLevel.values();
 
+  /** The heap size of a metric without buckets. */
+  private static final int EMPTY_BYTES = 1_400;
+
   private final String namespace;
   private final String name;
   private final KeyTable keys;
@@ -250,6 +253,11 @@ public final class MetricCounts {
   /** Required after buckets have expired or been compressed. */
   void dropCursor() {
     cursor.drop();
+  }
+
+  /** See {@link OpenWindows#compact}. */
+  void compact(long watermarkMillis) {
+    openWindows.compact(watermarkMillis);
   }
 
   /** See {@link MetricBuckets#freeze}. */
@@ -462,9 +470,11 @@ public final class MetricCounts {
   }
 
   /** The approximate heap size of counts and hits. */
-  StateSize size() {
+  public StateSize size() {
     HitLog hitLog = log;
-    return buckets.size().plus(new StateSize(hitLog == null ? 0 : hitLog.bytes(), 0));
+    return buckets
+        .size()
+        .plus(new StateSize(EMPTY_BYTES + (hitLog == null ? 0 : hitLog.bytes()), 0));
   }
 
   public MetricStats stats() {

@@ -477,6 +477,12 @@ public final class NamespaceCounts {
     watermarkMillis = Math.max(watermarkMillis, timeMillis);
     retire();
     seal();
+    for (MetricCounts metric : metrics) {
+      metric.compact(watermarkMillis);
+    }
+    if (labelled != null) {
+      labelled.compact(watermarkMillis);
+    }
   }
 
   /**

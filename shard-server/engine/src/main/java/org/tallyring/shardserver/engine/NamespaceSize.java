@@ -1,0 +1,19 @@
+package org.tallyring.shardserver.engine;
+
+import org.tallyring.shardserver.engine.counts.StateSize;
+
+/**
+ * The heap that a namespace is charged for in one range.
+ *
+ * @param requestBytes its part of the range's sessions and final rejections
+ * @param quotaBytes what counts against {@code max_memory}: all that no flush frees; 0 without that
+ *     limit
+ */
+public record NamespaceSize(String name, StateSize counts, long requestBytes, long quotaBytes) {
+
+  public static final NamespaceSize NONE = new NamespaceSize("", StateSize.NONE, 0, 0);
+
+  public long bytes() {
+    return counts.bytes() + requestBytes;
+  }
+}

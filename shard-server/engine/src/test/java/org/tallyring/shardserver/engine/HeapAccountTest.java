@@ -1,0 +1,251 @@
+package org.tallyring.shardserver.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+import static org.tallyring.shardserver.engine.Batches.METRIC;
+import static org.tallyring.shardserver.engine.Batches.NOON;
+import static org.tallyring.shardserver.engine.Batches.UID;
+
+import com.google.protobuf.ByteString;
+import java.lang.management.ManagementFactory;
+import java.util.Random;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.BatchRejected;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.testkit.Seed;
+
+/** Compares the bytes that a range accounts for with the heap that dropping it frees. */
+final class HeapAccountTest {
+
+  private static final long MINUTE = 60_000;
+  private static final int BATCH_ROWS = 500;
+
+  private final Random random = new Random(Seed.get());
+  private final FlushingEngine range = new FlushingEngine(Seed.get());
+  private final MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName(METRIC);
+  private final NamespaceDefinition.Builder namespace =
+      NamespaceDefinition.newBuilder().setUid(UID).setName(Batches.NAMESPACE).setRevision(1);
+
+  @Test
+  void longKeys() {
+    send(20_000, (batch, i) -> batch.row(i + "x".repeat(random.nextInt(490)), 1));
+    assertAccounted(StateKind.KEYS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void deletedKeys(boolean adjacent) {
+    send(
+        200_000,
+        (batch, i) -> batch.row(((adjacent ? i < 20_000 : i % 10 == 0) ? "kept" : "gone") + i, 1));
+    long before = bytesOf(StateKind.KEYS);
+    apply(Rows.deleted(NOON, "gone", true));
+    assertThat(bytesOf(StateKind.KEYS)).isLessThan(adjacent ? before / 5 : before);
+    assertAccounted(adjacent ? StateKind.COUNTS : StateKind.KEYS);
+  }
+
+  @Test
+  void openCounts() {
+    send(400_000, (batch, i) -> batch.row("m" + i / 50_000, "k" + i % 50_000, 1, NOON));
+    assertAccounted(StateKind.COUNTS);
+  }
+
+  @Test
+  void coldCounts() {
+    // Each day has 4,000 new keys in 8 metrics.
+    send(
+        640_000,
+        (batch, i) ->
+            batch.row(
+                "m" + i / 4_000 % 8,
+                i / 32_000 + "-" + i % 4_000,
+                1,
+                NOON + (i / 32_000 - 40) * 1_440L * MINUTE));
+    range.flush();
+    assertAccounted(StateKind.COUNTS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void manySmallBuckets(boolean flushed) {
+    send(20_000, (batch, i) -> batch.row("m" + i % 20, "k", 1, NOON + (i / 20 - 1_000) * MINUTE));
+    if (flushed) {
+      range.flush();
+    }
+    assertAccounted(StateKind.COUNTS);
+  }
+
+  @Test
+  void values() {
+    metric.getMaxBuilder();
+    send(50_000, (batch, i) -> batch.row("k" + i, i + 1).asValue());
+    assertAccounted(StateKind.COUNTS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {200, 2_000, 20_000})
+  void distinctUsers(int keys) {
+    metric.getDistinctBuilder();
+    send(80_000, (batch, i) -> batch.row(METRIC, "k" + i % keys, "u" + random.nextLong(), 1, NOON));
+    assertAccounted(StateKind.SKETCHES);
+  }
+
+  @Test
+  void morrisCounters() {
+    metric.getMorrisBuilder();
+    send(
+        300_000,
+        (batch, i) ->
+            batch.row(METRIC, "k" + random.nextInt(10_000), 1, NOON + (i / 1_000 - 300) * MINUTE));
+    assertAccounted(StateKind.SKETCHES);
+  }
+
+  @Test
+  void heavyHitters() {
+    metric.getHeavyHittersBuilder();
+    send(
+        60_000,
+        (batch, i) ->
+            batch.row(
+                METRIC, "page-" + random.nextInt(10_000), 1, NOON + (i / 600 - 100) * MINUTE));
+    assertAccounted(StateKind.SKETCHES);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 100_000})
+  void hits(int keys) {
+    metric.getSlidingWindowBuilder().setHorizonMillis(60 * MINUTE);
+    send(200_000, (batch, i) -> batch.row(METRIC, "k" + i % keys, 1, NOON + i));
+    assertAccounted(StateKind.HITS);
+  }
+
+  @Test
+  void labelCombinations() {
+    metric.addLabels("a").addLabels("b");
+    send(
+        60_000,
+        (batch, i) ->
+            batch
+                .row("k" + i % 100, 1)
+                .labels("a", "a" + random.nextInt(900), "b", "b" + random.nextInt(900)));
+    assertAccounted(StateKind.LABELS);
+  }
+
+  @Test
+  void eventIds() {
+    send(150_000, (batch, i) -> batch.row("k", 1).eventId("id" + i));
+    assertAccounted(StateKind.EVENT_IDS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 77})
+  void sessionsAndRequestIds(long fingerprint) {
+    for (int i = 0; i < 80_000; i++) {
+      AcceptedBatch batch =
+          Batches.batch().session(Batches.session(i), 1).row("k", 1).returningCounts().accepted();
+      apply(Batches.entry(Batches.changed(batch, each -> each.setRequestFingerprint(fingerprint))));
+    }
+    assertAccounted(StateKind.REQUESTS);
+  }
+
+  @Test
+  void finalRejections() {
+    send(1, (batch, i) -> batch.row("k", 1));
+    for (int i = 0; i < 10_000; i++) {
+      apply(
+          JournalEntry.newBuilder()
+              .setBatchRejected(
+                  BatchRejected.newBuilder()
+                      .setNamespaceUid(UID)
+                      .setSessionId(Batches.session(i))
+                      .setSequence(1)
+                      .setResponse(ByteString.copyFrom(new byte[300])))
+              .build());
+    }
+    assertAccounted(StateKind.REQUESTS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 200})
+  void sourcePositions(int nameLength) {
+    send(10_000, (batch, i) -> batch.row("k", 1).readFrom("files", i + "x".repeat(nameLength), 1));
+    assertAccounted(StateKind.SOURCE_POSITIONS);
+  }
+
+  @Test
+  void firedRules() {
+    for (int i = 0; i < 4; i++) {
+      namespace
+          .addRulesBuilder()
+          .setName("span" + i)
+          .setMetric(METRIC)
+          .setLimit(3)
+          .setSpanMillis(MINUTE);
+      namespace
+          .addRulesBuilder()
+          .setName("hour" + i)
+          .setMetric(METRIC)
+          .setLimit(3)
+          .setWindow(Window.WINDOW_HOUR);
+    }
+    namespace.getRulesBuilderList().forEach(rule -> rule.setRearmBelow(1));
+    send(20_000, (batch, i) -> batch.row("k" + i / 2, i % 2 == 0 ? 3 : -1));
+    assertAccounted(StateKind.RULES);
+  }
+
+  @Test
+  void smallNamespaces() {
+    for (int uid = 1; uid <= 1_000; uid++) {
+      apply(Batches.batch().namespace(uid, "n" + uid).row("k", 1).entry());
+    }
+    assertAccounted(StateKind.KEYS);
+  }
+
+  private void send(int rows, ObjIntConsumer<Batches> row) {
+    apply(Batches.definition(namespace.addMetrics(metric)));
+    for (int from = 0; from < rows; from += BATCH_ROWS) {
+      Batches batch = Batches.batch();
+      IntStream.range(from, Math.min(rows, from + BATCH_ROWS)).forEach(i -> row.accept(batch, i));
+      apply(batch.entry());
+    }
+  }
+
+  private void apply(JournalEntry entry) {
+    range.engine.apply(FlushingEngine.withHistory(entry));
+  }
+
+  private long bytesOf(StateKind kind) {
+    return range.engine.stats().usage().stream()
+        .filter(each -> each.kind() == kind)
+        .mapToLong(StateUsage::heapBytes)
+        .sum();
+  }
+
+  private void assertAccounted(StateKind kind) {
+    long accounted = range.engine.stats().size().bytes();
+    long ofKind = bytesOf(kind);
+    long with = liveHeap();
+    range.engine = new RangeEngine(0);
+    long measured = with - liveHeap();
+    assertThat(accounted).isCloseTo(measured, withinPercentage(25));
+    assertThat(ofKind).as("the part of %s", kind).isGreaterThan(accounted / 3);
+  }
+
+  /** The serial collector leaves some garbage in place in three of four full collections. */
+  private static long liveHeap() {
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      System.gc();
+      least = Math.min(least, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+    }
+    return least;
+  }
+}

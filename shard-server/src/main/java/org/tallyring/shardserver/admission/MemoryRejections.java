@@ -1,0 +1,145 @@
+package org.tallyring.shardserver.admission;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.AcceptedBatches;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.StateUsage;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.topology.window.Elapsed;
+
+/** Rejects writes for lack of memory, explains why, and starts the expiry that can end it. */
+final class MemoryRejections {
+
+  private static final long INTERVAL_MILLIS = 1_000;
+
+  private final RangeEngine engine;
+  private final WritePipeline pipeline;
+  private final StateMemory memory;
+
+  // By namespace, the work that is done once per interval.
+  private final Map<Long, String> consumers = new HashMap<>();
+  private final Set<Long> advanced = new HashSet<>();
+  private long intervalStartMillis = Elapsed.LONG_AGO;
+
+  MemoryRejections(RangeEngine engine, WritePipeline pipeline, StateMemory memory) {
+    this.engine = engine;
+    this.pipeline = pipeline;
+    this.memory = memory;
+  }
+
+  Verdict reject(Candidate batch, boolean byQuota) {
+    Verdict rejected = batch.respond(BatchResponses.noMemory(byQuota, explain(batch, byQuota)));
+    pipeline.advanceTime();
+    return rejected;
+  }
+
+  Verdict rejectRows(Candidate batch, int[] rows, boolean byQuota) {
+    if (rows.length == batch.columns.rows()) {
+      advanceEventTime(batch);
+    }
+    Verdict rejected =
+        batch.respond(BatchResponses.tooManyKeys(rows, byQuota, explain(batch, byQuota)));
+    pipeline.advanceTime();
+    return rejected;
+  }
+
+  /**
+   * Journals the earliest event time of a valid batch, without its rows. Buckets, hits and idle
+   * keys expire by event time, which would stand still while all writes are rejected. The clock is
+   * no substitute: it would expire the data of an import or a lagging producer early.
+   */
+  void advanceEventTime(Candidate batch) {
+    long uid = batch.namespace.getUid();
+    startIntervalIfDue(batch);
+    // A definition that is not applied yet may retain more.
+    if (engine.reads().definitionRevision(uid) < batch.inEffect.getRevision()
+        || !advanced.add(uid)) {
+      return;
+    }
+    BatchColumns columns = batch.columns;
+    long earliest =
+        columns.baseTimeMillis(batch.accepted())
+            + IntStream.range(0, columns.rows())
+                .mapToLong(columns::timeOffsetMillis)
+                .min()
+                .orElse(0);
+    RecordBatch.Builder empty =
+        RecordBatch.newBuilder()
+            .setNamespace(columns.namespace())
+            .setBaseTimeMillis(Math.min(earliest, batch.nowMillis));
+    IntStream.range(0, columns.rows())
+        .map(columns::metricIndex)
+        .distinct()
+        .mapToObj(columns::metric)
+        .forEach(empty::addMetrics);
+    AcceptedBatch.Builder accepted =
+        batch.accepted().toBuilder().clearSessionId().setBatch(empty.build().toByteString());
+    var unused =
+        pipeline.enqueue(
+            JournalEntry.newBuilder()
+                .setBatches(AcceptedBatches.newBuilder().addBatches(accepted))
+                .build());
+  }
+
+  private void startIntervalIfDue(Candidate batch) {
+    if (Elapsed.atLeast(INTERVAL_MILLIS, intervalStartMillis, batch.nowMillis)) {
+      intervalStartMillis = batch.nowMillis;
+      consumers.clear();
+      advanced.clear();
+    }
+  }
+
+  /** Never names another namespace, and names a metric only to a caller that may read it. */
+  private String explain(Candidate batch, boolean byQuota) {
+    long uid = batch.namespace.getUid();
+    String name = batch.namespace.getName();
+    boolean blind = batch.submission().batch().blind();
+    if (!byQuota && (blind || !memory.isLargest(uid))) {
+      return memory.fill();
+    }
+    startIntervalIfDue(batch);
+    String consumer = blind ? "" : consumers.computeIfAbsent(uid, this::largestConsumer);
+    return byQuota
+        ? "namespace %s has reached its limit of %d bytes of heap%s. For more memory, raise max_memory"
+            .formatted(name, batch.inEffect.getLimits().getMaxMemory(), consumer)
+        : "%s. Namespace %s uses the most%s. For more memory, raise -Xmx or add shards"
+            .formatted(memory.use(), name, consumer);
+  }
+
+  /** Keys are hashed, so this range stands for the others. */
+  private String largestConsumer(long uid) {
+    return engine.stats().usage(uid).stream()
+        .max(Comparator.comparingLong(StateUsage::heapBytes))
+        .map(
+            most ->
+                ", mainly for "
+                    + most.kind().text()
+                    + (most.metric().isEmpty() ? "" : " of metric " + most.metric())
+                    + ". "
+                    + remedy(most))
+        .orElse("");
+  }
+
+  private static String remedy(StateUsage usage) {
+    return switch (usage.kind()) {
+      case KEYS -> "Delete keys, or set a key TTL";
+      case COUNTS, SKETCHES -> "Delete keys or the metric";
+      case HITS -> "Retry when they have expired, or shorten the horizon";
+      case LABELS -> "Delete the metric, and use labels with fewer values";
+      case EVENT_IDS -> "Retry when they have been flushed";
+      case REQUESTS ->
+          "Retry when they expire after an hour, and reuse request ids with a sequence";
+      case SOURCE_POSITIONS -> "Delete the metrics that were imported";
+      case RULES -> "Delete threshold rules";
+    };
+  }
+}
