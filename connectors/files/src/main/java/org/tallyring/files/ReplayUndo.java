@@ -76,8 +76,10 @@ public final class ReplayUndo implements AutoCloseable {
   public long check(Function<ReplayPlan, Replay> replays) {
     List<RuntimeException> failures = new ArrayList<>();
     Set<String> mismatched = new HashSet<>();
+    // 0.4.0 gave change events other event ids and times, even without an amount.
+    boolean readingsDiffer = plan.columns().hasNumbers() || plan.columns().changes();
     for (Reading reading :
-        plan.columns().hasNumbers() ? EnumSet.allOf(Reading.class) : Set.of(Reading.DETECTED)) {
+        readingsDiffer ? EnumSet.allOf(Reading.class) : Set.of(Reading.DETECTED)) {
       SourceUndo undo = withCliErrors(() -> client.undo(source));
       Set<String> parts = new HashSet<>();
       try {
