@@ -81,6 +81,19 @@ final class MappedEventsIT {
   }
 
   @Test
+  void aMissingAmountCountsAsOneOnlyWithoutAScale() {
+    for (String event :
+        List.of("{'key':'salt'}", "{'key':'salt','n':null}", "{'key':'salt','n':''}")) {
+      assertThat(post("metric=kg&delta=n", event).path("message").asText())
+          .contains("n: missing", "default to n=0");
+      post("metric=kg&delta=n&default=n=2", event);
+      post("metric=calls&delta=n", event);
+    }
+
+    assertThat(List.of(count("kg", "salt"), count("calls", "salt"))).containsExactly(6000L, 3L);
+  }
+
+  @Test
   void aQuotaLimitsTheDeltaNextToIt() {
     String event = "{'key':'acme','n':3,'delta':%d,'maximum':10,'per':'all'}";
 
