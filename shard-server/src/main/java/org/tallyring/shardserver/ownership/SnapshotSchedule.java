@@ -28,9 +28,9 @@ import org.tallyring.topology.window.Elapsed;
  * most twice the state. The entry trigger fires at most every 15 s, to leave CPU to producers and
  * readers; recovery then replays up to 15 s of additional entries, bounded by the byte trigger.
  *
- * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one, and
- * after keys were deleted, since it rewrites the files that have their counts. {@link
- * ErasureSchedule} requests two more.
+ * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one. A
+ * deletion triggers none: {@link ErasureSchedule} requests two for all deletions of several
+ * minutes.
  *
  * <p>Finally, a snapshot is due after many duplicates of flushed event ids. They do not grow the
  * head, but a replay on another shard would read a block from a bookie for each.
@@ -42,7 +42,9 @@ final class SnapshotSchedule {
   /** The retry delay after a failed snapshot. */
   private static final long RETRY_MILLIS = 10_000;
 
-  /** The minimum interval after a snapshot before entry count or a deletion triggers the next. */
+  /**
+   * The minimum interval after a snapshot before entry count or a slow replay triggers the next.
+   */
   private static final long MIN_INTERVAL_MILLIS = 15_000;
 
   /**
@@ -68,9 +70,6 @@ final class SnapshotSchedule {
 
   /** Whether a frozen head is still on the heap, because its flush has not ended or has failed. */
   private boolean unflushed;
-
-  /** The value of {@link RangeEngine#deletions} at the last capture. */
-  private long deletions;
 
   /** The number of event ids found in runs at the last capture. */
   private long runHits;
@@ -145,6 +144,7 @@ final class SnapshotSchedule {
 
   /** Continues the work that must not wait for the next write. */
   void maintain(ServedRange range) {
+    head.update(range.engine(), 0, snapshotBytes, clock.millis());
     erasure.advance(range, clock.millis());
     replayIsSlow =
         appliedSinceCapture
@@ -190,8 +190,7 @@ final class SnapshotSchedule {
       inProgress = true;
       queuedFlush = () -> loop.execute(() -> flush(range));
       throttle.queue(queuedFlush);
-    } else if ((isDue(range.journal().bytesSinceSnapshot()) || followsDeletion(range))
-        && throttle.take()) {
+    } else if (isDue(range.journal().bytesSinceSnapshot()) && throttle.take()) {
       inProgress = true;
       take(range);
     }
@@ -245,11 +244,6 @@ final class SnapshotSchedule {
     return checkpoint;
   }
 
-  private boolean followsDeletion(ServedRange range) {
-    return range.engine().deletions() != deletions
-        && Elapsed.atLeast(MIN_INTERVAL_MILLIS, begunAtMillis, clock.millis());
-  }
-
   private boolean isDue(long journalBytes) {
     long now = clock.millis();
 
@@ -269,7 +263,6 @@ final class SnapshotSchedule {
     runHits = range.engine().history().eventIdRunHits();
     appliedSinceCapture = false;
     replayIsSlow = false;
-    deletions = range.engine().deletions();
     begunAtMillis = clock.millis();
     Timer.Sample started = meters.begin();
     written

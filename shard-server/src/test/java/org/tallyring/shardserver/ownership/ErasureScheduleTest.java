@@ -150,12 +150,12 @@ final class ErasureScheduleTest {
   @ValueSource(booleans = {false, true})
   void theNextOwnerErasesWhetherOrNotASnapshotCoversTheDeletion(boolean covered) {
     write(KEY, "lamp");
-    if (!covered) {
-      // The snapshot of this deletion defers that of the next one.
-      delete("lamp");
+    if (covered) {
+      harness.settings = new RangeSettings(1, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE / 2);
+      range = harness.open();
     }
     delete(KEY);
-    assertThat(record().getSnapshot().getEntry()).isEqualTo(2);
+    assertThat(record().hasSnapshot()).isEqualTo(covered);
 
     range = harness.open();
 
@@ -207,6 +207,9 @@ final class ErasureScheduleTest {
 
   @Test
   void manyDeletionsShareTheirSnapshotsAndSegments() {
+    harness.settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 0);
+    range = harness.open();
+    long firstSegment = record().getSegments(record().getSegmentsCount() - 1).getNumber();
     Set<Long> snapshots = new HashSet<>();
     for (int tick = 0; tick < 36; tick++) {
       for (int i = 0; i < 20; i++) {
@@ -217,8 +220,8 @@ final class ErasureScheduleTest {
       pass(TICK);
     }
 
-    assertThat(snapshots).as("one per 20 s").hasSize(18);
-    assertThat(record().getSegments(0).getNumber()).isEqualTo(2);
+    assertThat(snapshots).as("none at first, then the two of one erasure").hasSize(3);
+    assertThat(record().getSegments(0).getNumber()).isEqualTo(firstSegment + 1);
     assertThat(record().getSegmentsCount()).isOne();
     pass(ERASURE);
     assertThat(stored()).doesNotContain("user-");

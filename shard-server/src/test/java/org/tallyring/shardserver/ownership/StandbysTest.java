@@ -374,6 +374,15 @@ final class StandbysTest {
     delete(0);
     standbys.reconcile(view(STANDBY));
     settle();
+    assertThat(gauge("ready")).as("a deletion alone takes no snapshot").isOne();
+
+    harness.now += ErasureSchedule.DELAY_MILLIS;
+    for (int step = 0; step < 2; step++) {
+      owner.term().maintain();
+      harness.settle();
+    }
+    standbys.reconcile(view(STANDBY));
+    settle();
 
     assertThat(memory.standbyBytes()).isZero();
     assertThat(gauge("pending")).as("no load starts during a failover").isOne();
