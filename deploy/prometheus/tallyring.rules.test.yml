@@ -245,6 +245,65 @@ tests:
               summary: "a:1 uses more than 80% of its memory budget and will soon reject new keys."
               runbook: docs/guides/runbooks.md#tallyringmemoryrunsshort
 
+  - name: TallyringCannotAbsorbShardLoss and TallyringCannotAbsorbZoneLoss
+    interval: 1m
+    input_series:
+      - {series: 'tallyring_state_memory_used_bytes{cluster="one-zone",instance="s:1"}', values: '51x20'}
+      - {series: 'tallyring_state_memory_limit_bytes{cluster="one-zone",instance="s:1"}', values: '100x20'}
+      - {series: 'tallyring_shard_zone{cluster="one-zone",instance="s:1",zone="a"}', values: '1x20'}
+      - {series: 'tallyring_state_memory_used_bytes{cluster="one-zone",instance="s:2"}', values: '51x20'}
+      - {series: 'tallyring_state_memory_limit_bytes{cluster="one-zone",instance="s:2"}', values: '100x20'}
+      - {series: 'tallyring_shard_zone{cluster="one-zone",instance="s:2",zone="a"}', values: '1x20'}
+      - {series: 'tallyring_state_memory_used_bytes{cluster="uneven",instance="s:1"}', values: '40x20'}
+      - {series: 'tallyring_state_memory_limit_bytes{cluster="uneven",instance="s:1"}', values: '100x20'}
+      - {series: 'tallyring_shard_zone{cluster="uneven",instance="s:1",zone="a"}', values: '1x20'}
+      - {series: 'tallyring_state_memory_used_bytes{cluster="uneven",instance="s:2"}', values: '40x20'}
+      - {series: 'tallyring_state_memory_limit_bytes{cluster="uneven",instance="s:2"}', values: '100x20'}
+      - {series: 'tallyring_shard_zone{cluster="uneven",instance="s:2",zone="a"}', values: '1x20'}
+      - {series: 'tallyring_state_memory_used_bytes{cluster="uneven",instance="s:3"}', values: '40x20'}
+      - {series: 'tallyring_state_memory_limit_bytes{cluster="uneven",instance="s:3"}', values: '100x20'}
+      - {series: 'tallyring_shard_zone{cluster="uneven",instance="s:3",zone="b"}', values: '1x20'}
+      - {series: 'tallyring_state_memory_used_bytes{cluster="roomy",instance="s:1"}', values: '49x20'}
+      - {series: 'tallyring_state_memory_limit_bytes{cluster="roomy",instance="s:1"}', values: '100x20'}
+      - {series: 'tallyring_shard_zone{cluster="roomy",instance="s:1",zone="a"}', values: '1x20'}
+      - {series: 'tallyring_state_memory_used_bytes{cluster="roomy",instance="s:2"}', values: '49x20'}
+      - {series: 'tallyring_state_memory_limit_bytes{cluster="roomy",instance="s:2"}', values: '100x20'}
+      - {series: 'tallyring_shard_zone{cluster="roomy",instance="s:2",zone="b"}', values: '1x20'}
+      - {series: 'tallyring_state_memory_used_bytes{cluster="single",instance="s:1"}', values: '90x20'}
+      - {series: 'tallyring_state_memory_limit_bytes{cluster="single",instance="s:1"}', values: '100x20'}
+      - {series: 'tallyring_shard_zone{cluster="single",instance="s:1",zone="a"}', values: '1x20'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringCannotAbsorbShardLoss
+        exp_alerts:
+          - exp_labels: {cluster: "one-zone", severity: "warning"}
+            exp_annotations:
+              summary: "If one-zone loses a shard, the others lack the memory for its ranges."
+              runbook: docs/guides/runbooks.md#tallyringcannotabsorbshardloss
+      - eval_time: 20m
+        alertname: TallyringCannotAbsorbZoneLoss
+        exp_alerts:
+          - exp_labels: {cluster: "uneven", severity: "warning"}
+            exp_annotations:
+              summary: "If uneven loses a zone, the others lack the memory for its ranges."
+              runbook: docs/guides/runbooks.md#tallyringcannotabsorbzoneloss
+
+  - name: TallyringDiskWillRunFull
+    interval: 1m
+    input_series:
+      - {series: 'tallyring_disk_free_bytes{cluster="c",instance="a:1"}', values: '9000-1x70'}
+      - {series: 'tallyring_disk_total_bytes{cluster="c",instance="a:1"}', values: '20000x70'}
+      - {series: 'tallyring_disk_free_bytes{cluster="c",instance="b:1"}', values: '12000-1x70'}
+      - {series: 'tallyring_disk_total_bytes{cluster="c",instance="b:1"}', values: '20000x70'}
+    alert_rule_test:
+      - eval_time: 70m
+        alertname: TallyringDiskWillRunFull
+        exp_alerts:
+          - exp_labels: {cluster: "c", instance: "a:1", severity: "warning"}
+            exp_annotations:
+              summary: "At its current growth rate, the disk of a:1 will be full within 7 days."
+              runbook: docs/guides/runbooks.md#tallyringdiskwillrunfull
+
   - name: TallyringMemoryWillRunShort
     interval: 15s
     input_series:

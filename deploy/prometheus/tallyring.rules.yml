@@ -142,6 +142,37 @@ groups:
           summary: "At its current growth rate, {{ $labels.instance }} will reject new keys within 7 days."
           runbook: docs/guides/runbooks.md#tallyringmemorywillrunshort
 
+      - alert: TallyringCannotAbsorbShardLoss
+        expr: |
+          sum by (cluster) (tallyring_state_memory_limit_bytes - tallyring_state_memory_used_bytes)
+            < max by (cluster) (tallyring_state_memory_limit_bytes)
+          and count by (cluster) (tallyring_state_memory_limit_bytes) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "If {{ $labels.cluster }} loses a shard, the others lack the memory for its ranges."
+          runbook: docs/guides/runbooks.md#tallyringcannotabsorbshardloss
+
+      - alert: TallyringCannotAbsorbZoneLoss
+        expr: |
+          sum by (cluster) (tallyring_state_memory_limit_bytes - tallyring_state_memory_used_bytes)
+            < max by (cluster) (sum by (cluster, zone) (
+                tallyring_shard_zone{zone!=""} * on (cluster, instance) group_left tallyring_state_memory_limit_bytes))
+          and count by (cluster) (count by (cluster, zone) (tallyring_shard_zone)) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "If {{ $labels.cluster }} loses a zone, the others lack the memory for its ranges."
+          runbook: docs/guides/runbooks.md#tallyringcannotabsorbzoneloss
+
+      - alert: TallyringDiskWillRunFull
+        expr: predict_linear(tallyring_disk_free_bytes[1d], 7 * 86400) < 0.02 * tallyring_disk_total_bytes
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "At its current growth rate, the disk of {{ $labels.instance }} will be full within 7 days."
+          runbook: docs/guides/runbooks.md#tallyringdiskwillrunfull
+
       - alert: TallyringDiskRunsFull
         expr: tallyring_disk_free_bytes < 0.1 * tallyring_disk_total_bytes
         for: 5m

@@ -28,6 +28,7 @@ import org.tallyring.cli.cluster.DrainCommand;
 import org.tallyring.cli.cluster.RangesCommand;
 import org.tallyring.cli.cluster.RebalanceCommand;
 import org.tallyring.cli.cluster.ShardsCommand;
+import org.tallyring.cli.cluster.UsageCommand;
 import org.tallyring.cli.export.ExportCommand;
 import org.tallyring.cli.ingest.KafkaCommand;
 import org.tallyring.cli.ingest.RecordCommand;
@@ -235,6 +236,7 @@ public final class Tally {
     commands.put("events", () -> new EventsCommand(console));
     commands.put("shards", () -> new ShardsCommand(console));
     commands.put("ranges", () -> new RangesCommand(console));
+    commands.put("usage", () -> new UsageCommand(console));
     commands.put("drain", () -> new DrainCommand(console));
     commands.put("bookies", () -> new BookiesCommand(console));
     commands.put("rebalance", () -> new RebalanceCommand(console));

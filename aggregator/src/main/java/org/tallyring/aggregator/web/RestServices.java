@@ -62,6 +62,7 @@ public final class RestServices {
             new SnapshotsResource(admin),
             new PlacementResource(cluster, admin),
             new BookiesResource(admin),
+            new UsageResource(admin),
             new ClusterResource(cluster, collected, admin),
             new SessionResource(authenticator))) {
       server

@@ -75,13 +75,16 @@ async function showDecisions() {
   decisions.length === 0 && element("li", {}, placeholder("The controller has made no decision yet.")));
 }
 
+/** Returns a function that refreshes the section at once. */
 function pollSection(show, errorId) {
-  poll(() => show().catch((failure) => patch(byId(errorId),
-    failure.reason === "NOT_PERMITTED" ? "These details need the role read:*." : failure.message)), STATISTICS_MILLIS);
+  const refresh = () => show().catch((failure) => patch(byId(errorId),
+    failure.reason === "NOT_PERMITTED" ? "These details need the role read:*." : failure.message));
+  poll(refresh, STATISTICS_MILLIS);
+  return refresh;
 }
 
 renderHeader();
 poll(showTopology, TOPOLOGY_MILLIS);
-pollSection(showStorage, "storage-error");
+byId("storage-filter").addEventListener("change", pollSection(showStorage, "storage-error"));
 pollSection(showRangeStatistics, "ranges-error");
 pollSection(showDecisions, "decisions-error");

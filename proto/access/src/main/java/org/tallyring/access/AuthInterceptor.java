@@ -17,6 +17,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetUsageRequest;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordStreamRequest;
 
@@ -145,6 +146,9 @@ public final class AuthInterceptor implements ServerInterceptor {
       if (message instanceof DeleteSnapshotRequest delete) {
         String name = SnapshotAccess.deletableBy(authorization.caller(), delete.getName());
         return (Q) delete.toBuilder().setName(name).build();
+      }
+      if (message instanceof GetUsageRequest usage) {
+        return (Q) UsageAccess.permitted(authorization.caller(), usage);
       }
       // For a record stream, the shard rejects the single batch and keeps the stream open.
       if (permission.dependsOnNamespace() && !(message instanceof EncodedStreamRequest)) {

@@ -62,6 +62,8 @@ public final class RpcPermissions {
     // Only the cluster's operator sets limits, so that a tenant cannot raise its own.
     put(AdminServiceGrpc.getSetNamespaceLimitsMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getGetNamespaceUseMethod(), RequiredPermission.of(Role.READ));
+    // UsageAccess limits it to the namespaces that the caller may read.
+    put(AdminServiceGrpc.getGetUsageMethod(), RequiredPermission.AUTHENTICATED);
     put(AdminServiceGrpc.getSetThresholdMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getDeleteThresholdMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getSetWebhookMethod(), RequiredPermission.of(Role.ADMIN));

@@ -71,6 +71,7 @@ final class RpcPermissionsTest {
       AdminService/GetMetricStats: read:shop admin:shop read:* admin:* peer
       AdminService/GetNamespace: read:shop ingest:shop write:shop admin:shop read:* write:* admin:* peer
       AdminService/GetNamespaceUse: read:shop admin:shop read:* admin:* peer
+      AdminService/GetUsage: read:other admin:other read:shop admin:shop read:* admin:* peer
       AdminService/ImportSnapshot: admin:* peer
       AdminService/ListBookies: read:* admin:* peer
       AdminService/ListNamespaces: everybody who is known

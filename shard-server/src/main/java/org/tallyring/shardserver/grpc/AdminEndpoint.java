@@ -68,6 +68,7 @@ final class AdminEndpoint implements BindableService {
       SnapshotCalls snapshots,
       RangeBackups backups,
       StorageCalls storage,
+      UsageReports reports,
       ReadGuard guard,
       ShardFanOut fanOut) {
     this.editor = editor;
@@ -87,6 +88,7 @@ final class AdminEndpoint implements BindableService {
                     .build()));
     var usage = new NamespaceUsageReader(shardId, watch, namespaces, ranges, peers);
     unary(AdminServiceGrpc.getGetNamespaceUseMethod(), request -> usage.of(request.getNamespace()));
+    unary(AdminServiceGrpc.getGetUsageMethod(), reports::read);
     var stats = new MetricStatsReader(fanOut, namespaces);
     unary(AdminServiceGrpc.getGetMetricStatsMethod(), stats::stats);
     guarded(AdminServiceGrpc.getDeleteKeysMethod(), corrections::deleteKeys);

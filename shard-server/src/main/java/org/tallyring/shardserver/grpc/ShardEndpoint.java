@@ -22,6 +22,7 @@ import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.range.RangeTable;
 
@@ -59,6 +60,7 @@ public final class ShardEndpoint implements AutoCloseable {
       Rebalancer rebalancer,
       SnapshotArchive archive,
       RegisteredBookies bookies,
+      ShardMeters meters,
       PeerChannels peers,
       InstantSource clock,
       ScheduledExecutorService scheduler,
@@ -78,6 +80,7 @@ public final class ShardEndpoint implements AutoCloseable {
             rebalancer,
             archive,
             bookies,
+            meters,
             peers,
             clock,
             scheduler,

@@ -53,6 +53,7 @@ import org.tallyring.shardserver.grpc.snapshot.SnapshotCreation;
 import org.tallyring.shardserver.grpc.snapshot.SnapshotRestoration;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.range.RangeTable;
 
@@ -96,6 +97,7 @@ final class ShardServices implements AutoCloseable {
       Rebalancer rebalancer,
       SnapshotArchive archive,
       RegisteredBookies bookies,
+      ShardMeters meters,
       PeerChannels peers,
       InstantSource clock,
       ScheduledExecutorService scheduler,
@@ -199,6 +201,13 @@ final class ShardServices implements AutoCloseable {
                     snapshotCalls),
                 new RangeBackups(table, ranges, owners, namespaces, peers, snapshotCalls),
                 new StorageCalls(bookies, coordination.tasks(), clock, snapshotCalls),
+                new UsageReports(
+                    shardId,
+                    coordination.watch(),
+                    new LocalUsage(shardId, ranges.quotas(), meters, fanOut),
+                    peers,
+                    bookies,
+                    clock),
                 new ReadGuard(coordination::provenState),
                 fanOut),
             topology);

@@ -8,6 +8,7 @@ import java.util.function.BooleanSupplier;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
+import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
@@ -45,6 +46,11 @@ public interface RegisteredBookies {
 
   /** Lists them by id. */
   CompletableFuture<List<Bookie>> list();
+
+  /** Queries the disk space of each bookie, by id. */
+  default CompletableFuture<List<DiskUsage>> disks() {
+    return CompletableFuture.completedFuture(List.of());
+  }
 
   /**
    * Decommissions a stopped bookie once its data is re-replicated. Completes with the number of

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -50,6 +51,8 @@ public final class ShardMeters {
       Stream.of(1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000)
           .map(Duration::ofMillis)
           .toArray(Duration[]::new);
+
+  private static final String REJECTED = "tallyring.refused.increments";
 
   private final MeterRegistry registry;
   private final Tags shard;
@@ -187,10 +190,7 @@ public final class ShardMeters {
       case OUTCOME_DUPLICATE -> duplicate.increment(increments);
       case OUTCOME_IN_DOUBT -> inDoubt.increment(increments);
       default -> {
-        counter(
-                "tallyring.refused.increments",
-                "Increments in rejected batches",
-                Tags.of("reason", reason(response)))
+        counter(REJECTED, "Increments in rejected batches", Tags.of("reason", reason(response)))
             .increment(increments);
         limits.refused(batch.namespace(), increments, response);
       }
@@ -205,6 +205,15 @@ public final class ShardMeters {
     return BatchResponses.isAfterMove(response)
         ? "RANGE_MOVED"
         : Errors.reasonOf(response.getError()).name().substring("ERROR_REASON_".length());
+  }
+
+  /** The increments of rejected batches, by reason. */
+  public Map<String, Long> rejections() {
+    Map<String, Long> byReason = new TreeMap<>();
+    for (Counter counter : registry.find(REJECTED).tags(shard).counters()) {
+      byReason.put(counter.getId().getTag("reason"), (long) counter.count());
+    }
+    return byReason;
   }
 
   MetricMeters metrics() {

@@ -23,6 +23,7 @@ final class ShardGauges {
   static void register(
       MeterRegistry registry,
       String shardId,
+      String zone,
       ShardServer server,
       ShardEndpoint endpoint,
       ClockSkewMonitor clocks,
@@ -60,6 +61,13 @@ final class ShardGauges {
         "tallyring.replication.pending.bytes",
         "Bytes that remain to be copied, to add replicas to stored data or spread them over zones",
         s -> counted(s, StoredReplicas::getPendingBytes));
+    gauge(
+        registry,
+        shard.and("zone", zone),
+        server,
+        "tallyring.shard.zone",
+        "1 for the shard's failure zone",
+        s -> 1);
     for (Task task : List.of(Task.TASK_BACKUP, Task.TASK_VERIFY)) {
       gauge(
           registry,

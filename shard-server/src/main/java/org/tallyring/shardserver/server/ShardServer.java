@@ -161,6 +161,7 @@ public final class ShardServer implements AutoCloseable {
             controller,
             archive,
             journals.bookies(),
+            meters,
             peers,
             clock,
             scheduler,
@@ -182,7 +183,8 @@ public final class ShardServer implements AutoCloseable {
     SecurityMeters.register(registry, settings.security(), settings.host());
     LoadMeters.register(
         registry, settings.shardId(), settings.limits(), endpoint.calls(), endpoint::connections);
-    ShardGauges.register(registry, settings.shardId(), this, endpoint, clocks, clock);
+    ShardGauges.register(
+        registry, settings.shardId(), settings.zone(), this, endpoint, clocks, clock);
   }
 
   /**

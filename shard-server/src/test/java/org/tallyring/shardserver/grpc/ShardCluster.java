@@ -136,6 +136,7 @@ final class ShardCluster {
   }
 
   private void start(String id) {
+    ShardMeters meters = new ShardMeters(new SimpleMeterRegistry(), id);
     InMemoryCoordination connection = coordination.connect(TABLE.rangeCount(), Runnable::run);
     coordination.namespaces().tamper(DEFAULT.getName(), before -> DEFAULT);
     connection.holdViews();
@@ -156,7 +157,7 @@ final class ShardCluster {
             settings,
             () -> Instant.ofEpochMilli(nowMillis),
             scheduler,
-            new ShardMeters(new SimpleMeterRegistry(), id),
+            meters,
             null);
     ranges.put(id, held);
     String address = InProcessServerBuilder.generateName();
@@ -172,6 +173,7 @@ final class ShardCluster {
             dryRun -> rebalance(id, dryRun),
             archive,
             RegisteredBookies.NONE,
+            meters,
             peers,
             () -> Instant.ofEpochMilli(nowMillis),
             scheduler,

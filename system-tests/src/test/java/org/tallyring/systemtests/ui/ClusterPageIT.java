@@ -23,18 +23,25 @@ final class ClusterPageIT {
 
   @Test
   void showsMemoryAndDiskOfEachMetric() {
-    site.define("{\"name\": \"ui-storage\", \"metrics\": [\"clicks\"]}");
+    site.define("{\"name\": \"ui-storage\", \"metrics\": [\"clicks\"], \"max_memory\": 209715200}");
     for (String key : List.of("lamp", "lamp", "desk")) {
       site.record("ui-storage", "clicks", key, 5);
     }
 
     tab.open(site.url("/cluster"));
+    tab.find("#storage-filter").fill("ui-storage");
+    tab.find("#storage-filter").press("Enter");
 
     Locator cells = tab.find("[data-namespace=ui-storage][data-metric=clicks] .number");
     assertThat(cells.nth(0)).hasText("2");
     assertThat(cells.nth(1)).hasText("3");
     assertThat(cells.nth(2)).hasText(Pattern.compile("^[1-9][0-9.]* (B|KiB)$"));
     assertThat(cells.nth(3)).hasText("0 B");
+    assertThat(tab.find("#storage-rows .group")).hasCount(1);
+    assertThat(tab.find("#storage-rows .bar")).containsText("of 200.0 MiB");
+    assertThat(tab.find("#storage-rows [data-kind=keys]")).containsText("(shared)");
+    assertThat(tab.find("#capacity"))
+        .containsText(Pattern.compile("Memory of .*iB free.*Last backup"));
     tab.assertRows("#summary li:not(:last-child)", "strong", List.of("3 live", "8 of 8", "8 of 8"));
     assertThat(tab.find("#warning")).isEmpty();
   }

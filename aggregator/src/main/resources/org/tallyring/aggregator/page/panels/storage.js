@@ -1,38 +1,61 @@
-// Memory and disk per namespace and metric.
+// Memory and disk per namespace, metric and kind, and the capacity of the cluster.
 
 import { ignoring, namespacePath, request, url } from "../api/http.js";
-import { fetchNamespaces } from "../api/namespaces.js";
 import { describeGaps } from "../format/metadata.js";
-import { bytes, count } from "../format/numbers.js";
-import { numberCell } from "../ui/cells.js";
+import { bytes, count, fraction } from "../format/numbers.js";
+import { bar, numberCell } from "../ui/cells.js";
 import { byId, element, patch } from "../ui/dom.js";
 
-const sum = (metrics, field) => metrics.reduce((total, metric) => total + metric[field], 0);
+const sizeCells = (usage) => [usage.heap_bytes, usage.disk_bytes].map((size) => numberCell(bytes(size)));
 
-/** A server of an earlier release does not report disk usage. */
-const sizeCell = (size) => numberCell(Number.isFinite(size) ? bytes(size) : "–");
+const gauge = (used, limit) => bar(fraction(used, limit), `${bytes(used)} of ${bytes(limit)}`);
 
-function rows({ name, metrics }) {
-  return [
-    element("tr", { class: "group", "data-namespace": name },
-      element("th", { scope: "row", colspan: 3 }, element("a", { href: url("/", { namespace: name }) }, name)),
-      numberCell(count(sum(metrics, "hits"))), sizeCell(sum(metrics, "bytes")), sizeCell(sum(metrics, "disk_bytes"))),
-    metrics.map((metric) => element("tr", { "data-namespace": name, "data-metric": metric.name },
-      element("th", { scope: "row", class: "nested" }, metric.name),
-      element("td", { class: "muted" }, metric.strategy),
-      numberCell(count(metric.keys)), numberCell(count(metric.hits)), sizeCell(metric.bytes), sizeCell(metric.disk_bytes))),
-  ];
+function kindRow(usage, metrics) {
+  const metric = usage.kind !== "labels" && metrics.find(({ name }) => name === usage.metric);
+  return element("tr", { "data-namespace": usage.namespace, "data-metric": usage.metric, "data-kind": usage.kind },
+    element("th", { scope: "row", class: "nested" }, usage.metric || "(shared)"),
+    element("td", { class: "muted" }, usage.kind.replaceAll("_", " "), metric && ` (${metric.strategy})`),
+    ["keys", "hits"].map((field) => numberCell(metric ? count(metric[field]) : "")), sizeCells(usage));
+}
+
+function namespaceRow(usage) {
+  const { namespace, charged_bytes: charged, max_memory_bytes: limit } = usage;
+  return element("tr", { class: "group", "data-namespace": namespace },
+    element("th", { scope: "row" }, element("a", { href: url("/", { namespace }) }, namespace)),
+    element("td", { colspan: 3 }, limit && gauge(charged, limit)), sizeCells(usage));
+}
+
+function renderCapacity({ shards, disks, rejections, missing_shards: missing, backup_age_seconds: age }) {
+  const row = (name, value) => element("tr", {}, element("th", { scope: "row" }, name), element("td", {}, value));
+  const rejected = new Map();
+  rejections.forEach(({ reason, increments }) => rejected.set(reason, (rejected.get(reason) ?? 0) + Number(increments)));
+
+  byId("capacity").hidden = shards.length === 0;
+  patch(byId("capacity-rows"),
+    shards.map((each) => row(`Memory of ${each.shard}`, gauge(each.heap_bytes, each.limit_bytes))),
+    missing.map((shard) => row(`Memory of ${shard}`, "unknown")),
+    disks.map(({ bookie, free_bytes: free, total_bytes: total }) =>
+      row(`Disk of ${bookie}`, total ? bar(fraction(total - free, total), `${bytes(free)} free`) : "unknown")),
+    row("Rejected increments", rejected.size === 0 ? "none" : [...rejected].map(([reason, sum]) => element("div", {}, `${count(sum)} ${reason}`))),
+    row("Last backup", age === undefined ? "never" : `${Math.floor(age / 3600)} h ${Math.floor(age / 60) % 60} min ago`));
 }
 
 export async function showStorage() {
-  const usage = [];
+  const filter = byId("storage-filter").value;
+  const whole = await request("/v1/usage");
+  renderCapacity(whole);
+  const usage = filter ? await request(url("/v1/usage", { namespace: filter })) : whole;
+
+  const rows = [];
   // One at a time, since each request reaches every shard.
-  for (const { name } of await fetchNamespaces()) {
-    const stats = await request(namespacePath(name, "metrics")).catch(ignoring("NOT_PERMITTED", "NAMESPACE_NOT_FOUND"));
-    if (stats) {
-      usage.push({ name, ...stats });
-    }
+  for (const each of usage.namespaces) {
+    const stats = await request(namespacePath(each.namespace, "metrics")).catch(ignoring("NAMESPACE_NOT_FOUND"));
+    const kinds = usage.kinds.filter(({ namespace }) => namespace === each.namespace);
+    rows.push(namespaceRow(each), kinds.map((kind) => kindRow(kind, stats?.metrics ?? [])));
   }
-  patch(byId("storage-rows"), usage.map(rows));
-  patch(byId("storage-error"), usage.map(describeGaps).find(Boolean));
+  if (filter === byId("storage-filter").value) {
+    patch(byId("storage-rows"), rows);
+    patch(byId("storage-omitted"), usage.namespaces_omitted > 0 && `Smaller namespaces omitted: ${count(usage.namespaces_omitted)}.`);
+    patch(byId("storage-error"), describeGaps(usage), usage.missing_shards.map((shard) => ` ${shard} did not report its usage.`));
+  }
 }

@@ -133,7 +133,7 @@ public final class NamespaceDirectory {
     return known.names();
   }
 
-  static StatusRuntimeException namespaceNotFound(String name) {
+  public static StatusRuntimeException namespaceNotFound(String name) {
     return Errors.of(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND,

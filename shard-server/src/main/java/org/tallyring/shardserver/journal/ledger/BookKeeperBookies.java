@@ -21,6 +21,7 @@ import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
+import org.apache.bookkeeper.common.concurrent.FutureUtils;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.discover.BookieServiceInfo;
 import org.apache.bookkeeper.discover.RegistrationClient;
@@ -28,6 +29,7 @@ import org.apache.bookkeeper.discover.RegistrationManager;
 import org.apache.bookkeeper.meta.MetadataDrivers;
 import org.apache.bookkeeper.meta.exceptions.MetadataException;
 import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.GetBookieInfoCallback;
 import org.apache.bookkeeper.replication.ReplicationException;
 import org.apache.bookkeeper.versioning.Versioned;
 import org.slf4j.Logger;
@@ -36,6 +38,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
+import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.journal.JournalSettings;
@@ -55,6 +58,10 @@ final class BookKeeperBookies implements RegisteredBookies {
   private static final Logger log = LoggerFactory.getLogger(BookKeeperBookies.class);
 
   private static final long TIMEOUT_SECONDS = 10;
+  private static final long DISK_TIMEOUT_SECONDS = 2;
+
+  /** The flags of a bookie info request for total and free disk space. */
+  private static final long TOTAL_AND_FREE_SPACE = 0b11;
 
   private final JournalSettings settings;
   private final ReroutedBookKeeper client;
@@ -133,6 +140,31 @@ final class BookKeeperBookies implements RegisteredBookies {
       row.setAddress(endpoint.getHost() + ":" + endpoint.getPort());
     }
     return row.setZone(BookieZone.of(info));
+  }
+
+  @Override
+  public CompletableFuture<List<DiskUsage>> disks() {
+    return list().thenCompose(all -> FutureUtils.collect(all.stream().map(this::disk).toList()));
+  }
+
+  private CompletableFuture<DiskUsage> disk(Bookie bookie) {
+    DiskUsage unknown = DiskUsage.newBuilder().setBookie(bookie.getId()).build();
+    if (bookie.getState() == BookieState.BOOKIE_STATE_GONE) {
+      return CompletableFuture.completedFuture(unknown);
+    }
+    CompletableFuture<DiskUsage> disk = new CompletableFuture<>();
+    GetBookieInfoCallback callback =
+        (code, info, context) ->
+            disk.complete(
+                code != BKException.Code.OK
+                    ? unknown
+                    : unknown.toBuilder()
+                        .setFreeBytes(info.getFreeDiskSpace())
+                        .setTotalBytes(info.getTotalDiskSpace())
+                        .build());
+    BookieId id = BookieId.parse(bookie.getId());
+    client.getClientCtx().getBookieClient().getBookieInfo(id, TOTAL_AND_FREE_SPACE, callback, id);
+    return disk.completeOnTimeout(unknown, DISK_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override
