@@ -164,6 +164,36 @@ final class StoredSketchesTest {
   }
 
   @Test
+  void theCountsOfManyKeysTakeFewReads() {
+    ModelCluster cluster = cluster(StorageFormat.V5, 1);
+    FlushingEngine owner = cluster.owner(0);
+    List<String> keys = IntStream.range(0, 1_000).mapToObj(i -> "k" + i).toList();
+    visit(cluster, "users", keys);
+    owner.flush();
+    int[] reads = {0};
+    owner.engine =
+        RangeEngine.restore(
+            0,
+            owner.engine.history().view(4096).cut().write(),
+            (file, offset, length) -> {
+              reads[0]++;
+              return owner.files.read(file, offset, length);
+            });
+
+    for (Interval time :
+        List.of(EARLIER, new Interval(WindowLevel.HOUR, EARLIER.startMillis(), NOON + HOUR))) {
+      List<Long> counts =
+          owner.deferred(
+              engine ->
+                  keys.stream()
+                      .map(key -> engine.reads().count(UID, "users", time, Batches.bytes(key)))
+                      .toList());
+      assertThat(counts).containsOnly(2L);
+    }
+    assertThat(reads[0]).isLessThan(200);
+  }
+
+  @Test
   void largeSketchesAreContinuedInEveryBlockOfALayer() {
     ModelCluster cluster = cluster(StorageFormat.V5, 1);
     visit(cluster, "users", List.of());

@@ -7,13 +7,17 @@ import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.SketchCell;
 
 /** The estimates of a bucket that has a summary and layers, by key slot, for one query. */
-record LayeredSummary(Summary head, List<Layer> layers, HistoryReads reads) implements SlotCounts {
+public record LayeredSummary(Summary head, List<Layer> layers, HistoryReads reads)
+    implements SlotCounts {
 
   private record Lookup(List<Layer> layers, int slot) {}
 
   @Override
   public long get(int slot) {
     long count = head.get(slot);
+    if (count == 0 && reads.prefersScan(layers)) {
+      return scanned().get(slot);
+    }
     return count != 0
         ? count
         : reads.get(
@@ -26,11 +30,14 @@ record LayeredSummary(Summary head, List<Layer> layers, HistoryReads reads) impl
   @Override
   public int forEach(long lowest, Consumer consumer) {
     CountSum all = new CountSum();
-    reads
-        .get(layers, this::scan, new CountSum())
+    scanned()
         .forEach(Long.MIN_VALUE, (slot, count) -> all.add(slot, head.get(slot) == 0 ? count : 0));
     head.addTo(all, 1);
     return all.forEach(lowest, consumer);
+  }
+
+  private CountSum scanned() {
+    return reads.get(layers, this::scan, new CountSum());
   }
 
   private CountSum scan() {

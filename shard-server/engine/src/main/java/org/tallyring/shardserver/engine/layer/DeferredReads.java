@@ -1,8 +1,12 @@
 package org.tallyring.shardserver.engine.layer;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -21,6 +25,27 @@ public final class DeferredReads implements HistoryReads {
   private final Map<Object, Object> results = new HashMap<>();
   private final Map<Object, Supplier<?>> missing = new LinkedHashMap<>();
   private final Map<Object, Integer> lookups = new HashMap<>();
+  private final Map<List<Layer>, SketchLookups> sketches = new HashMap<>();
+
+  /**
+   * The keys that a query needs of one bucket. Many are read in one scan, which retains no others.
+   */
+  private record SketchLookups(Set<Integer> wanted, Map<Integer, Optional<SketchCell>> found) {
+
+    void read(List<Layer> layers) {
+      boolean scan = wanted.size() > LOOKUPS_PER_SCAN;
+      wanted.forEach(
+          slot -> found.put(slot, scan ? Optional.empty() : DIRECT.sketch(layers, slot)));
+      if (scan) {
+        for (CellCursor cells = CellCursor.sumOf(layers); cells.next(); ) {
+          if (wanted.contains(cells.slot())) {
+            found.put(cells.slot(), Optional.of(cells.sketch()));
+          }
+        }
+      }
+      wanted.clear();
+    }
+  }
 
   @Override
   @SuppressWarnings("unchecked") // Equal keys have results of one type.
@@ -34,13 +59,25 @@ public final class DeferredReads implements HistoryReads {
   }
 
   @Override
+  public Optional<SketchCell> sketch(List<Layer> layers, int slot) {
+    SketchLookups bucket =
+        sketches.computeIfAbsent(
+            layers, absent -> new SketchLookups(new HashSet<>(), new HashMap<>()));
+    if (!bucket.found.containsKey(slot)) {
+      bucket.wanted.add(slot);
+    }
+    return bucket.found.getOrDefault(slot, Optional.empty());
+  }
+
+  @Override
   public boolean prefersScan(Object layers) {
     return lookups.merge(layers, 1, Integer::sum) > LOOKUPS_PER_SCAN;
   }
 
   /** Whether the last attempt needed no placeholder. */
   public boolean isComplete() {
-    return missing.isEmpty();
+    return missing.isEmpty()
+        && sketches.values().stream().allMatch(bucket -> bucket.wanted.isEmpty());
   }
 
   /**
@@ -51,6 +88,7 @@ public final class DeferredReads implements HistoryReads {
   public void runMissing() {
     missing.forEach((key, task) -> results.put(key, task.get()));
     missing.clear();
+    sketches.forEach((layers, bucket) -> bucket.read(layers));
     // Lookups that did not lead to a scan must not add up to one in the next attempt.
     lookups.values().removeIf(count -> count <= LOOKUPS_PER_SCAN);
   }

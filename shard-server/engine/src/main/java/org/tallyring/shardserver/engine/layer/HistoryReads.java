@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.layer;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Runs a computation over layers immediately, or defers it to another thread. */
@@ -27,5 +29,10 @@ public interface HistoryReads {
    */
   default boolean prefersScan(Object layers) {
     return false;
+  }
+
+  /** The cell of a key in layers of sketches; empty if it has none, or if the read is deferred. */
+  default Optional<SketchCell> sketch(List<Layer> layers, int slot) {
+    return SketchCell.find(layers, CellCursor.cellOf(slot, 0));
   }
 }

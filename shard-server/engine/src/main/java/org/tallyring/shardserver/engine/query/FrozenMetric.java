@@ -23,8 +23,10 @@ import org.tallyring.query.scan.RangeKeys;
 import org.tallyring.query.scan.Scan;
 import org.tallyring.query.scan.Users;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.CountSum;
 import org.tallyring.shardserver.engine.counts.ExactStore;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
+import org.tallyring.shardserver.engine.counts.LayeredSummary;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.History;
@@ -223,6 +225,12 @@ final class FrozenMetric implements MetricCells {
             visitor.count(index(source.keySlot(slot)), source.combination(slot), count);
     if (source.selectedSlots == null) {
       head.forEach(Long.MIN_VALUE, cells);
+      return;
+    }
+    if (head instanceof LayeredSummary && source.selectedSlots.length > LOOKUPS_PER_SCAN) {
+      CountSum scanned = new CountSum();
+      head.addTo(scanned, 1);
+      visitHead(source, scanned, visitor);
       return;
     }
     for (int slot : source.selectedSlots) {

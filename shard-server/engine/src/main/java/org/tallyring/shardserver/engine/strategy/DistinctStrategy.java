@@ -4,9 +4,7 @@ import static com.google.common.base.Preconditions.checkArgument;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.UserSketches;
@@ -17,9 +15,7 @@ import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
-import org.tallyring.shardserver.engine.layer.SketchCell;
 
 /** Estimated numbers of distinct users, in buckets. See {@link UserSketch}. */
 record DistinctStrategy(int log2Registers) implements CellStrategy {
@@ -130,8 +126,6 @@ record DistinctStrategy(int log2Registers) implements CellStrategy {
   private record Union(DistinctStrategy strategy, List<BucketCounts> buckets)
       implements SlotCounts {
 
-    private record Lookup(List<Layer> layers, int slot) {}
-
     @Override
     public long get(int slot) {
       List<Users> sketches = new ArrayList<>(buckets.size());
@@ -142,12 +136,10 @@ record DistinctStrategy(int log2Registers) implements CellStrategy {
         if (sketch != null) {
           sketches.add(sketch);
         } else if (!layers.isEmpty()) {
-          Supplier<Optional<SketchCell>> lookup =
-              () -> SketchCell.find(layers, CellCursor.cellOf(slot, 0));
           bucket
               .exact()
               .reads()
-              .get(new Lookup(layers, slot), lookup, Optional.empty())
+              .sketch(layers, slot)
               .ifPresent(cell -> sketches.add(head.users(cell)));
         }
       }
