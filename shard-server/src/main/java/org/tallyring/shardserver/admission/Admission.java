@@ -107,6 +107,11 @@ public final class Admission {
       Verdict verdict = checks.get(i).check(batch);
       if (verdict != null) {
         checks.subList(0, i).forEach(passed -> passed.withdrawn(batch));
+        if (submission.batch().rejectionIsFinal()
+            && !definitions.concerns(batch.namespace.getUid())) {
+          // A range reports and deletes only the final rejections of namespaces that it holds.
+          define(batch.namespace);
+        }
         return verdict;
       }
     }

@@ -26,6 +26,9 @@ public final class StateReservation {
   /** The heap that a byte of the journal can take, as a user in new sketches does. */
   private static final int MAX_EXPANSION = 64;
 
+  /** The divisor for the part of a state whose loss can justify a snapshot. */
+  private static final int SHRINK_DIVISOR = 8;
+
   private final StateMemory memory;
   private final String shardId;
   private final int rangeId;
@@ -37,6 +40,11 @@ public final class StateReservation {
   private @Nullable Quotas quotas;
 
   private long replayedBytes;
+  private long heldBytes;
+
+  /** The largest size since the last snapshot, which a replay reaches again. */
+  private long peakBytes;
+
   private long measuredAtMillis = Elapsed.LONG_AGO;
   private boolean ended;
   private volatile boolean standby;
@@ -151,6 +159,8 @@ public final class StateReservation {
     changed.forEach(uid -> update(engine, uid));
     changed.clear();
     StateSize size = accountsSum.plus(engine.stats().sharedSize());
+    heldBytes = size.bytes();
+    peakBytes = Math.max(peakBytes, heldBytes);
     if (standby) {
       standbyBytes = size.bytes();
       memory.holdStandby(this, standbyBytes);
@@ -174,6 +184,18 @@ public final class StateReservation {
     if (quotas != null && before.quotaBytes() + after.quotaBytes() > 0) {
       quotas.of(uid).holdMemory(engine, after.quotaBytes());
     }
+  }
+
+  /** Measures the state of a new snapshot, and returns its size. */
+  public synchronized long snapshotted(RangeEngine engine, long nowMillis) {
+    peakBytes = 0;
+    measure(engine, nowMillis);
+    return ended ? engine.stats().size().bytes() : heldBytes;
+  }
+
+  /** Whether a replay needs memory that deletions or expiry have since left to other ranges. */
+  public synchronized boolean isReplayTooLarge() {
+    return peakBytes - heldBytes > Math.max(memory.allowance(), peakBytes / SHRINK_DIVISOR);
   }
 
   /** Releases the reservation permanently. */

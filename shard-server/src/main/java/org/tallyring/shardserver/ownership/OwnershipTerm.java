@@ -105,7 +105,7 @@ final class OwnershipTerm {
             clock,
             loop,
             snapshotThrottle,
-            memory,
+            reservation,
             meters,
             () -> state == RangeState.SERVING);
     this.opening =

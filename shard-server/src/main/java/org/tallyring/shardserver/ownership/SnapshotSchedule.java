@@ -15,7 +15,7 @@ import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotFootprint;
-import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.topology.window.Elapsed;
 
 /**
@@ -33,7 +33,8 @@ import org.tallyring.topology.window.Elapsed;
  * minutes.
  *
  * <p>Finally, a snapshot is due after many duplicates of flushed event ids. They do not grow the
- * head, but a replay on another shard would read a block from a bookie for each.
+ * head, but a replay on another shard would read a block from a bookie for each. The same goes for
+ * a state that has shrunk, if its replay would no longer fit in the heap.
  */
 final class SnapshotSchedule {
 
@@ -66,6 +67,7 @@ final class SnapshotSchedule {
   private final ShardMeters meters;
   private final BooleanSupplier serving;
   private final HeadGauge head;
+  private final StateReservation reservation;
   private final ErasureSchedule erasure = new ErasureSchedule();
 
   /** Whether a frozen head is still on the heap, because its flush has not ended or has failed. */
@@ -99,7 +101,7 @@ final class SnapshotSchedule {
       InstantSource clock,
       Executor loop,
       SnapshotThrottle throttle,
-      StateMemory memory,
+      StateReservation reservation,
       ShardMeters meters,
       BooleanSupplier serving) {
     this.rangeId = rangeId;
@@ -107,7 +109,8 @@ final class SnapshotSchedule {
     this.clock = clock;
     this.loop = loop;
     this.throttle = throttle;
-    this.head = new HeadGauge(settings.headBytes(), memory);
+    this.head = new HeadGauge(settings.headBytes(), reservation.memory());
+    this.reservation = reservation;
     this.meters = meters;
     this.serving = serving;
   }
@@ -200,7 +203,8 @@ final class SnapshotSchedule {
   private boolean mustQueue(ServedRange range) {
     return unflushed
         || head.needsFlush()
-        || (replayIsSlow && Elapsed.atLeast(MIN_INTERVAL_MILLIS, begunAtMillis, clock.millis()))
+        || ((replayIsSlow || reservation.isReplayTooLarge())
+            && Elapsed.atLeast(MIN_INTERVAL_MILLIS, begunAtMillis, clock.millis()))
         || (erasure.needsSnapshot(range)
             && Elapsed.atLeast(ERASURE_PAUSE_MILLIS, storedAtMillis, clock.millis()));
   }
@@ -279,7 +283,7 @@ final class SnapshotSchedule {
               SnapshotFootprint footprint =
                   new SnapshotFootprint(
                       checkpoint.files(),
-                      range.engine().stats().size().bytes(),
+                      reservation.snapshotted(range.engine(), clock.millis()),
                       erasurePending || incomplete);
               return throttle
                   .store(chunks, all -> range.journal().snapshot(position, all, footprint))

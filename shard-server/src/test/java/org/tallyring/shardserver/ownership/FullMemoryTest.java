@@ -330,6 +330,24 @@ final class FullMemoryTest {
   }
 
   @Test
+  void aRangeThatHasShrunkRestartsInTheMemoryThatIsLeft() {
+    for (int i = 0; i < 4; i++) {
+      send(shop(), keys(i + "-", 40_000));
+    }
+    maintainAfter(Duration.ofSeconds(1));
+    JournalEntry.Builder deletion = JournalEntry.newBuilder();
+    deletion.getNamespaceDeletedBuilder().setNamespaceUid(RangeHarness.UID);
+    var unused = range.append(deletion.build(), engine -> true);
+    harness.settle();
+    memory.hold(other, new StateSize(memory.limitBytes() + HEAP / 10, 0));
+    maintainAfter(Duration.ofSeconds(20));
+    var unusedRelease = range.term().release();
+    harness.settle();
+
+    assertThat(harness.open().state()).isEqualTo(RangeState.SERVING);
+  }
+
+  @Test
   void theAdvisedHeapHoldsTheRangesWithAYoungGeneration() {
     StateMemory small = withEightRanges(128L << 20);
     Matcher advice = Pattern.compile("-Xmx([0-9]+)m").matcher(small.warning().orElseThrow());

@@ -21,6 +21,8 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.testkit.Seed;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
 
 /** Compares the bytes that a range accounts for with the heap that dropping it frees. */
 final class HeapAccountTest {
@@ -70,6 +72,23 @@ final class HeapAccountTest {
                 1,
                 NOON + (i / 32_000 - 40) * 1_440L * MINUTE));
     range.flush();
+    long firstDay = NOON - 40 * 1_440L * MINUTE;
+    for (long time : new long[] {firstDay, NOON}) {
+      Batches again = Batches.batch();
+      IntStream.range(0, 4_000).forEach(i -> again.row("m0", "0-" + i, i + 1, time));
+      apply(again.entry());
+    }
+    for (int i = 0; i < 4_000; i += 37) {
+      byte[] key = Batches.bytes("0-" + i);
+      assertThat(range.engine.reads().count(UID, "m0", Interval.window(WindowLevel.ALL, 0), key))
+          .isEqualTo(2L * i + 3);
+      assertThat(
+              range
+                  .engine
+                  .reads()
+                  .count(UID, "m0", Interval.window(WindowLevel.DAY, firstDay - 720 * MINUTE), key))
+          .isEqualTo(i + 2L);
+    }
     assertAccounted(StateKind.COUNTS);
   }
 
