@@ -71,7 +71,8 @@ public final class Standalone implements AutoCloseable {
     return start(processes, List.of("-Xmx512m", "-Dtally.history.head-bytes=" + bytes), 4);
   }
 
-  private static Standalone start(Processes processes, List<String> jvmOptions, int ranges) {
+  /** As {@link #start}, with other JVM options and ranges. */
+  public static Standalone start(Processes processes, List<String> jvmOptions, int ranges) {
     Standalone standalone = new Standalone(processes, jvmOptions, ranges);
     standalone.awaitReady();
     return standalone;
