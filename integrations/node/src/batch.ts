@@ -1,5 +1,5 @@
 import { TallyringError } from "./error.js";
-import { type Increment, needsOrder, type Outcome } from "./increment.js";
+import type { Increment, Outcome } from "./increment.js";
 import type { RequestIdentity } from "./request-ids.js";
 import type { Attempt } from "./transport.js";
 
@@ -60,11 +60,7 @@ export class Batch {
     );
   }
 
-  add(entry: Entry, now: number): void {
-    if (needsOrder(entry.increment)) {
-      this.hasValues = true;
-      this.origin = now;
-    }
+  add(entry: Entry): void {
     this.entries.push(entry);
     this.pending.add(entry);
     this.#characters += entry.json.length;

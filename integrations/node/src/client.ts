@@ -13,7 +13,7 @@ import type { MetricOptions, NamespaceOptions } from "./definitions.js";
 import { invalid, TallyringError } from "./error.js";
 import { hasExited } from "./exit.js";
 import { FailureReporter } from "./failure-reporter.js";
-import { type IncrementOptions, needsOrder, type Outcome, serialize } from "./increment.js";
+import { type IncrementOptions, type Outcome, serialize } from "./increment.js";
 import { type CallOptions, type ClientOptions, inRange, MAX_TIMER } from "./options.js";
 import type { Count, Query, QueryParameters, Result } from "./queries.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
@@ -105,7 +105,7 @@ export class Client {
   /** Records an increment at once, and returns the key's all-time count right after it. */
   async recordAndCount(metric: string, key: string, options: IncrementOptions & CallOptions = {}): Promise<Count> {
     const [call, fields] = split(options);
-    const earlier = needsOrder(fields) ? this.#recorder.pendingValues() : undefined;
+    const earlier = this.#recorder.needsOrder({ ...fields, metric, key }) ? this.#recorder.pendingValues() : undefined;
     return countOf(await this.#decide(serialize(metric, key, fields), undefined, call, earlier));
   }
 

@@ -27,11 +27,6 @@ export interface Increment extends IncrementOptions {
 /** `duplicate` means that an earlier increment had the same event id. */
 export type Outcome = "applied" | "duplicate";
 
-/** Whether an increment may set a `last` metric, whose values must arrive in order. */
-export function needsOrder({ value, amounts, time }: IncrementOptions): boolean {
-  return value !== undefined || (amounts !== undefined && time === undefined);
-}
-
 const MAX_KEY_LENGTH = 2048;
 const MAX_EVENT_LENGTH = 32_768;
 

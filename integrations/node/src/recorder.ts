@@ -2,6 +2,7 @@ import { Batch, type Entry, MAX_SPAN } from "./batch.js";
 import { TallyringError } from "./error.js";
 import { type ExitHook, hasExited, listenForExit, setExitHook } from "./exit.js";
 import type { FailureReporter } from "./failure-reporter.js";
+import type { Increment } from "./increment.js";
 import { RequestIds } from "./request-ids.js";
 import { type Attempt, backoff, type Transport } from "./transport.js";
 
@@ -23,7 +24,7 @@ export interface RecorderSettings {
  * fails, sending pauses, and then one batch probes it. If only some ranges fail, only the batch
  * backs off.
  *
- * Batches with values are sent one at a time. A batch counts at its arrival minus its age, which is
+ * Batches with gauges are sent one at a time. A batch counts at its arrival minus its age, which is
  * late by its time in transit, so the next one measures its age from no earlier than that.
  */
 export class Recorder implements ExitHook {
@@ -35,6 +36,7 @@ export class Recorder implements ExitHook {
   /** For each waiting flush, the batches that it still waits for. */
   readonly #flushes = new Map<() => void, Set<Batch>>();
   readonly #requestIds = new RequestIds();
+  readonly #isGauge = new Map<string | null, boolean>();
   #newest: Batch | undefined;
   #buffered = 0;
   #inFlight = 0;
@@ -69,7 +71,11 @@ export class Recorder implements ExitHook {
       this.#batches.add(batch);
       setExitHook(this, true);
     }
-    batch.add(entry, now);
+    batch.add(entry);
+    if (this.needsOrder(entry.increment)) {
+      batch.hasValues = true;
+      batch.origin = now;
+    }
     this.#buffered++;
     if (batch.entries.length === 1 || (entry.waiter && batch.notBefore > now)) {
       batch.notBefore = entry.waiter ? now : batch.notBefore;
@@ -86,6 +92,13 @@ export class Recorder implements ExitHook {
       this.#sendNow();
     }
     return () => this.#flushes.delete(done);
+  }
+
+  /** Whether an increment may set a `last` metric, as far as responses have shown. */
+  needsOrder({ metric, value, amounts }: Increment): boolean {
+    return amounts
+      ? Object.keys(amounts).some((name) => this.#isGauge.get(name) ?? true)
+      : value !== undefined && (this.#isGauge.get(metric) ?? true);
   }
 
   /** Resolves when the buffered values have a result; undefined if there are none. */
@@ -183,6 +196,10 @@ export class Recorder implements ExitHook {
     this.#wake(0);
     if (signal.aborted) {
       return;
+    }
+    for (const pair of attempt.gauges?.split(",") ?? []) {
+      const [metric = "", isGauge] = pair.split("=");
+      this.#isGauge.set(metric, isGauge !== "false");
     }
     const { applied = 0, duplicate = 0 } = attempt.document;
     if (batch.hasValues && applied + duplicate > 0) {

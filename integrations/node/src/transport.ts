@@ -44,6 +44,8 @@ export interface Attempt {
   retryAfter: number;
   /** Whether the request can have reached the server. */
   sent: boolean;
+  /** The header `tallyring-gauges`. */
+  gauges?: string | undefined;
 }
 
 /** Returns the jittered delay after a number of consecutive failures, in milliseconds. */
@@ -222,10 +224,11 @@ function unavailable(message: string, sent: boolean, cause?: unknown): Attempt {
 function interpret(server: URL, response: http.IncomingMessage, text: string): Attempt {
   const status = response.statusCode ?? 0;
   const document = parse(text);
+  const gauges = response.headers["tallyring-gauges"]?.toString();
   if (status === 200) {
     return document === undefined
       ? unavailable(`the response from ${server.host} is not a JSON object`, true)
-      : { status, document, retryable: false, retryAfter: 0, sent: true };
+      : { status, document, retryable: false, retryAfter: 0, sent: true, gauges };
   }
   const { code, reason = `HTTP_${status}`, message = `${server.host} returned HTTP ${status}` } = document ?? {};
   return {
@@ -235,6 +238,7 @@ function interpret(server: URL, response: http.IncomingMessage, text: string): A
     retryable: [408, 429, 500, 502, 503, 504].includes(status) || code === "ABORTED",
     retryAfter: Math.min(Number(response.headers["retry-after"]) * 1_000 || 0, 3_600_000),
     sent: true,
+    gauges,
   };
 }
 

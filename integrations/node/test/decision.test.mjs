@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { accept, connect, disconnect, fakeServer, hang, respond } from "./fake-server.mjs";
+import { accept, connect, disconnect, fakeServer, hang, keysOf, respond } from "./fake-server.mjs";
 
 const quotas = [{ count: "10", remaining: "0", reset: "2026-12-01T00:00:00Z" }];
 const rejected = (reason, fields) => respond(200, { rows: [{ index: 0, outcome: "rejected", reason }], ...fields });
@@ -14,6 +14,17 @@ test("values wait for the retry of an earlier value", async (t) => {
   assert.equal(await client.recordAndCount("level", "tank", { value: 3 }), "3");
   const values = server.requests.flatMap((request) => request.body).map((event) => event.value);
   assert.deepEqual(values, ["1", "1", "2", "3"]);
+});
+
+test("amounts of sums do not wait for each other", async (t) => {
+  const server = await fakeServer(t, [respond(200, { applied: 1 }, { "tallyring-gauges": "input=false" }), hang]);
+  const { client } = connect(t, server);
+  await client.recordAsync(null, "a", { amounts: { input: 1 } });
+  for (const key of ["b", "c"]) {
+    client.record(null, key, { amounts: { input: 1 } });
+    await server.nextRequest();
+  }
+  assert.deepEqual(keysOf(server), [["a"], ["b"], ["c"]]);
 });
 
 test("a retry for a count has the same request id, and a rejection throws", async (t) => {

@@ -19,7 +19,7 @@ def settle(size, *responses):
     batch = Batch(0, reporter=None)
     futures = [OutcomeFuture(callbacks=None) for _ in range(size)]
     for future in futures:
-        batch.add(Increment("clicks", "lamp"), b"{}", future, 0)
+        batch.add(Increment("clicks", "lamp"), b"{}", future)
     for response in responses:
         batch.in_flight = True
         batch.apply(Response(*response))
@@ -69,5 +69,5 @@ class BatchTest(unittest.TestCase):
     def test_a_batch_closes_after_100_ms_or_1_mib(self):
         batch = Batch(5.0, reporter=None)
         self.assertEqual([batch.accepts(t) for t in (4.8, 5.09, 5.11)], [False, True, False])
-        batch.add(Increment("clicks", "lamp"), bytes(1 << 20), None, 0)
+        batch.add(Increment("clicks", "lamp"), bytes(1 << 20), None)
         self.assertFalse(batch.accepts(5.0))

@@ -4,7 +4,7 @@ import asyncio
 from datetime import datetime, timezone
 from decimal import Decimal
 
-from fake_server import LOSE_RESPONSE, ClientTestCase
+from fake_server import LOSE_RESPONSE, TIMEOUT, ClientTestCase
 from tallyring import QuotaResult, TallyringError
 
 QUOTAS = [{"count": 10, "remaining": 0, "reset": "2026-12-01T00:00:00Z"}]
@@ -58,6 +58,18 @@ class DecisionTest(ClientTestCase):
         self.assertEqual(client.record_and_count("level", "tank", value=3), 3)
         *batches, last = (request.body for request in self.server.requests)
         self.assertEqual([int(batch[0]["value"]) for batch in (*batches, [last])], [1, 1, 2, 3])
+
+    def test_amounts_of_sums_do_not_wait_for_each_other(self):
+        sums = 200, {"applied": 1, "duplicate": 0}, ("tallyring-gauges", "input=false")
+        self.server.script.append(sums)
+        client = self.client()
+        client.record_async(None, "a", amounts={"input": 1}).result(TIMEOUT)
+        self.await_request()
+        self.server.resumed.clear()
+        for key in "bc":
+            client.record(None, key, amounts={"input": 1})
+            self.await_request()
+        self.assertEqual(self.server.keys(), ["a", "b", "c"])
 
     def test_a_rejected_count_raises(self):
         self.server.default = rejected("BELOW_MINIMUM", counts=[None])

@@ -77,12 +77,11 @@ class Batch:
             and self._bytes < _MAX_BYTES
         )
 
-    def add(
-        self, increment: Increment, event: bytes, future: OutcomeFuture | None, called: float
-    ) -> None:
-        if needs_order(increment):
-            self.has_values = True
-            self.origin = max(self.origin, called)
+    def note_value(self, called: float) -> None:
+        self.has_values = True
+        self.origin = max(self.origin, called)
+
+    def add(self, increment: Increment, event: bytes, future: OutcomeFuture | None) -> None:
         self._unsettled[len(self.events)] = increment, future
         self.events.append(event)
         self._bytes += len(event)
@@ -144,11 +143,6 @@ class Batch:
             future.set_exception(error)
         else:
             self._reporter.report(increment, error)
-
-
-def needs_order(increment: Increment) -> bool:
-    """Whether an increment may set a `last` metric, whose values must arrive in order."""
-    return increment.value is not None or (increment.amounts is not None and increment.time is None)
 
 
 def _changed_nothing(response: Response) -> bool:

@@ -14,7 +14,7 @@ from time import monotonic
 from typing import Any
 from uuid import UUID
 
-from ._batch import MAX_SPAN, RequestIds, needs_order
+from ._batch import MAX_SPAN, RequestIds
 from ._callbacks import FailureHandler, OutcomeFuture
 from ._decision import Decision, Period, QuotaResult
 from ._model import Increment, Outcome, TallyringError
@@ -165,7 +165,7 @@ class Client(Queries[Result, dict[str, Any]]):
         """
         increment = Increment(metric, key, delta, **fields)
         decision = Decision(increment)
-        if needs_order(increment):
+        if self._recorder.needs_order(increment):
             timeout = self._recorder.await_values(timeout)
         return decision.count(self._decide(decision, timeout))
 
@@ -285,7 +285,7 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
         """See `Client.record_and_count`."""
         increment = Increment(metric, key, delta, **fields)
         decision = Decision(increment)
-        if needs_order(increment):
+        if self._client._recorder.needs_order(increment):
             timeout = await asyncio.to_thread(self._client._recorder.await_values, timeout)
         return decision.count(await self._decide(decision, timeout))
 

@@ -35,7 +35,7 @@ class Recorder:
     The threads start with the first increment. No thread holds the lock during network I/O. The
     lock is reentrant, so that a signal handler can call `close`.
 
-    Batches with values are sent one at a time. A batch counts at its arrival minus its age, which
+    Batches with gauges are sent one at a time. A batch counts at its arrival minus its age, which
     is late by its time in transit, so the next one measures its age from no earlier than that.
     """
 
@@ -55,6 +55,7 @@ class Recorder:
         self._failures = 0
         self._paused_until = 0.0
         self._values_until = float("-inf")
+        self._is_gauge: dict[str | None, bool] = {}
         self._last_error: TallyringError | None = None
         self._started = False
         self._closed = False
@@ -81,7 +82,9 @@ class Recorder:
                     batch = self._open = Batch(called, self.reporter)
                     self._batches[batch] = None
                     self._work.notify()
-                batch.add(increment, event, future, called)
+                batch.add(increment, event, future)
+                if self.needs_order(increment):
+                    batch.note_value(called)
                 self._buffered += 1
         except TallyringError as error:
             self._fail(increment, future, error.with_traceback(None))
@@ -102,6 +105,12 @@ class Recorder:
         done = self._await_batches(deadline) and self._await_callbacks(deadline)
         self.reporter.log_suppressed()
         return done
+
+    def needs_order(self, increment: Increment) -> bool:
+        """Whether an increment may set a `last` metric, as far as responses have shown."""
+        if increment.amounts:
+            return any(self._is_gauge.get(metric, True) for metric in increment.amounts)
+        return increment.value is not None and self._is_gauge.get(increment.metric, True)
 
     def await_values(self, timeout: float) -> float:
         """Waits for the buffered values, and returns the rest of the timeout."""
@@ -236,6 +245,9 @@ class Recorder:
         connection.headers["tallyring-request-id"] = request_id.uuid
         response = self._transport.exchange(connection, "POST", path, body, deadline)
         with self._lock:
+            for pair in filter(None, response.gauges.split(",")):
+                metric, _, is_gauge = pair.partition("=")
+                self._is_gauge[metric] = is_gauge != "false"
             duplicate = response.document.get("duplicate")
             if batch.has_values and (duplicate or response.document.get("applied")):
                 # Any attempt may have counted a duplicate, and the first had the lowest age.

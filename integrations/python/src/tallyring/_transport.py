@@ -69,6 +69,7 @@ class Response(NamedTuple):
     status: int
     document: dict[str, Any]
     retry_after: float = 0.0
+    gauges: str = ""
 
     @property
     def retryable(self) -> bool:
@@ -177,7 +178,8 @@ class Transport:
             self.close()
         delay = reply.getheader("retry-after", "")
         retry_after = min(float(delay), _MAX_RETRY_AFTER) if delay.isdecimal() else 0
-        response = Response(reply.status, _parse(content), retry_after)
+        gauges = reply.getheader("tallyring-gauges", "")
+        response = Response(reply.status, _parse(content), retry_after, gauges)
         if response.retryable:
             self._rotate(server)
         return response

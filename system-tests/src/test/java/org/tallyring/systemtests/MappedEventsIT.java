@@ -1,8 +1,13 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
@@ -140,5 +145,29 @@ final class MappedEventsIT {
     JsonNode lines = post(query, "{'key':['seat','seat']}" + skipped + "{'key':'seat'}");
     assertThat(lines.path("counts")).hasToString("[2,3,null,4]");
     assertThat(lines.path("indexes")).hasToString("[0,0,1,2]");
+  }
+
+  @Test
+  void aResponseShowsWhichAmountsAreGauges() {
+    cluster
+        .api()
+        .post("/v1/namespaces/mapped/metrics", "{\"name\":\"level\",\"strategy\":\"last\"}");
+    HttpRequest write =
+        HttpRequest.newBuilder(
+                URI.create("http://" + cluster.address() + "/v1/namespaces/mapped/events"))
+            .header("content-type", "application/json")
+            .POST(
+                HttpRequest.BodyPublishers.ofString(
+                    "{\"key\":\"tank\",\"amounts\":{\"kg\":1,\"level\":2}}"))
+            .build();
+    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(
+                        http.send(write, HttpResponse.BodyHandlers.discarding())
+                            .headers()
+                            .firstValue("tallyring-gauges"))
+                    .hasValue("kg=false,level=true"));
   }
 }

@@ -213,6 +213,7 @@ final class EventsResource {
             .setAgeMillis((int) number(parameters, "age_ms", Integer.MAX_VALUE))
             .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
             .build();
+    GaugesHeader.add(context, request, namespaces);
     MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
     return malformed
         .send(() -> send(context, request))
