@@ -382,8 +382,9 @@ final class OwnershipTerm {
                 || clock.millis() - open.engine().journalTimeMillis() >= IDLE_MILLIS) {
               open.intake().advanceTime();
             }
-            if (memory.isUnderPressure()
-                && open.intake().format() > open.engine().history().format()) {
+            if (open.intake().format() > open.engine().history().format()
+                && (memory.isUnderPressure()
+                    || open.engine().stats().size().bytes() >= memory.headBytes())) {
               // Only an entry switches to the newer format, which can flush more.
               var unused = open.intake().appendEmpty();
             }

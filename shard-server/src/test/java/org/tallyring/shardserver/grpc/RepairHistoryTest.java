@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.DamagedHistory;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
@@ -25,7 +26,9 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RepairHistoryRequest;
 import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.RangeState;
 
 /** RepairHistory for a range of the second shard, called through the first. */
 final class RepairHistoryTest {
@@ -114,5 +117,46 @@ final class RepairHistoryTest {
 
     cluster.pass(Duration.ofMinutes(1));
     assertThat(record("order-2").getApplied()).isEqualTo(1);
+  }
+
+  @Test
+  void aRangeThatALateEventInADamagedSketchHasFailedOpensAfterTheDiscard() {
+    cluster.upgrade();
+    CreateMetricRequest.Builder users = CreateMetricRequest.newBuilder().setNamespace("default");
+    users.getMetricBuilder().setName("users").getDistinctBuilder();
+    AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST)).createMetric(users.build());
+    cluster.tell();
+    var counters = CounterServiceGrpc.newBlockingStub(cluster.channel(SECOND));
+    RecordRequest.Builder late = RecordRequest.newBuilder();
+    late.addIncrementsBuilder()
+        .setKey(key(RANGE))
+        .setMetric("users")
+        .setUser(ByteString.copyFromUtf8("ann"))
+        .setEventTimeMillis(NOW - Duration.ofHours(5).toMillis());
+    var before = cluster.coordination.ranges().read(RANGE).join().value().getSnapshot();
+    counters.record(late.build());
+    await()
+        .until(
+            () ->
+                !cluster
+                    .coordination
+                    .ranges()
+                    .read(RANGE)
+                    .join()
+                    .value()
+                    .getSnapshot()
+                    .equals(before));
+    Long[] files = cluster.journals.historyFiles().files().toArray(Long[]::new);
+    List.of(files).forEach(cluster.journals.historyFiles()::damage);
+
+    OwnedRange failing = cluster.range(SECOND, RANGE);
+    var inDoubt = CounterServiceGrpc.newFutureStub(cluster.channel(SECOND)).record(late.build());
+    await().until(() -> failing.state() == RangeState.LOST);
+    inDoubt.cancel(true);
+
+    assertThat(repair(files)).extracting(DamagedHistory::getMetric).contains("users");
+    cluster.pass(Duration.ofMinutes(1));
+    assertThat(counters.record(late.build()).getApplied()).isEqualTo(1);
+    assertThat(repair()).isEmpty();
   }
 }

@@ -276,6 +276,27 @@ final class FullMemoryTest {
     assertThat(stateBytes()).isLessThan(1 << 18);
   }
 
+  /** The larger heap that a shortage advises has no pressure, but must be needed only once. */
+  @Test
+  void anIdleRangeFlushesTheSketchesOfFormat4WithoutPressure() {
+    harness.journals.allowFormat(StorageFormat.V4);
+    NamespaceDefinition.Builder sketched = shop();
+    sketched.getMetricsBuilder(0).getHeavyHittersBuilder().setMaxMapSize(4_096);
+    for (int hour = 0; hour < 20; hour++) {
+      maintainAfter(Duration.ofHours(1));
+      assertThat(send(sketched, keys("k", 2_000))).isEqualTo("APPLIED");
+    }
+    long before = stateBytes();
+    assertThat(before).isGreaterThan(memory.headBytes());
+    assertThat(memory.isUnderPressure()).isFalse();
+
+    harness.journals.allowFormat(StorageFormat.V5);
+    maintainAfter(Duration.ofSeconds(10));
+    maintainAfter(Duration.ofSeconds(10));
+
+    assertThat(stateBytes()).isLessThan(before / 4);
+  }
+
   @Test
   void hitsExpireByTheEventTimeOfRejectedBatchesAndNotByTheClock() {
     harness.journals.allowFormat(StorageFormat.LATEST);
