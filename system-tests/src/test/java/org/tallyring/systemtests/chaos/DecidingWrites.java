@@ -29,13 +29,14 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Sends returned counts, quotas, values, events with several amounts, and deletions from one
- * metric. One client sends them, so each key's writes are applied in order, and every outcome is
- * known in advance.
+ * Sends returned counts, quotas, values, events with several amounts, late events of sketches, and
+ * deletions from one metric. One client sends them, so each key's writes are applied in order, and
+ * every outcome is known in advance.
  */
 public final class DecidingWrites implements AutoCloseable {
   private static final String NAMESPACE = "decisions";
   private static final int KEYS = 8;
+  private static final int USERS = 20;
   private static final long PAUSE_MILLIS = 50;
 
   /** Longer than any fault. */
@@ -63,6 +64,8 @@ public final class DecidingWrites implements AutoCloseable {
     namespace.addMetricsBuilder().setName("max").getMaxBuilder();
     namespace.addMetricsBuilder().setName("min").getMinBuilder();
     namespace.addMetricsBuilder().setName("last").getLastBuilder();
+    namespace.addMetricsBuilder().setName("users").getDistinctBuilder();
+    namespace.addMetricsBuilder().setName("frequent").getHeavyHittersBuilder();
     api.createNamespace(namespace);
     client = Workload.client(Target.of(cluster), NAMESPACE, DEADLINE);
     running = thread.scheduleWithFixedDelay(this::send, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
@@ -93,6 +96,19 @@ public final class DecidingWrites implements AutoCloseable {
     record("max", key, value, Math::max);
     record("min", key, value, Math::min);
     record("last", key, value, (earlier, later) -> later);
+
+    // Both sketches are exact at this size. Closed buckets are flushed, and then continued.
+    expected.put("users", key, Math.min(ticket, USERS));
+    add("frequent", key, 1);
+    Increment late =
+        Increment.forKey(key)
+            .amount("users", 1)
+            .amount("frequent", 1)
+            .user("user-" + ticket % USERS)
+            .eventTimeMillis(
+                System.currentTimeMillis() - TimeUnit.MINUTES.toMillis(random.nextInt(600)))
+            .build();
+    expect(key + " sketches", RecordResult.APPLIED, client.recordAsync(late));
 
     add("units", key, 2);
     add("revenue", key, ticket);

@@ -101,6 +101,7 @@ class AllOperationsModelTest {
             this::write,
             this::write,
             this::writeWithAge,
+            this::advanceEventTime,
             this::passTime,
             this::passTime,
             this::importFile,
@@ -208,6 +209,20 @@ class AllOperationsModelTest {
           untimed.toBuilder().setAgeMillis(age).build(),
           List.of(),
           Set.of());
+    }
+
+    /** Journals the empty batch that a rejection for memory leaves. */
+    private void advanceEventTime() {
+      AcceptedBatch empty =
+          Batches.changed(
+              Batches.batch().acceptedAt(now).accepted(),
+              message ->
+                  message
+                      .clear()
+                      .setNamespace(Batches.NAMESPACE)
+                      .addMetrics(pick(METRICS))
+                      .setBaseTimeMillis(now));
+      record(random.nextInt(cluster.ranges()), empty, List.of(), Set.of());
     }
 
     /** Imports a new file, or one that was counted, in which case every row is a duplicate. */
