@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +23,6 @@ import picocli.CommandLine.Option;
     name = "benchmarks/aging/keys",
     description = {
       "Sends 50,000 new keys a day in four metrics until a standalone rejects them, and kills it.",
-      "Event times are whole hours.",
       "Exits with 1 unless exactly the acknowledged increments are counted after the restart."
     })
 public final class KeysRun implements Callable<Integer> {
@@ -86,7 +84,7 @@ public final class KeysRun implements Callable<Integer> {
           for (String metric : METRICS) {
             client.record(
                 Increment.builder(metric, ZipfKeys.key(keys))
-                    .eventTimeMillis(start + TimeUnit.HOURS.toMillis(keys * 24 / KEYS_PER_DAY))
+                    .eventTimeMillis(start + keys * Workload.Day.MILLIS / KEYS_PER_DAY)
                     .build());
           }
         }
