@@ -3,6 +3,7 @@ package org.tallyring.shardserver.admission;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -11,6 +12,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.StateKind;
 import org.tallyring.shardserver.engine.StateUsage;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.memory.StateMemory;
@@ -117,7 +119,9 @@ final class MemoryRejections {
 
   /** Keys are hashed, so this range stands for the others. */
   private String largestConsumer(long uid) {
-    return engine.stats().usage(uid).stream()
+    List<StateUsage> usage = engine.stats().usage(uid);
+    boolean hasEventIds = usage.stream().anyMatch(each -> each.kind() == StateKind.EVENT_IDS);
+    return usage.stream()
         .max(Comparator.comparingLong(StateUsage::heapBytes))
         .map(
             most ->
@@ -125,13 +129,15 @@ final class MemoryRejections {
                     + most.kind().text()
                     + (most.metric().isEmpty() ? "" : " of metric " + most.metric())
                     + ". "
-                    + remedy(most))
+                    + remedy(most, hasEventIds))
         .orElse("");
   }
 
-  private static String remedy(StateUsage usage) {
+  private static String remedy(StateUsage usage, boolean hasEventIds) {
     return switch (usage.kind()) {
-      case KEYS -> "Delete keys, or set a key TTL";
+      case KEYS ->
+          "Delete keys, or set a key TTL"
+              + (hasEventIds ? ". Their memory is free after the event id horizon" : "");
       case COUNTS, SKETCHES -> "Delete keys or the metric";
       case HITS -> "Retry when they have expired, or shorten the horizon";
       case LABELS -> "Delete the metric, and use labels with fewer values";

@@ -254,6 +254,19 @@ final class FullMemoryTest {
   }
 
   @Test
+  void theRemedySaysThatEventIdsRetainDeletedKeys() {
+    NamespaceDefinition.Builder limited = shop();
+    limited.getLimitsBuilder().setMaxMemory(1 << 20);
+    send(limited, keys("k", 30_000));
+    assertThat(send(limited, keys("new", 1))).contains("Delete keys").doesNotContain("horizon");
+
+    send(limited, keys("k", 1).addEventIdLengths(1).setEventIds(ByteString.copyFromUtf8("a")));
+    maintainAfter(Duration.ofSeconds(10));
+
+    assertThat(send(limited, keys("new", 1))).contains("Delete keys", "event id horizon");
+  }
+
+  @Test
   void eventIdsDoNotCountAgainstMaxMemoryAndAreFlushedUnderPressure() {
     NamespaceDefinition.Builder limited = shop();
     limited.getLimitsBuilder().setMaxMemory(1 << 18);

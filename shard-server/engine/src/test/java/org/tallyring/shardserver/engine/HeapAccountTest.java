@@ -21,6 +21,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.testkit.Seed;
+import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -51,7 +52,29 @@ final class HeapAccountTest {
     long before = bytesOf(StateKind.KEYS);
     apply(Rows.deleted(NOON, "gone", true));
     assertThat(bytesOf(StateKind.KEYS)).isLessThan(adjacent ? before / 5 : before);
-    assertAccounted(adjacent ? StateKind.COUNTS : StateKind.KEYS);
+    assertAccounted(StateKind.KEYS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void deletedKeysFreeTheirPagesOfCounts(boolean shared) {
+    send(40_000, (batch, i) -> batch.row((i < 1_500 ? "kept" : "gone") + i, i + 1));
+    if (shared) {
+      range.flush();
+    }
+    long before = bytesOf(StateKind.COUNTS);
+    apply(Rows.deleted(NOON, "gone", true));
+    assertThat(bytesOf(StateKind.COUNTS)).isLessThan(before / 8);
+
+    send(40_000, (batch, i) -> batch.row((i < 1_500 ? "kept" : "new") + i, 2));
+    for (WindowLevel level : WindowLevel.values()) {
+      Interval time = Interval.window(level, BucketWidth.MINUTE.start(level, NOON));
+      for (int i = 0; i < 40_000; i++) {
+        byte[] key = Batches.bytes((i < 1_500 ? "kept" : "new") + i);
+        assertThat(range.engine.reads().count(UID, METRIC, time, key))
+            .isEqualTo(i < 1_500 ? i + 3 : 2);
+      }
+    }
   }
 
   @Test

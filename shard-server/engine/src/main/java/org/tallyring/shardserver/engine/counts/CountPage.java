@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.engine.counts;
 
+import java.util.BitSet;
+import java.util.function.IntConsumer;
+
 /**
  * The counts of {@value #SLOTS} consecutive slots, addressed by offset in the page.
  *
@@ -26,6 +29,23 @@ sealed interface CountPage permits SparseCounts, IntPage, LongPage, ColumnPage {
 
   /** Whether every count fits in 32 bits. */
   boolean isNarrow();
+
+  /** Whether every count is 0. */
+  default boolean isZero() {
+    for (int offset = 0; offset < SLOTS; offset++) {
+      if (get(offset) != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Visits the index of each page that has one of some slots. */
+  static void forEachIndex(BitSet slots, IntConsumer consumer) {
+    for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit((slot | MASK) + 1)) {
+      consumer.accept(slot >>> BITS);
+    }
+  }
 
   /** Makes the page immutable. */
   void share();

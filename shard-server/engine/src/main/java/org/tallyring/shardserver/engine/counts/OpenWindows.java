@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.RowBlock;
@@ -100,9 +101,7 @@ public final class OpenWindows implements RowBlock.Sink {
         if (left-- == 0) {
           return;
         }
-        page.detachAll();
-        pages[nextToCompact] = null;
-        close(nextToCompact);
+        split(nextToCompact, page);
       }
     }
     nextToCompact = 0;
@@ -111,6 +110,27 @@ public final class OpenWindows implements RowBlock.Sink {
       // An idle metric must not pin the pages of its last buckets.
       Arrays.fill(current, new PagedCounts());
     }
+  }
+
+  /** Frees the pages that a deletion has left without all-time counts. */
+  public void keysDeleted(BitSet slots) {
+    CountPage.forEachIndex(slots, this::splitIfZero);
+  }
+
+  private void splitIfZero(int index) {
+    OpenPage page = index < pages.length ? pages[index] : null;
+    if (page != null) {
+      CountPage allTime = current[COLUMNS - 1].page(index);
+      if (allTime == null || allTime.isZero()) {
+        split(index, page);
+      }
+    }
+  }
+
+  private void split(int index, OpenPage page) {
+    page.detachAll();
+    pages[index] = null;
+    close(index);
   }
 
   /** Disables in-place writes to a page. */

@@ -119,9 +119,19 @@ final class PagedCounts implements ExactCounts {
     if (candidates != null && candidates.isFloorAmong(slots)) {
       candidates = null;
     }
+    CountPage.forEachIndex(slots, this::freeIfZero);
   }
 
-  /** A page, or null if none of its slots was ever written. */
+  private void freeIfZero(int index) {
+    CountPage page = page(index);
+    // OpenWindows may still write to a column, and frees it itself.
+    if (page != null && !(page instanceof ColumnPage) && page.isZero()) {
+      pages[index] = null;
+      writable[index] = null;
+    }
+  }
+
+  /** A page; null only if none of its slots has a count. */
   @Nullable CountPage page(int index) {
     return index < pages.length ? pages[index] : null;
   }

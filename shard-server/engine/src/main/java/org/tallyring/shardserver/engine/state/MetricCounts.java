@@ -273,6 +273,7 @@ public final class MetricCounts {
   /** See {@link MetricBuckets#remove}. */
   void remove(BitSet slots, Deletions deletions) {
     buckets.remove(slots, deletions);
+    openWindows.keysDeleted(slots);
     cursor.drop();
     if (log != null) {
       slots.stream().forEach(log::remove);
