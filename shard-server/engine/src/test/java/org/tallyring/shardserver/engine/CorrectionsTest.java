@@ -294,7 +294,7 @@ class CorrectionsTest {
           Rows.entry(
               now, IntStream.range(0, 3_000).mapToObj(i -> sale(now + LONG + i, now, 1)).toList()));
       flushing.flush();
-      keyBytes[day] = flushing.engine.stats().size().bytes();
+      keyBytes[day] = flushing.engine.stats().size(UID).bytes();
     }
 
     assertThat(flushing.engine.stats().keys()).isEqualTo(2 * 3_000);
