@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -93,6 +94,16 @@ final class ModelCluster {
 
   /** Takes a named snapshot, and restores it into a new cluster. */
   ModelCluster restored(int ranges, NamespaceDefinition.Builder definition, long nowMillis) {
+    return restored(ranges, definition, nowMillis, 64, FlushingEngine::step);
+  }
+
+  /** As above, and interrupts each owner after every {@code pieces} pieces. */
+  ModelCluster restored(
+      int ranges,
+      NamespaceDefinition.Builder definition,
+      long nowMillis,
+      int pieces,
+      Consumer<FlushingEngine> interruption) {
     ModelCluster target = new ModelCluster(ranges, format, nowMillis);
     JournalEntry defined = Rows.defined(definition);
     long[] sequences = new long[ranges];
@@ -103,8 +114,8 @@ final class ModelCluster {
             (range, piece) -> {
               target.apply(
                   range, HistoryTest.restored(defined, ++sequences[range], piece), nowMillis);
-              if (sequences[range] % 64 == 0) {
-                target.owner(range).step();
+              if (sequences[range] % pieces == 0) {
+                interruption.accept(target.owner(range));
               }
             });
     for (int range = 0; range < ranges(); range++) {

@@ -164,6 +164,26 @@ final class StoredSketchesTest {
   }
 
   @Test
+  void aFlushDuringARestoreDoesNotConvertMorrisCounters() {
+    ModelCluster cluster = new ModelCluster(2, StorageFormat.V5, 1);
+    definition.addMetricsBuilder().setName("m");
+    cluster.applyEverywhere(redefined(), NOON);
+    // The first range is left with empty exact buckets, and the second gets Morris counters.
+    cluster.record(0, Batches.batch().row("m", "gone", 1, EARLIER.startMillis()).accepted());
+    cluster.apply(0, Rows.deleted(NOON, "gone", false), NOON);
+    definition.getMetricsBuilder(0).getMorrisBuilder();
+    cluster.applyEverywhere(redefined(), NOON);
+    cluster.record(
+        1,
+        Batches.batch()
+            .row("m", "kept", 3, EARLIER.startMillis())
+            .row("m", "kept", 1, NOON)
+            .accepted());
+
+    cluster.restored(1, definition, NOON, 1, FlushingEngine::flush).assertOwnersEqualReplicas();
+  }
+
+  @Test
   void theCountsOfManyKeysTakeFewReads() {
     ModelCluster cluster = cluster(StorageFormat.V5, 1);
     FlushingEngine owner = cluster.owner(0);

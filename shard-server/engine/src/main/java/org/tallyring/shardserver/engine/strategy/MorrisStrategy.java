@@ -117,7 +117,8 @@ record MorrisStrategy(double base) implements Strategy {
     MorrisScale scale = new MorrisScale(base);
     long[] counts = stored.getExponentsList().stream().mapToLong(scale::count).toArray();
     Arrays.stream(counts).forEach(target::noteCount);
-    if (bucket.summary() == null && bucket.exact().layers().isEmpty() && bucket.size() == 0) {
+    // A flush may have turned an empty head into an empty layer.
+    if (bucket.summary() == null && bucket.size() == 0) {
       bucket.replaceWith(new Counters(scale));
     }
     if (bucket.summary() instanceof Counters same && same.scale.base() == base) {
