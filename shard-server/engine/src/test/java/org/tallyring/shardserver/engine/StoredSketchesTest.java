@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.StoredPart;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
@@ -180,7 +181,31 @@ final class StoredSketchesTest {
             .row("m", "kept", 1, NOON)
             .accepted());
 
-    cluster.restored(1, definition, NOON, 1, FlushingEngine::flush).assertOwnersEqualReplicas();
+    cluster
+        .restored(1, definition, NOON, 1, owner -> owner.engine.history().freeze())
+        .assertOwnersEqualReplicas();
+  }
+
+  @Test
+  void aDiscardedBucketStaysInexactInEveryRangeOfARestore() {
+    ModelCluster cluster = cluster(StorageFormat.V5, 1);
+    METRICS.forEach(metric -> visit(cluster, metric, List.of("lost")));
+    cluster.owner(0).flush();
+    List<StoredPart> lost = cluster.owner(0).engine.history().storedParts();
+    cluster.apply(
+        0,
+        JournalEntry.newBuilder().setHistoryDiscarded(HistoryDiscards.entryFor(lost)).build(),
+        NOON);
+
+    ModelCluster restored = cluster.restored(4, definition, NOON);
+
+    for (int range = 0; range < restored.ranges(); range++) {
+      for (String metric : METRICS) {
+        assertThat(restored.owner(range).engine.reads().quality(UID, metric, EARLIER).maxError())
+            .as("%s in range %d", metric, range)
+            .isPositive();
+      }
+    }
   }
 
   @Test

@@ -37,8 +37,8 @@ final class StrategySplit {
   void add(SnapshotStrategy piece, int metric, boolean first) {
     SnapshotStrategy bounds = bounds(piece).setMetricIndex(metric).build();
     ByRange<SnapshotStrategy.Builder> pieces = new ByRange<>(table, bounds::toBuilder);
-    if (piece.hasMetric() || piece.hasHits()) {
-      // These also say since when the counts of all other keys are complete.
+    if (piece.hasMetric() || piece.hasHits() || (first && piece.getBucket().getMaxError() > 0)) {
+      // These also apply to absent keys: since when they are complete, or what they may lack.
       pieces.createAll();
     }
     switch (piece.getContentCase()) {
