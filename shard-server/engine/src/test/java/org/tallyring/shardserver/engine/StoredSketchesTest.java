@@ -208,6 +208,20 @@ final class StoredSketchesTest {
     }
   }
 
+  /** The memory budget reserves the size of a range for its snapshot. */
+  @Test
+  void aSnapshotOfSmallSketchesIsNoLargerThanTheirHeap() {
+    ModelCluster cluster = cluster(StorageFormat.V5, 1);
+    visit(cluster, "users", IntStream.range(0, 3_000).mapToObj(i -> "k" + i).toList());
+    RangeEngine engine = cluster.owner(0).engine;
+
+    assertThat(
+            engine.history().view(4096).cut().write().stream()
+                .mapToLong(chunk -> chunk.length)
+                .sum())
+        .isLessThan(engine.stats().size().bytes());
+  }
+
   @Test
   void theCountsOfManyKeysTakeFewReads() {
     ModelCluster cluster = cluster(StorageFormat.V5, 1);

@@ -23,6 +23,11 @@ public interface Summary extends SlotCounts {
   /** A summary with the same parameters and error, and no cells. */
   Summary emptied();
 
+  /** As {@link #emptied}, for writing cells in the shortest form of storage format 5. */
+  default Summary compactCodec() {
+    return emptied();
+  }
+
   /** Visits the cells with their slots, in ascending order. Each is encoded on demand. */
   void forEachCell(ObjIntConsumer<Supplier<SketchCell>> consumer);
 

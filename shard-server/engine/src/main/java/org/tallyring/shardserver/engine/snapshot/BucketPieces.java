@@ -63,7 +63,8 @@ final class BucketPieces {
             .build();
     this.head = bucket.frozenHead(sets);
     Summary summary = bucket.summary();
-    this.codec = summary == null ? null : summary.emptied();
+    boolean compact = checkpoint != null && checkpoint.writesCompactSketches();
+    this.codec = summary == null ? null : compact ? summary.compactCodec() : summary.emptied();
     this.layers = bucket.exact().layers();
     this.labelled = sets != null;
     this.valued =

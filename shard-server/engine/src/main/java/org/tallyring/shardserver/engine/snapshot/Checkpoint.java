@@ -21,6 +21,7 @@ import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.name.KeyRules;
 
 /**
@@ -72,6 +73,10 @@ public final class Checkpoint {
   public Checkpoint(EngineState state, NamespaceCounts namespace, int maxChunkBytes) {
     this.state = state;
     cut = SnapshotWriter.cut(state, namespace, maxChunkBytes, parts, this);
+  }
+
+  boolean writesCompactSketches() {
+    return state.history.isAtLeast(StorageFormat.V5);
   }
 
   /** See {@link LayerFlush#purge}. To be called before the snapshot is written. */

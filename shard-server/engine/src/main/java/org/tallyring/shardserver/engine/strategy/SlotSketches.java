@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.strategy;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import java.util.Arrays;
@@ -35,6 +37,9 @@ final class SlotSketches implements CellStrategy.Cells {
   /** The coupons of a slot that is in {@link #large}. */
   private static final int[] IS_LARGE = {0};
 
+  /** Precedes coupons in a snapshot. A serialized sketch starts with its header length instead. */
+  private static final ByteString COUPONS = ByteString.copyFrom(new byte[] {0});
+
   private final int log2Registers;
 
   /** Immutable arrays, sorted by slot. An entry has a slot in its high half and a coupon below. */
@@ -43,6 +48,7 @@ final class SlotSketches implements CellStrategy.Cells {
   private final FreezableTree<UserSketch> large;
   private int size;
   private long contentBytes;
+  private boolean encodesCoupons;
 
   SlotSketches(int log2Registers) {
     this.log2Registers = log2Registers;
@@ -66,6 +72,14 @@ final class SlotSketches implements CellStrategy.Cells {
   @Override
   public SlotSketches emptied() {
     return new SlotSketches(log2Registers);
+  }
+
+  /** Serialized, a small sketch takes five times its heap, and a snapshot is held in memory. */
+  @Override
+  public SlotSketches compactCodec() {
+    SlotSketches codec = emptied();
+    codec.encodesCoupons = true;
+    return codec;
   }
 
   @Override
@@ -149,12 +163,25 @@ final class SlotSketches implements CellStrategy.Cells {
 
   @Override
   public void restore(int slot, ByteString cell) {
-    put(slot, cellOf(PackedUsers.of(log2Registers, cell)));
+    if (!cell.startsWith(COUPONS)) {
+      put(slot, cellOf(PackedUsers.of(log2Registers, cell)));
+      return;
+    }
+    PackedUsers list = new PackedUsers(log2Registers, cell.substring(1));
+    int[] coupons = list.coupons();
+    checkArgument(
+        list.isList()
+            && cell.size() % Integer.BYTES == 1
+            && coupons.length > 0
+            && !Ints.contains(coupons, 0),
+        "the snapshot has a malformed sketch");
+    set(slot, coupons);
   }
 
   @Override
   public ByteString encode(SketchCell cell) {
-    return users(cell).serialized();
+    PackedUsers users = users(cell);
+    return encodesCoupons && users.isList() ? COUPONS.concat(users.bytes()) : users.serialized();
   }
 
   private static SketchCell cellOf(PackedUsers users) {
