@@ -28,10 +28,11 @@ public final class HeapMonitor {
 
   private static final Logger log = LoggerFactory.getLogger(HeapMonitor.class);
 
-  /** Percent of the heap, and of the old generation where that has a fixed size. */
+  /**
+   * Percent of the whole heap. A full old generation is no reason to reject every namespace: the
+   * budget keeps the state within it, and the copies of a flush can stay in the young one.
+   */
   private static final int EXHAUSTED_PERCENT = 85;
-
-  private static final int EXHAUSTED_OLD_PERCENT = 92;
 
   /** The minimum interval between requests for a full GC. */
   private static final long COLLECT_EVERY_NANOS = 10_000_000_000L;
@@ -87,7 +88,7 @@ public final class HeapMonitor {
               thread.start();
             },
             System::nanoTime);
-    watch.listen(names(pools), names(old));
+    watch.listen(names(pools));
     return watch;
   }
 
@@ -95,7 +96,7 @@ public final class HeapMonitor {
     return pools.stream().map(MemoryPoolMXBean::getName).collect(Collectors.toList());
   }
 
-  private void listen(List<String> pools, List<String> old) {
+  private void listen(List<String> pools) {
     for (GarbageCollectorMXBean bean : ManagementFactory.getGarbageCollectorMXBeans()) {
       if (bean instanceof NotificationEmitter emitter) {
         emitter.addNotificationListener(
@@ -105,9 +106,9 @@ public final class HeapMonitor {
                     GarbageCollectionNotificationInfo.from(data);
                 Map<String, MemoryUsage> after = info.getGcInfo().getMemoryUsageAfterGc();
                 if (FULL_GC_ACTIONS.contains(info.getGcAction())) {
-                  collected(used(after, old), used(after, pools));
+                  collected(used(after, pools));
                 } else {
-                  collectedPartly(used(after, old), used(after, pools));
+                  collectedPartly(used(after, pools));
                 }
               }
             },
@@ -131,11 +132,10 @@ public final class HeapMonitor {
   /**
    * Records the result of a full GC.
    *
-   * @param oldBytes the old generation's usage afterwards
    * @param allBytes the total usage afterwards
    */
-  public void collected(long oldBytes, long allBytes) {
-    boolean now = isTooFull(oldBytes, allBytes);
+  public void collected(long allBytes) {
+    boolean now = isTooFull(allBytes);
     exhausted = now;
     long nanos = nanoTime.getAsLong();
     // Rate limited, because the state can flap with each GC.
@@ -152,17 +152,16 @@ public final class HeapMonitor {
   /**
    * Records a partial GC. It may leave garbage behind, so it never causes writes to be rejected.
    */
-  public void collectedPartly(long oldBytes, long allBytes) {
-    if (isTooFull(oldBytes, allBytes)) {
+  public void collectedPartly(long allBytes) {
+    if (isTooFull(allBytes)) {
       collect();
     } else {
       exhausted = false;
     }
   }
 
-  private boolean isTooFull(long oldBytes, long allBytes) {
-    return allBytes > heapBytes / 100 * EXHAUSTED_PERCENT
-        || oldBytes > bytes / 100 * EXHAUSTED_OLD_PERCENT;
+  private boolean isTooFull(long allBytes) {
+    return allBytes > heapBytes / 100 * EXHAUSTED_PERCENT;
   }
 
   /** The capacity for long-lived objects. */

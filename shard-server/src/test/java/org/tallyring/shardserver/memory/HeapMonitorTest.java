@@ -12,15 +12,23 @@ final class HeapMonitorTest {
 
   @Test
   void aYoungGcThatLeavesTheHeapFullOnlyRequestsAFullGc() {
-    heap.collectedPartly(99, 133);
+    heap.collectedPartly(133);
 
     assertThat(heap.isExhausted()).isFalse();
     assertThat(requested).isOne();
 
-    heap.collected(99, 133);
+    heap.collected(133);
     assertThat(heap.isExhausted()).isTrue();
 
-    heap.collectedPartly(60, 60);
+    heap.collectedPartly(60);
     assertThat(heap.isExhausted()).isFalse();
+  }
+
+  @Test
+  void aFullOldGenerationAloneRejectsNothing() {
+    HeapMonitor serial = new HeapMonitor(1_000, 1_500, () -> {}, () -> 0);
+    serial.collected(1_000);
+
+    assertThat(serial.isExhausted()).isFalse();
   }
 }

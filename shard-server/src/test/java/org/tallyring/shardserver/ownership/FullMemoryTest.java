@@ -104,14 +104,14 @@ final class FullMemoryTest {
     harness.submit(range, A, batch(1, "known"));
     harness.settle();
     harness.answers.clear();
-    heap.collected(HEAP, HEAP);
+    heap.collected(HEAP);
 
     harness.submit(range, A, batch(2, "known"));
     harness.submit(range, A, batch(2, "known"));
     assertThat(harness.takeAnswers()).containsExactly("2:OVERLOADED", "2:OVERLOADED");
     assertThat(collections).isEqualTo(1);
 
-    heap.collected(HEAP / 2, HEAP / 2);
+    heap.collected(HEAP / 2);
     harness.submit(range, A, batch(2, "known"));
     harness.settle();
     assertThat(harness.takeAnswers()).containsExactly("2:APPLIED");
@@ -124,7 +124,7 @@ final class FullMemoryTest {
     identified.setEventIds(ByteString.copyFromUtf8("id")).addEventIdLengths(2);
     harness.submit(range, A, identified.build());
     harness.settle();
-    heap.collected(HEAP, HEAP);
+    heap.collected(HEAP);
 
     harness.submit(range, A, batch(2, "known"));
     harness.settle();

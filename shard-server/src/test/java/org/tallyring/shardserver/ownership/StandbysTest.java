@@ -406,7 +406,7 @@ final class StandbysTest {
     retry();
     assertThat(gauge("ready")).isOne();
 
-    heap.collected(HEAP, HEAP);
+    heap.collected(HEAP);
     retry();
     assertThat(memory.standbyBytes()).isZero();
     assertThat(memory.warning().orElseThrow()).doesNotContain("closed");
