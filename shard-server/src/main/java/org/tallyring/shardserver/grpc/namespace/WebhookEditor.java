@@ -127,8 +127,7 @@ public final class WebhookEditor {
         .thenCompose(
             found ->
                 Calls.mapStoreFailure(
-                    deliveries
-                        .all()
+                    progress(request)
                         .thenCombine(
                             deliveries.signingKey(),
                             (ranges, key) -> {
@@ -149,6 +148,10 @@ public final class WebhookEditor {
                               }
                               return response.build();
                             })));
+  }
+
+  private CompletableFuture<List<RangeDeliveries>> progress(ListWebhooksRequest request) {
+    return request.getWithoutStatus() ? CompletableFuture.completedFuture(List.of()) : deliveries.all();
   }
 
   private static List<WebhookDelivery> ofWebhook(
