@@ -33,6 +33,11 @@ public final class Quotas {
     quotas.values().forEach(quota -> quota.release(range));
   }
 
+  /** Removes the quota of a deleted namespace. */
+  public void remove(long uid) {
+    quotas.remove(uid);
+  }
+
   /** Retains only the quotas of these namespaces. */
   public void keep(Collection<NamespaceDefinition> namespaces) {
     quotas

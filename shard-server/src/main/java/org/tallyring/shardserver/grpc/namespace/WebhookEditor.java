@@ -151,7 +151,9 @@ public final class WebhookEditor {
   }
 
   private CompletableFuture<List<RangeDeliveries>> progress(ListWebhooksRequest request) {
-    return request.getWithoutStatus() ? CompletableFuture.completedFuture(List.of()) : deliveries.all();
+    return request.getWithoutStatus()
+        ? CompletableFuture.completedFuture(List.of())
+        : deliveries.all();
   }
 
   private static List<WebhookDelivery> ofWebhook(
