@@ -22,7 +22,7 @@
     <module>shard-server</module>
     <module>aggregator</module>
     <module>client</module>
-    <module>deploy/standalone</module>
+    <module>node</module>
     <module>integrations/bom</module>
     <module>integrations/client-shaded</module>
     <module>integrations/spring-boot-starter</module>

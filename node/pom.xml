@@ -8,12 +8,12 @@
     <groupId>org.tallyring</groupId>
     <artifactId>tallyring-parent</artifactId>
     <version>0.5.0</version>
-    <relativePath>../../pom.xml</relativePath>
+    <relativePath>../pom.xml</relativePath>
   </parent>
 
   <artifactId>tallyring-standalone</artifactId>
-  <name>Tallyring: standalone</name>
-  <description>A whole cluster in one JVM.</description>
+  <name>Tallyring: node</name>
+  <description>Composes the servers into processes: a standalone, a node, or a single role.</description>
 
   <dependencies>
     <dependency>
