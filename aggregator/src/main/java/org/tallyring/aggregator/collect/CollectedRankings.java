@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -16,6 +17,7 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CollectedRange;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.v1.RangeOwnership;
+import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 
 /*
@@ -32,10 +34,13 @@ import org.tallyring.topology.window.WindowKey;
  * no other shard has newer data. This does not apply to an unresponsive shard: its ranges may have
  * moved, or the aggregator may be partitioned.
  *
+ * Selection. With many namespaces, shards publish only selected rankings. An absent ranking then
+ * does not mean that a range has no counts, so a ranking is read only if every publication covers it.
+ *
  * Eviction. A shard sends only changed rankings, and never reports that a window was closed or a
  * namespace deleted. Instead, each range is fetched in full once per REFRESH_PERIOD, which replaces
- * its entry. Until then the leftovers are not read, because they belong to past windows or unused
- * namespace uids.
+ * its entry. Until then the leftovers are not read, because they belong to past windows, unused
+ * namespace uids or rankings that are not covered.
  *
  * Threading. Writers synchronize on this object. Readers take no lock, because each range's entry
  * is immutable.
@@ -59,6 +64,7 @@ public final class CollectedRankings {
   private final Map<String, Long> disconnectedAtNanos = new ConcurrentHashMap<>();
 
   private final LongSupplier nanoClock;
+  private final RankingDemand demand;
   private volatile TopologySnapshot topology = TopologySnapshot.UNKNOWN;
   private volatile long ownershipChanges;
   private volatile long changes;
@@ -66,6 +72,11 @@ public final class CollectedRankings {
   /** Measures ages with {@code nanoClock}, a monotonic nanosecond clock. */
   public CollectedRankings(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
+    this.demand = new RankingDemand(nanoClock);
+  }
+
+  public RankingDemand demand() {
+    return demand;
   }
 
   synchronized void observe(TopologySnapshot newer) {
@@ -115,10 +126,14 @@ public final class CollectedRankings {
    * Applies a shard's response.
    *
    * @param requested the known versions that were sent in the request
+   * @param selected the rankings that the request selected
    * @return an error message for each range with corrupt rankings; these ranges are dropped
    */
   synchronized List<String> accept(
-      String shardId, List<RangeVersion> requested, CollectTopKResponse response) {
+      String shardId,
+      List<RangeVersion> requested,
+      Set<RankingKey> selected,
+      CollectTopKResponse response) {
     Map<Integer, RangeVersion> requestedById = new HashMap<>();
     requested.forEach(version -> requestedById.put(version.getRangeId(), version));
     Map<Integer, CollectedRange> received = new HashMap<>();
@@ -136,7 +151,12 @@ public final class CollectedRankings {
     received.forEach(
         (rangeId, collected) -> {
           try {
-            accept(shardId, rangeId, requestedById.get(rangeId), collected);
+            accept(
+                shardId,
+                rangeId,
+                requestedById.get(rangeId),
+                response.getSelective() ? selected : null,
+                collected);
           } catch (IllegalArgumentException corrupt) {
             ranges.remove(rangeId);
             ownershipChanges++;
@@ -148,7 +168,11 @@ public final class CollectedRankings {
   }
 
   private void accept(
-      String shardId, int rangeId, @Nullable RangeVersion requested, CollectedRange collected) {
+      String shardId,
+      int rangeId,
+      @Nullable RangeVersion requested,
+      @Nullable Set<RankingKey> selected,
+      CollectedRange collected) {
     long epoch = collected.getVersion().getEpoch();
     RangePublication held = ranges.get(rangeId);
     if (rangeId >= topology.rangeCount()
@@ -165,8 +189,8 @@ public final class CollectedRankings {
     ranges.put(
         rangeId,
         isDelta && held != null
-            ? held.changed(collected, now)
-            : RangePublication.complete(shardId, collected, now));
+            ? held.changed(collected, selected, now)
+            : RangePublication.complete(shardId, collected, selected, now));
     if (held == null || held.epoch() != epoch) {
       ownershipChanges++;
     }
@@ -178,15 +202,19 @@ public final class CollectedRankings {
     long changesBefore = changes;
     List<RangePart> parts = new ArrayList<>();
     long[] confirmedAt = {nanoClock.getAsLong()};
+    RankingKey key = RankingKey.of(window);
+    boolean[] covered = {true};
     Coverage coverage =
         forEachUsable(
             (rangeId, held) -> {
               parts.add(held.part(window));
+              covered[0] &= held.covers(key);
               if (held.confirmedAtNanos() - confirmedAt[0] < 0) {
                 confirmedAt[0] = held.confirmedAtNanos();
               }
             });
-    return new OpenWindow(parts, coverage, changesBefore, confirmedAt[0] + MAX_AGE.toNanos());
+    return new OpenWindow(
+        parts, coverage, covered[0], changesBefore, confirmedAt[0] + MAX_AGE.toNanos());
   }
 
   /** Whether a read is still valid: nothing has changed, and none of its parts has expired. */
@@ -205,14 +233,25 @@ public final class CollectedRankings {
     return forEachUsable((rangeId, held) -> {});
   }
 
-  /** Returns the number of corrections to a metric's final windows, summed over the held ranges. */
-  public long lateCorrections(long namespaceUid, String metric) {
-    Metric key = new Metric(namespaceUid, metric);
+  /**
+   * Returns the number of corrections to a metric's final windows, summed over the held ranges;
+   * empty if this ranking of the metric is not collected.
+   */
+  public OptionalLong lateCorrections(RankingKey ranking) {
+    Metric key = new Metric(ranking.namespaceUid(), ranking.metric());
     long sum = 0;
     for (RangePublication held : ranges.values()) {
+      if (!held.covers(ranking)) {
+        return OptionalLong.empty();
+      }
       sum += held.lateCorrections().getOrDefault(key, 0L);
     }
-    return sum;
+    return OptionalLong.of(sum);
+  }
+
+  /** Whether any range publishes only selected rankings. */
+  public boolean isSelective() {
+    return ranges.values().stream().anyMatch(held -> held.selected() != null);
   }
 
   /** Increases with every ownership change, which can invalidate cached results. */

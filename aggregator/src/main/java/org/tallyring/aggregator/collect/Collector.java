@@ -17,7 +17,10 @@ import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RankingFloor;
+import org.tallyring.proto.internal.v1.RankingId;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.topology.window.RankingKey;
 
 /*
  * At most one call per shard is in flight. Its timeout is shorter than the period, and a hung shard
@@ -116,9 +119,18 @@ public final class Collector implements AutoCloseable {
       return;
     }
     List<RankingFloor> floors = rankings.floors();
+    Set<RankingKey> selected = collected.demand().select();
     addresses.forEach(
         (shardId, address) ->
-            pollers.computeIfAbsent(shardId, ShardPoller::new).collect(address, floors));
+            pollers.computeIfAbsent(shardId, ShardPoller::new).collect(address, floors, selected));
+  }
+
+  private static RankingId toProto(RankingKey key) {
+    return RankingId.newBuilder()
+        .setNamespaceUid(key.namespaceUid())
+        .setMetric(key.metric())
+        .setWindow(Windows.window(key.level()))
+        .build();
   }
 
   private boolean hasCallInFlight(String shardId) {
@@ -150,7 +162,7 @@ public final class Collector implements AutoCloseable {
       this.shardId = shardId;
     }
 
-    void collect(String address, List<RankingFloor> floors) {
+    void collect(String address, List<RankingFloor> floors, Set<RankingKey> selected) {
       if (!inFlight.compareAndSet(false, true)) {
         return;
       }
@@ -163,6 +175,8 @@ public final class Collector implements AutoCloseable {
               CollectTopKRequest.newBuilder()
                   .addAllKnown(known)
                   .addAllFloors(floors)
+                  .setSelective(true)
+                  .addAllSelected(selected.stream().map(Collector::toProto).toList())
                   .setPatienceMillis(Math.toIntExact(longPollWait.toMillis()))
                   .build(),
               timeout.plus(longPollWait))
@@ -173,7 +187,7 @@ public final class Collector implements AutoCloseable {
                   if (longPollWait.isZero()) {
                     sample.end(CollectorMetrics.Outcome.OK);
                   }
-                  onResponse(address, known, response);
+                  onResponse(address, known, selected, response);
                 } else {
                   onFailure(address, failure);
                   sample.end(CollectorMetrics.Outcome.FAILED);
@@ -189,10 +203,13 @@ public final class Collector implements AutoCloseable {
     }
 
     private void onResponse(
-        String address, List<RangeVersion> known, CollectTopKResponse response) {
+        String address,
+        List<RangeVersion> known,
+        Set<RankingKey> selected,
+        CollectTopKResponse response) {
       timeout = TIMEOUT;
       longPollWait = hasChanges(known, response) ? Duration.ZERO : LONG_POLL_WAIT;
-      List<String> errors = collected.accept(shardId, known, response);
+      List<String> errors = collected.accept(shardId, known, selected, response);
       rankings.refresh();
       if (!errors.isEmpty()) {
         recordFailure("sent invalid rankings: " + errors, address);

@@ -12,6 +12,7 @@ import org.tallyring.aggregator.merge.RangeMerge;
 import org.tallyring.proto.internal.v1.RankingFloor;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.window.Windows;
+import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 
 /*
@@ -49,7 +50,7 @@ public final class OpenRankings {
 
     Merged(OpenWindow window, MergedTopK topK, long lastReadRound) {
       this.window = window;
-      this.open = new Open(topK, window.coverage());
+      this.open = new Open(topK, window.coverage(), window.covered());
       this.lastReadRound = lastReadRound;
     }
   }
@@ -73,11 +74,13 @@ public final class OpenRankings {
    * The merged top keys of a window.
    *
    * @param coverage the ranges that contributed
+   * @param covered whether all of them publish this ranking; otherwise it must not be served
    */
-  public record Open(MergedTopK topK, Coverage coverage) {}
+  public record Open(MergedTopK topK, Coverage coverage, boolean covered) {}
 
   /** Returns the merged ranking of a window that was open when the ranges published it. */
   public Open read(WindowKey window) {
+    collected.demand().recordQuery(RankingKey.of(window));
     Merged current = current(window);
     long now = round.get();
     if (current.lastReadRound != now) {

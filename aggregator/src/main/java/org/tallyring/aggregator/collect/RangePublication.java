@@ -4,7 +4,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.merge.RangePart;
 import org.tallyring.aggregator.merge.Ranking;
 import org.tallyring.proto.internal.v1.CollectedRange;
@@ -12,6 +14,7 @@ import org.tallyring.proto.internal.v1.LateCorrections;
 import org.tallyring.proto.internal.v1.RangeRanking;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.window.Windows;
+import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 
 /**
@@ -26,6 +29,7 @@ import org.tallyring.topology.window.WindowKey;
  * @param rankings the rankings of the open windows
  * @param nothing the empty part returned for a window without counts
  * @param lateCorrections the number of corrections to final windows, by metric
+ * @param selected the only rankings that are known to be current; null if all are
  */
 record RangePublication(
     String shardId,
@@ -35,12 +39,14 @@ record RangePublication(
     long completeAtNanos,
     Map<WindowKey, RangePart> rankings,
     RangePart nothing,
-    Map<Metric, Long> lateCorrections) {
+    Map<Metric, Long> lateCorrections,
+    @Nullable Set<RankingKey> selected) {
 
   record Metric(long namespaceUid, String name) {}
 
   /** Creates a publication from a full collection response. */
-  static RangePublication complete(String shardId, CollectedRange collected, long nowNanos) {
+  static RangePublication complete(
+      String shardId, CollectedRange collected, @Nullable Set<RankingKey> selected, long nowNanos) {
     return new RangePublication(
         shardId,
         collected.getVersion(),
@@ -55,11 +61,13 @@ record RangePublication(
             Ranking.EMPTY,
             RangePart.NO_FLOOR,
             OptionalLong.of(0)),
-        corrections(collected));
+        corrections(collected),
+        selected);
   }
 
   /** Returns a copy with a delta from the same owner applied. */
-  RangePublication changed(CollectedRange collected, long nowNanos) {
+  RangePublication changed(
+      CollectedRange collected, @Nullable Set<RankingKey> selected, long nowNanos) {
     return new RangePublication(
         shardId,
         collected.getVersion(),
@@ -68,7 +76,8 @@ record RangePublication(
         completeAtNanos,
         with(rankings, collected),
         nothing,
-        corrections(collected));
+        corrections(collected),
+        selected);
   }
 
   /** Returns a copy marking that the publishing shard no longer owns the range. */
@@ -81,7 +90,13 @@ record RangePublication(
         completeAtNanos,
         rankings,
         nothing,
-        lateCorrections);
+        lateCorrections,
+        selected);
+  }
+
+  /** Whether this has the current state of a ranking, and of its metric's late corrections. */
+  boolean covers(RankingKey key) {
+    return selected == null || selected.contains(key);
   }
 
   long epoch() {
@@ -143,8 +158,8 @@ record RangePublication(
   }
 
   /**
-   * Every publication carries all counters. They are replaced, not merged, so that a deleted
-   * metric's counter is dropped.
+   * Every publication carries all the counters that it covers. They are replaced, not merged, so
+   * that a deleted metric's counter is dropped.
    */
   private static Map<Metric, Long> corrections(CollectedRange collected) {
     return collected.getLateCorrectionsList().stream()

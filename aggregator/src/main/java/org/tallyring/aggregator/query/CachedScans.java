@@ -1,18 +1,22 @@
 package org.tallyring.aggregator.query;
 
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.topology.window.RankingKey;
+import org.tallyring.topology.window.WindowLevel;
 
 /** Decides where a scan runs, and for how long its result is reused. Thread-safe. */
 final class CachedScans {
@@ -78,10 +82,24 @@ final class CachedScans {
         settled
             ? FINAL_LIFETIME
             : built.getPlan().getRankKeys() ? RANKING_LIFETIME : GROUPS_LIFETIME;
-    long corrections =
-        plan.metrics().stream()
-            .mapToLong(metric -> collected.lateCorrections(namespace.getUid(), metric.getName()))
-            .sum();
+    if (endMillis > nowMillis && collected.isSelective() && OpenWindowPlan.isPlain(plan)) {
+      // The scan replaces a collection, and must be as fresh.
+      lifetime = GROUPS_LIFETIME;
+    }
+    long corrections = 0;
+    for (MetricDefinition metric : plan.metrics()) {
+      RankingKey ranking = new RankingKey(namespace.getUid(), metric.getName(), WindowLevel.ALL);
+      if (settled && cached) {
+        // A metric's corrections are collected with its rankings.
+        collected.demand().recordQuery(ranking);
+      }
+      OptionalLong known = collected.lateCorrections(ranking);
+      if (settled && known.isEmpty()) {
+        // No correction would invalidate the result.
+        lifetime = GROUPS_LIFETIME;
+      }
+      corrections += known.orElse(0);
+    }
     CompletableFuture<ClusterScans.Result> result =
         cached
             ? cache.get(

@@ -47,12 +47,15 @@ final class OpenWindowPlan {
     this.rankings = rankings;
   }
 
+  /** Whether a collected ranking can serve the query, provided that its window is open. */
+  static boolean isPlain(QueryPlan plan) {
+    return !Values.areKeptBy(plan.metric())
+        && DirectLookups.isPlain(plan.request().toBuilder().clearRankKeys().clearK().clearTies());
+  }
+
   /** The result of a query; empty if it needs a scan. */
   Optional<QueryResponse> result(QueryPlan plan, TimedScan time) {
-    if (time.state() != Resolved.State.OPEN
-        || Values.areKeptBy(plan.metric())
-        || !DirectLookups.isPlain(
-            plan.request().toBuilder().clearRankKeys().clearK().clearTies())) {
+    if (time.state() != Resolved.State.OPEN || !isPlain(plan)) {
       return Optional.empty();
     }
     Interval interval = time.scan().getPeriod().getAdded(0);
@@ -63,7 +66,7 @@ final class OpenWindowPlan {
                 plan.metric().getName(),
                 Windows.level(interval.getBucket()).orElseThrow(),
                 interval.getStartMillis()));
-    if (open.coverage().isEmpty()) {
+    if (!open.covered() || open.coverage().isEmpty()) {
       return Optional.empty();
     }
     MergedTopK merged = open.topK();

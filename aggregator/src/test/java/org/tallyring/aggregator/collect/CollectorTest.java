@@ -25,6 +25,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -236,14 +237,28 @@ final class CollectorTest {
   @Test
   void lateCorrectionsAreSummedOverRanges() {
     collector.start();
-    assertThat(collected.lateCorrections(FakeShards.UID, "clicks")).isZero();
+    assertThat(collected.lateCorrections(RankingKey.of(ALL))).hasValue(0);
 
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-0", 1);
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-1", 1);
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-2", 1);
     loop.advance(Collector.PERIOD);
 
-    assertThat(collected.lateCorrections(FakeShards.UID, "clicks")).isEqualTo(3);
+    assertThat(collected.lateCorrections(RankingKey.of(ALL))).hasValue(3);
+  }
+
+  @Test
+  void selectsOnlyTheMostQueriedRankingsAtTheLimit() {
+    RankingDemand demand = collected.demand();
+    demand.recordQuery(RankingKey.of(ALL));
+    for (int i = 0; i < RankingDemand.MIN_QUERIES; i++) {
+      loop.advance(RankingDemand.BURST);
+      for (int uid = 0; uid < 10_000; uid++) {
+        demand.recordQuery(new RankingKey(uid, ALL.metric(), ALL.level()));
+      }
+    }
+
+    assertThat(demand.select()).hasSize(RankingDemand.MAX_SELECTED).contains(RankingKey.of(ALL));
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -148,6 +149,9 @@ public final class FakeShards {
 
   /** How many scans without a response were cancelled. */
   public final AtomicLong scansCancelled = new AtomicLong();
+
+  /** The shards that publish nothing while a collector selects nothing. */
+  public volatile Set<String> selectiveShards = Set.of();
 
   /** Assigns the ranges to the given shards round-robin. */
   public FakeShards(InstantSource clock, int rangeCount, String... shardIds) {
@@ -326,6 +330,14 @@ public final class FakeShards {
                 "clicks",
                 UID));
       }
+    }
+    response.setSelective(request.getSelective() && selectiveShards.contains(shardId));
+    if (response.getSelective() && request.getSelectedCount() == 0) {
+      response
+          .getRangesBuilderList()
+          .forEach(
+              range ->
+                  range.clearRankings().clearLateCorrections().getVersionBuilder().clearVersion());
     }
     return response.build();
   }

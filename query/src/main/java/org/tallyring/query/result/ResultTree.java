@@ -28,6 +28,7 @@ import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.scan.LabelGroups;
 import org.tallyring.query.scan.RowOrder;
 import org.tallyring.query.scan.ScanLimits;
+import org.tallyring.topology.window.Resolved;
 
 /** Builds the response of a query from the results of its periods. */
 public final class ResultTree {
@@ -93,6 +94,7 @@ public final class ResultTree {
           .ifPresent(response.getComparedBuilder()::setTotalCount);
     }
     if (present.scan().hasPreviousStartMillis()
+        && present.time().state() != Resolved.State.OPEN
         && plan.isOneRanking()
         && present.label().getBucket() == Window.WINDOW_UNSPECIFIED
         && Windows.period(present.label().getWindow()).isEmpty()) {

@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
@@ -24,7 +25,7 @@ final class RangeRankings {
 
   private final String shardId;
   private final ShardRanges ranges;
-
+  private final RankingSelection selection;
   private final InstantSource clock;
 
   /** Avoids querying the ranges again while nothing changes. */
@@ -38,10 +39,11 @@ final class RangeRankings {
   private record IdleResponse(
       long latest, CollectTopKRequest request, CollectTopKResponse response) {}
 
-  RangeRankings(String shardId, ShardRanges ranges, InstantSource clock) {
+  RangeRankings(
+      String shardId, ShardRanges ranges, IntSupplier namespaceCount, InstantSource clock) {
     this.shardId = shardId;
     this.ranges = ranges;
-
+    this.selection = new RankingSelection(namespaceCount, clock);
     this.clock = clock;
   }
 
@@ -60,6 +62,8 @@ final class RangeRankings {
         ranges
             .notifier()
             .next(timeout.compareTo(MAX_POLL_TIMEOUT) > 0 ? MAX_POLL_TIMEOUT : timeout);
+    // A reused response must keep its rankings selected too.
+    selection.renew(request);
     IdleResponse before = idleResponse;
     return (before != null && before.latest() == latest && before.request().equals(request)
             ? CompletableFuture.completedFuture(before.response())
@@ -144,8 +148,12 @@ final class RangeRankings {
 
   private CompletableFuture<CollectTopKResponse> collectNow(CollectTopKRequest request) {
     Map<Integer, RangeVersion> known = knownByRange(request);
-    RankingFloors floors = RankingMessages.floors(request.getFloorsList());
-    CollectTopKResponse.Builder response = CollectTopKResponse.newBuilder().setShardId(shardId);
+    RankingFloors floors =
+        RankingMessages.floors(request.getFloorsList(), selection.renew(request));
+    CollectTopKResponse.Builder response =
+        CollectTopKResponse.newBuilder()
+            .setShardId(shardId)
+            .setSelective(floors.selected() != null);
     return RangeFanOut.fromEach(
         ranges.all(),
         range -> range.published(floors),

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.CollectedRange;
 import org.tallyring.proto.internal.v1.LateCorrections;
@@ -15,6 +16,7 @@ import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 
 /** Converts rankings to and from the messages between shards and aggregators. */
@@ -23,7 +25,7 @@ final class RankingMessages {
   private RankingMessages() {}
 
   /** Parses a collector's floors, skipping those without a positive count or a known window. */
-  static RankingFloors floors(List<RankingFloor> floors) {
+  static RankingFloors floors(List<RankingFloor> floors, @Nullable Set<RankingKey> selected) {
     Map<WindowKey, Long> byWindow = new HashMap<>();
     for (RankingFloor floor : floors) {
       if (floor.getCount() > 0) {
@@ -39,7 +41,7 @@ final class RankingMessages {
                         floor.getCount()));
       }
     }
-    return new RankingFloors(byWindow);
+    return new RankingFloors(byWindow, selected);
   }
 
   /**

@@ -148,7 +148,8 @@ final class ShardServices implements AutoCloseable {
             ranges,
             counts,
             series,
-            new RangeRankings(shardId, ranges, clock),
+            new RangeRankings(
+                shardId, ranges, () -> coordination.watch().view().namespaces().size(), clock),
             scans,
             router,
             namespaces,

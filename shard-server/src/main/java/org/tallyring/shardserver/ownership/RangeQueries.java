@@ -65,7 +65,7 @@ final class RangeQueries {
    * counts; later ones read a few thousand.
    */
   static void prepare(RangeEngine engine, InstantSource clock) {
-    engine.reads().publish(clock.millis(), PUBLISHED_K);
+    engine.reads().prepareRankings(clock.millis(), PUBLISHED_K);
   }
 
   /** The epoch of the term that built this state. */

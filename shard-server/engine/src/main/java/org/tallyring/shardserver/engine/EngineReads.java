@@ -35,10 +35,11 @@ public final class EngineReads {
   public static final long UNDEFINED = NamespaceCounts.UNDEFINED;
 
   private final EngineState state;
-  private final RankingPublisher publisher = new RankingPublisher();
+  private final RankingPublisher publisher;
 
   EngineReads(EngineState state) {
     this.state = state;
+    this.publisher = new RankingPublisher(state);
   }
 
   /** The keys that an entry would delete now. */
@@ -200,7 +201,12 @@ public final class EngineReads {
    * maxBytes}. The floors of the rankings reflect the truncation.
    */
   public PublishedRankings publish(long nowMillis, int k, RankingFloors floors, long maxBytes) {
-    return publisher.publish(state.namespaces.values(), nowMillis, k, floors, maxBytes);
+    return publisher.publish(nowMillis, k, floors, maxBytes);
+  }
+
+  /** See {@link RankingPublisher#prepare}. */
+  public void prepareRankings(long nowMillis, int k) {
+    publisher.prepare(nowMillis, k);
   }
 
   /** Returns the events that a subscriber has not seen yet. */

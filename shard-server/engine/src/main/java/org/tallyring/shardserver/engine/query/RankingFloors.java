@@ -1,7 +1,11 @@
 package org.tallyring.shardserver.engine.query;
 
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.counts.RankingHeap;
+import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 
 /**
@@ -11,8 +15,9 @@ import org.tallyring.topology.window.WindowKey;
  * that holds only a few of the top keys need not send K of its own.
  *
  * @param byWindow the lowest count that is needed, by window; positive
+ * @param selected the only rankings of which any key is needed; null for all
  */
-public record RankingFloors(Map<WindowKey, Long> byWindow) {
+public record RankingFloors(Map<WindowKey, Long> byWindow, @Nullable Set<RankingKey> selected) {
 
   /** No floor: every key is needed. */
   public static final long NONE = RankingHeap.NO_FLOOR;
@@ -22,6 +27,11 @@ public record RankingFloors(Map<WindowKey, Long> byWindow) {
 
   public RankingFloors {
     byWindow = Map.copyOf(byWindow);
+    selected = selected == null ? null : Set.copyOf(selected);
+  }
+
+  public RankingFloors(Map<WindowKey, Long> byWindow) {
+    this(byWindow, null);
   }
 
   long of(WindowKey window) {
@@ -30,7 +40,8 @@ public record RankingFloors(Map<WindowKey, Long> byWindow) {
 
   /** Whether rankings truncated at {@code other} contain every key that these floors need. */
   public boolean isServedBy(RankingFloors other) {
-    return other.byWindow.entrySet().stream()
-        .allMatch(entry -> entry.getValue() <= of(entry.getKey()));
+    return Objects.equals(selected, other.selected)
+        && other.byWindow.entrySet().stream()
+            .allMatch(entry -> entry.getValue() <= of(entry.getKey()));
   }
 }

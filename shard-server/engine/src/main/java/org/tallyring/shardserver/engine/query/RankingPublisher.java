@@ -1,19 +1,24 @@
 package org.tallyring.shardserver.engine.query;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.stream.Stream;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.counts.RankingHeap;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -34,70 +39,90 @@ public final class RankingPublisher {
       long maxBytes,
       PublishedRanking published) {}
 
+  /** Up to this many namespaces, it is cheap to publish rankings that no query has requested. */
+  public static final int MAX_EAGER_NAMESPACES = 32;
+
+  private final EngineState state;
   private Map<WindowKey, Scanned> scanned = new HashMap<>();
   private @Nullable PublishedRankings last;
+
+  public RankingPublisher(EngineState state) {
+    this.state = state;
+  }
+
+  /** Ranks the largest namespaces, whose first publication would otherwise be slow. */
+  public void prepare(long nowMillis, int k) {
+    List<NamespaceCounts> largest =
+        state.namespaces.values().stream()
+            .sorted(Comparator.comparingInt(namespace -> -namespace.keys().size()))
+            .limit(MAX_EAGER_NAMESPACES)
+            .toList();
+    publish(
+        nowMillis, k, new RankingFloors(Map.of(), Set.copyOf(rankingsOf(largest))), Long.MAX_VALUE);
+  }
 
   /**
    * Publishes the open windows: the hour, day and month that contain {@code nowMillis}, and all
    * time. Metrics that keep values have no published rankings; queries scan them.
    *
-   * @param floors the counts below which keys may be omitted
-   * @param maxBytes the reader's size budget for this range, divided equally among the windows
+   * @param floors the rankings to publish, and the counts below which keys may be omitted
+   * @param maxBytes the reader's size budget for this range, divided equally among these rankings
    * @return the previous instance if the content is unchanged
    */
-  public PublishedRankings publish(
-      Iterable<NamespaceCounts> namespaces,
-      long nowMillis,
-      int k,
-      RankingFloors floors,
-      long maxBytes) {
+  public PublishedRankings publish(long nowMillis, int k, RankingFloors floors, long maxBytes) {
     long next = last == null ? 1 : last.version() + 1;
     Map<WindowKey, Scanned> open = new HashMap<>();
     List<PublishedRanking> rankings = new ArrayList<>();
-    List<PublishedRankings.LateCorrections> late = new ArrayList<>();
-    long maxBytesEach = maxBytes / Math.max(1, windows(namespaces));
-    for (NamespaceCounts namespace : namespaces) {
-      for (MetricCounts metric : namespace.metrics()) {
-        for (WindowLevel level : WindowLevel.values()) {
-          BucketCounts bucket =
-              level.isWindow() && !metric.keepsValues()
-                  ? metric.buckets().find(level, metric.buckets().width().start(level, nowMillis))
-                  : null;
-          if (bucket != null) {
-            WindowKey window =
-                new WindowKey(namespace.uid(), metric.name(), level, bucket.startMillis());
-            Scanned result =
-                scan(
-                    window,
-                    namespace.keys(),
-                    metric,
-                    bucket,
-                    k,
-                    floors.of(window),
-                    maxBytesEach,
-                    next);
-            open.put(window, result);
-            rankings.add(result.published);
-          }
-        }
-        if (metric.lateCorrections() > 0) {
-          late.add(
-              new PublishedRankings.LateCorrections(
-                  namespace.uid(), metric.name(), metric.lateCorrections()));
-        }
+    Set<PublishedRankings.LateCorrections> late = new LinkedHashSet<>();
+    Set<RankingKey> selected = floors.selected();
+    Collection<RankingKey> keys =
+        selected == null ? rankingsOf(state.namespaces.values()) : selected;
+    int shares = Math.max(1, keys.size());
+    // A new share rebuilds every ranking, so it must not follow each change of the selection.
+    long maxBytesEach =
+        maxBytes / (selected == null ? shares : Integer.highestOneBit(2 * shares - 1));
+    for (RankingKey key : keys) {
+      NamespaceCounts namespace = state.namespaces.get(key.namespaceUid());
+      MetricCounts metric = namespace == null ? null : namespace.metric(key.metric());
+      if (namespace == null || metric == null) {
+        continue;
+      }
+      WindowLevel level = key.level();
+      BucketCounts bucket =
+          metric.keepsValues()
+              ? null
+              : metric.buckets().find(level, metric.buckets().width().start(level, nowMillis));
+      if (bucket != null) {
+        WindowKey window =
+            new WindowKey(namespace.uid(), metric.name(), level, bucket.startMillis());
+        Scanned result =
+            scan(
+                window, namespace.keys(), metric, bucket, k, floors.of(window), maxBytesEach, next);
+        open.put(window, result);
+        rankings.add(result.published);
+      }
+      if (metric.lateCorrections() > 0) {
+        late.add(
+            new PublishedRankings.LateCorrections(
+                namespace.uid(), metric.name(), metric.lateCorrections()));
       }
     }
     scanned = open;
-    return publishIfNew(next, nowMillis, rankings, late);
+    return publishIfNew(next, nowMillis, rankings, List.copyOf(late));
   }
 
-  /** Returns the maximum number of open windows. */
-  private static long windows(Iterable<NamespaceCounts> namespaces) {
-    long metrics = 0;
+  private static List<RankingKey> rankingsOf(Iterable<NamespaceCounts> namespaces) {
+    List<RankingKey> keys = new ArrayList<>();
     for (NamespaceCounts namespace : namespaces) {
-      metrics += namespace.metrics().size();
+      for (MetricCounts metric : namespace.metrics()) {
+        for (WindowLevel level : WindowLevel.values()) {
+          if (level.isWindow()) {
+            keys.add(new RankingKey(namespace.uid(), metric.name(), level));
+          }
+        }
+      }
     }
-    return metrics * Stream.of(WindowLevel.values()).filter(WindowLevel::isWindow).count();
+    return keys;
   }
 
   private Scanned scan(
@@ -116,7 +141,7 @@ public final class RankingPublisher {
         && previous.lastBatch == bucket.lastBatch()
         && previous.k == k
         && previous.floor <= floor
-        && previous.maxBytes <= maxBytes
+        && previous.maxBytes == maxBytes
         && previous.published.ranking().quality().equals(quality)) {
       return previous;
     }
