@@ -50,6 +50,7 @@ import org.tallyring.cli.query.TrendingCommand;
 import org.tallyring.cli.security.TokenCommand;
 import org.tallyring.cli.server.AggregatorCommand;
 import org.tallyring.cli.server.BookieCommand;
+import org.tallyring.cli.server.NodeCommand;
 import org.tallyring.cli.server.Roles;
 import org.tallyring.cli.server.ServerRoles;
 import org.tallyring.cli.server.ShardServerCommand;
@@ -96,10 +97,10 @@ public final class Tally {
 
   /** The long-running commands, which log for an operator. */
   private static final Set<String> SERVERS =
-      Set.of("standalone", "zookeeper", "bookie", "shard-server", "aggregator");
+      Set.of("standalone", "node", "zookeeper", "bookie", "shard-server", "aggregator");
 
   /** The servers that include an aggregator. */
-  private static final Set<String> AGGREGATORS = Set.of("standalone", "aggregator");
+  private static final Set<String> AGGREGATORS = Set.of("standalone", "node", "aggregator");
 
   /** The commands that need the model of all other commands. */
   private static final Set<String> NEEDS_ALL_COMMANDS = Set.of("help", "completion");
@@ -122,7 +123,7 @@ public final class Tally {
    */
   public static void main(String[] args) {
     // Set before the first logger is created, because the Logback configuration reads it.
-    boolean server = args.length > 0 && SERVERS.contains(args[0]) && !isBookieRemove(args);
+    boolean server = args.length > 0 && SERVERS.contains(args[0]) && !isRemove(args);
     // A standalone on a terminal logs only warnings, so that its output stays readable.
     boolean interactive = server && args[0].equals("standalone") && System.console() != null;
     System.setProperty("tally.log.level", server && !interactive ? "INFO" : "WARN");
@@ -157,8 +158,8 @@ public final class Tally {
   }
 
   /** Whether the arguments name a server role but do not start a server. */
-  private static boolean isBookieRemove(String[] args) {
-    return args.length > 1 && args[0].equals("bookie") && args[1].equals("remove");
+  private static boolean isRemove(String[] args) {
+    return args.length > 1 && args[1].equals("remove");
   }
 
   /** Builds the command line with all commands. */
@@ -246,6 +247,7 @@ public final class Tally {
     commands.put("bench", () -> new BenchCommand(console));
     commands.put("token", () -> TokenCommand.commandLine(console));
     commands.put("init", () -> InitCommand.commandLine(console));
+    commands.put("node", () -> new NodeCommand(roles.get()));
     commands.put("zookeeper", () -> new ZooKeeperCommand(roles.get()));
     commands.put("bookie", () -> BookieCommand.commandLine(roles.get(), console));
     commands.put("shard-server", () -> new ShardServerCommand(roles.get()));

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.tallyring.cli.config.AggregatorRoleConfig;
 import org.tallyring.cli.config.BookieConfig;
+import org.tallyring.cli.config.NodeConfig;
 import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
 import org.tallyring.cli.output.Console;
@@ -72,6 +73,11 @@ final class Shell {
 
     @Override
     public void aggregator(AggregatorRoleConfig config) {
+      started.add(config);
+    }
+
+    @Override
+    public void node(NodeConfig config) {
       started.add(config);
     }
   }

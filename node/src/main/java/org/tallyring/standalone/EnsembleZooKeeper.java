@@ -200,7 +200,12 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     if (closing) {
       stopped.complete(null);
     } else {
-      stopped.completeExceptionally(failure);
+      stopped.completeExceptionally(
+          new IOException(
+              "ZooKeeper has stopped after a failure: "
+                  + failure
+                  + ". Check the log, then start it again",
+              failure));
     }
   }
 

@@ -16,10 +16,12 @@ public final class ProcessMetrics {
   public static PrometheusMeterRegistry registry(Path data) {
     PrometheusMeterRegistry registry = registry();
     Gauge.builder("tallyring.disk.free", data, directory -> directory.toFile().getUsableSpace())
+        .strongReference(true)
         .baseUnit("bytes")
         .description("Free space on the disk of the data directory")
         .register(registry);
     Gauge.builder("tallyring.disk.total", data, directory -> directory.toFile().getTotalSpace())
+        .strongReference(true)
         .baseUnit("bytes")
         .description("Total size of the disk of the data directory")
         .register(registry);

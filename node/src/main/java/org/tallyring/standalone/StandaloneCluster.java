@@ -1,28 +1,17 @@
 package org.tallyring.standalone;
 
-import static java.util.Objects.requireNonNull;
-
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.aggregator.server.AggregatorConfig;
-import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
@@ -32,7 +21,6 @@ import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
-import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
@@ -43,13 +31,8 @@ import org.tallyring.shardserver.server.ShardServerSettings;
  *
  * <p>There is one replica. Acknowledged increments are fsynced, so they survive a process or
  * operating system crash, but not the loss of the disk.
- *
- * <p>The aggregator starts concurrently with the rest, because loading its classes takes about as
- * long as everything else. It connects to the shards once they listen.
  */
 public final class StandaloneCluster implements AutoCloseable {
-
-  private static final Logger log = LoggerFactory.getLogger(StandaloneCluster.class);
 
   private static final String HOST = "127.0.0.1";
 
@@ -71,36 +54,13 @@ public final class StandaloneCluster implements AutoCloseable {
    */
   private static final long HEAD_BYTES = Long.getLong("tally.history.head-bytes", 0);
 
-  /** What has been started, in order; stopped in reverse. */
-  private final List<AutoCloseable> components = new ArrayList<>();
-
-  private final List<ShardServer> shards = new ArrayList<>();
-
-  /**
-   * Its threads inherit the starter's context class loader, through which the engines find their
-   * components. The common pool uses the system class loader, which may have other versions.
-   */
-  private final ExecutorService executor =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "standalone-cluster");
-            thread.setDaemon(true);
-            return thread;
-          });
-
   private final StandaloneSettings settings;
-  private CompletableFuture<@Nullable AggregatorServer> aggregator =
-      CompletableFuture.completedFuture(null);
-
-  private final CompletableFuture<Void> failure = new CompletableFuture<>();
-
-  /** Null until it has started; the aggregator starts earlier. */
-  private volatile @Nullable JournalBookie startedBookie;
-
+  private final ServerGroup servers;
   private int ranges;
 
   private StandaloneCluster(StandaloneSettings settings) {
     this.settings = settings;
+    servers = new ServerGroup(() -> ProcessMetrics.registry(settings.data()));
   }
 
   /**
@@ -122,36 +82,29 @@ public final class StandaloneCluster implements AutoCloseable {
   }
 
   private void startAll() throws IOException {
-    DataDirectory data = DataDirectory.lock(settings.data());
-    components.add(data);
-    CompletableFuture<PrometheusMeterRegistry> metrics =
-        CompletableFuture.supplyAsync(() -> ProcessMetrics.registry(settings.data()), executor);
-    aggregator = metrics.thenApplyAsync(this::startAggregator, executor);
+    DataDirectory data = servers.closeOnStop(DataDirectory.lock(settings.data()));
+    servers.startAggregator(this::aggregatorConfig, () -> true);
     LocalZooKeeper zooKeeper =
         LocalZooKeeper.start(
             data.zooKeeper(),
             HOST,
             settings.port() + StandaloneSettings.ZOOKEEPER_PORT_OFFSET,
             TICK_MILLIS);
-    components.add(zooKeeper);
-    failWith(zooKeeper.failure());
+    servers.add(zooKeeper);
     zooKeeper.endSessions();
     String connect = HOST + ":" + zooKeeper.port();
     List<CompletableFuture<Coordination>> coordinations = new ArrayList<>();
     for (int i = 1; i <= settings.shards(); i++) {
       // Each shard has its own session for membership and the controller election.
-      coordinations.add(CompletableFuture.supplyAsync(() -> join(connect), executor));
+      coordinations.add(servers.async(() -> join(connect)));
     }
     JournalBookie bookie;
     try {
-      bookie = JournalBookie.start(BookieSettings.embedded(data.bookie(), connect));
-      components.add(bookie);
+      bookie = servers.startBookie(BookieSettings.embedded(data.bookie(), connect));
     } finally {
       // The sessions must also be closed if the bookie rejects ZooKeeper's data.
-      coordinations.forEach(coordination -> components.add(coordination.join()));
+      coordinations.forEach(coordination -> servers.closeOnStop(coordination.join()));
     }
-    startedBookie = bookie;
-    failWith(bookie.stopped());
     BookKeeperJournals journals =
         BookKeeperJournals.connect(
             JournalSettings.defaults(CLUSTER, connect)
@@ -163,35 +116,15 @@ public final class StandaloneCluster implements AutoCloseable {
                 .withZooKeeperSessionTimeout(Duration.ofMillis(SESSION_TIMEOUT_MILLIS)),
             coordinations.get(0).join().ranges(),
             bookie);
-    components.add(journals);
+    servers.closeOnStop(journals);
     ranges = coordinations.get(0).join().watch().view().config().getRangeCount();
+    List<ShardServer> shards = new ArrayList<>();
     for (int i = 1; i <= settings.shards(); i++) {
-      shards.add(
-          ShardServer.start(
-              shardSettings(i),
-              coordinations.get(i - 1).join(),
-              journals,
-              journals.archive(),
-              InstantSource.system(),
-              metrics.join()));
+      shards.add(servers.startShard(shardSettings(i), coordinations.get(i - 1).join(), journals));
     }
     ShardServer.connectColocated(shards);
-    journals.register(metrics.join());
-    AggregatorServer started = requireNonNull(aggregator.join());
-    awaitReady(started);
-    // Only now, because the first collection opens the connections that all other queries need.
-    shards.forEach(
-        shard -> started.addInProcessShard(HOST + ":" + shard.port(), shard::collectTopK));
-  }
-
-  private void failWith(CompletableFuture<Void> component) {
-    var unused =
-        component.whenComplete(
-            (done, cause) -> {
-              if (cause != null) {
-                failure.completeExceptionally(cause);
-              }
-            });
+    journals.register(servers.metrics());
+    awaitReady();
   }
 
   /**
@@ -199,14 +132,7 @@ public final class StandaloneCluster implements AutoCloseable {
    * writes after that, so the process must end. The exception's message says what to do.
    */
   public CompletableFuture<Void> failure() {
-    return failure.copy();
-  }
-
-  private Optional<String> warning() {
-    Optional<String> storage =
-        Optional.ofNullable(startedBookie).flatMap(bookie -> bookie.status().problem());
-    return Stream.concat(storage.stream(), StateMemory.ofProcess().warning().stream())
-        .reduce((first, second) -> first + "; " + second);
+    return servers.failure();
   }
 
   private Coordination join(String zooKeeper) {
@@ -214,23 +140,20 @@ public final class StandaloneCluster implements AutoCloseable {
         new CoordinationSettings(zooKeeper, CLUSTER, SESSION_TIMEOUT_MILLIS, settings.ranges()));
   }
 
-  /** Its {@code /metrics} shows the shards' meters too. */
-  private AggregatorServer startAggregator(PrometheusMeterRegistry metrics) {
+  private AggregatorConfig aggregatorConfig(PrometheusMeterRegistry metrics) {
     List<String> seeds = new ArrayList<>();
     for (int i = 1; i <= settings.shards(); i++) {
       seeds.add(HOST + ":" + (settings.port() + i));
     }
-    return AggregatorServer.start(
-        new AggregatorConfig(
-            HOST,
-            settings.port(),
-            seeds,
-            InstantSource.system(),
-            metrics,
-            settings.sites(),
-            settings.security(),
-            ServerLimits.DEFAULT),
-        this::warning);
+    return new AggregatorConfig(
+        HOST,
+        settings.port(),
+        seeds,
+        InstantSource.system(),
+        metrics,
+        settings.sites(),
+        settings.security(),
+        ServerLimits.DEFAULT);
   }
 
   private ShardServerSettings shardSettings(int number) {
@@ -262,10 +185,9 @@ public final class StandaloneCluster implements AutoCloseable {
     return (cores + settings.shards() - 1) / settings.shards();
   }
 
-  private void awaitReady(AggregatorServer aggregator) throws IOException {
-    aggregator.retryDiscovery();
+  private void awaitReady() throws IOException {
     try {
-      CompletableFuture.anyOf(aggregator.complete(), failure)
+      CompletableFuture.anyOf(servers.connectAggregator(), failure())
           .get(READY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       // Without the cause, which has no message and would be shown instead of this one.
@@ -291,36 +213,8 @@ public final class StandaloneCluster implements AutoCloseable {
     return HOST + ":" + settings.port();
   }
 
-  /**
-   * Stops the aggregator and the shards concurrently, then their dependencies in reverse order. All
-   * shards resign as controller first, or the remaining ones would take over the ranges of the
-   * first to leave.
-   */
   @Override
   public void close() {
-    shards.forEach(ShardServer::resign);
-    List<CompletableFuture<Void>> stopping = new ArrayList<>();
-    shards.forEach(shard -> stopping.add(CompletableFuture.runAsync(() -> stop(shard), executor)));
-    stopping.add(
-        aggregator.handleAsync(
-            (started, failure) -> {
-              if (started != null) {
-                stop(started);
-              }
-              return null;
-            },
-            executor));
-    CompletableFuture.allOf(stopping.toArray(CompletableFuture[]::new)).join();
-    Collections.reverse(components);
-    components.forEach(StandaloneCluster::stop);
-    components.clear();
-  }
-
-  private static void stop(AutoCloseable component) {
-    try {
-      component.close();
-    } catch (Exception e) {
-      log.warn("{} did not stop cleanly", component.getClass().getSimpleName(), e);
-    }
+    servers.close();
   }
 }

@@ -2,6 +2,9 @@ package org.tallyring.aggregator.server;
 
 import static java.util.Objects.requireNonNull;
 
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.metric.NoopMeterRegistry;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -20,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
@@ -74,6 +78,9 @@ public final class AggregatorServer implements AutoCloseable {
   /** How long a shutdown waits for calls in flight; equals the timeout of a unary call. */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
+  private static final String NOT_READY =
+      "{\"status\":\"not_serving\",\"cause\":\"the node is starting or stopping\"}";
+
   private static final Logger logger = LoggerFactory.getLogger(AggregatorServer.class);
 
   private final AggregatorServices services;
@@ -81,7 +88,8 @@ public final class AggregatorServer implements AutoCloseable {
   private final GracefulShutdown shutdown;
   private final Server server;
 
-  private AggregatorServer(AggregatorConfig config, Supplier<Optional<String>> warning) {
+  private AggregatorServer(
+      AggregatorConfig config, Supplier<Optional<String>> warning, BooleanSupplier ready) {
     ServerSecurity security = config.security();
     SecurityMeters.register(config.metrics(), security, config.host());
     services = AggregatorServices.start(config);
@@ -130,6 +138,12 @@ public final class AggregatorServer implements AutoCloseable {
     securityWarning.ifPresent(logger::warn);
     builder.decorator(
         "/healthz", new HealthWarning(() -> joinWarnings(warning.get(), securityWarning)));
+    builder.decorator(
+        "/readyz",
+        (next, context, request) ->
+            ready.getAsBoolean()
+                ? next.serve(context, request)
+                : HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE, MediaType.JSON_UTF_8, NOT_READY));
     builder.decorator(shutdown);
     server = builder.build();
     LoadMeters.register(config.metrics(), "aggregator", limits, inFlight, server::numConnections);
@@ -198,7 +212,15 @@ public final class AggregatorServer implements AutoCloseable {
    */
   public static AggregatorServer start(
       AggregatorConfig config, Supplier<Optional<String>> warning) {
-    AggregatorServer aggregator = new AggregatorServer(config, warning);
+    return start(config, warning, () -> true);
+  }
+
+  /**
+   * As {@link #start(AggregatorConfig, Supplier)}, with a further condition for {@code /readyz}.
+   */
+  public static AggregatorServer start(
+      AggregatorConfig config, Supplier<Optional<String>> warning, BooleanSupplier ready) {
+    AggregatorServer aggregator = new AggregatorServer(config, warning, ready);
     try {
       aggregator.server.start().join();
     } catch (RuntimeException failure) {
@@ -242,6 +264,12 @@ public final class AggregatorServer implements AutoCloseable {
    * loopback only. Then new calls are rejected, and those in flight get up to 10 s to finish.
    */
   public void closeGracefully() {
+    drain();
+    close();
+  }
+
+  /** The part of {@link #closeGracefully} that precedes {@link #close}. */
+  public void drain() {
     boolean loopback =
         server.activePorts().keySet().stream()
             .allMatch(port -> port.getAddress().isLoopbackAddress());
@@ -261,7 +289,6 @@ public final class AggregatorServer implements AutoCloseable {
     } catch (ExecutionException impossible) {
       throw new IllegalStateException("waiting cannot fail", impossible);
     }
-    close();
   }
 
   /**

@@ -38,7 +38,7 @@ public record AggregatorRoleConfig(
     return Configuration.read(sources, SETTINGS, AggregatorRoleConfig::of);
   }
 
-  private static AggregatorRoleConfig of(Configuration settings) {
+  static AggregatorRoleConfig of(Configuration settings) {
     return new AggregatorRoleConfig(
         settings.get(HOST),
         settings.get(PORT),

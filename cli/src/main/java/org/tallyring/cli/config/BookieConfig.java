@@ -63,7 +63,7 @@ public record BookieConfig(
     return Configuration.read(sources, SETTINGS, BookieConfig::of);
   }
 
-  private static BookieConfig of(Configuration settings) {
+  static BookieConfig of(Configuration settings) {
     return new BookieConfig(
         settings.get(ID),
         settings.get(HOST),

@@ -31,7 +31,8 @@ final class ConfigEnvironment {
   static Map<String, RawValue> read(
       Map<String, String> environment, List<Setting<?>> known, ConfigErrors errors) {
     Map<String, String> keys =
-        known.stream().collect(Collectors.toMap(s -> variable(s.key()), Setting::key));
+        known.stream()
+            .collect(Collectors.toMap(s -> variable(s.key()), Setting::key, (key, same) -> key));
     Set<String> others = variablesOfAllRoles();
     Map<String, RawValue> values = new HashMap<>();
     // Sorted, so that errors are reported in a stable order.
@@ -51,6 +52,7 @@ final class ConfigEnvironment {
 
   private static Set<String> variablesOfAllRoles() {
     return Stream.of(
+            NodeConfig.OWN_SETTINGS,
             ZooKeeperConfig.SETTINGS,
             BookieConfig.SETTINGS,
             ShardConfig.SETTINGS,

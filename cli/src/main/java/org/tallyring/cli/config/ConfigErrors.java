@@ -1,13 +1,14 @@
 package org.tallyring.cli.config;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.tallyring.console.failure.CliException;
 
 /** Collects configuration errors, so that one start reports all of them. Not thread-safe. */
 final class ConfigErrors {
 
-  private final List<String> messages = new ArrayList<>();
+  /** A set, because several roles of a node read the same setting. */
+  private final Set<String> messages = new LinkedHashSet<>();
 
   void add(String name, RawValue value, String expected) {
     add(CliException.usage(name, value.text(), expected), value.origin());

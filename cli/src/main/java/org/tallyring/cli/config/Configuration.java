@@ -46,7 +46,7 @@ final class Configuration {
   }
 
   private void addKnown(Map<String, RawValue> given, List<Setting<?>> known) {
-    List<String> keys = known.stream().map(Setting::key).toList();
+    List<String> keys = known.stream().map(Setting::key).distinct().toList();
     given.forEach(
         (key, value) -> {
           if (keys.contains(key)) {
@@ -71,6 +71,15 @@ final class Configuration {
       }
     }
     return setting.read(setting.defaultText());
+  }
+
+  boolean isSet(Setting<?> setting) {
+    return values.containsKey(setting.key());
+  }
+
+  /** Sets a value unless a source has one. */
+  void setDefault(String key, Object value) {
+    values.putIfAbsent(key, new RawValue(value.toString(), ""));
   }
 
   /**

@@ -162,7 +162,7 @@ public record ShardConfig(
     return Configuration.read(sources, SETTINGS, ShardConfig::of);
   }
 
-  private static ShardConfig of(Configuration settings) {
+  static ShardConfig of(Configuration settings) {
     return new ShardConfig(
         settings.get(ID),
         settings.get(HOST),

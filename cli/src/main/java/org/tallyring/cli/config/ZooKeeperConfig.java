@@ -45,8 +45,8 @@ public record ZooKeeperConfig(
   private static final Setting<Integer> PORT = Setting.port("zookeeper.port", 7090);
   private static final Setting<Integer> TICK_MILLIS =
       Setting.integer("zookeeper.tick-millis", 200, 100, 60_000);
-  private static final Setting<Integer> ID = Setting.integer("zookeeper.id", 1, 1, PeerText.MAX_ID);
-  private static final Setting<List<ZooKeeperPeer>> SERVERS =
+  static final Setting<Integer> ID = Setting.integer("zookeeper.id", 1, 1, PeerText.MAX_ID);
+  static final Setting<List<ZooKeeperPeer>> SERVERS =
       new Setting<>("zookeeper.servers", "", PeerText::parseAll);
 
   private static final Setting<String> METRICS_HOST = Setting.host("metrics.host", "127.0.0.1");
@@ -79,7 +79,7 @@ public record ZooKeeperConfig(
     return Configuration.read(sources, SETTINGS, ZooKeeperConfig::of);
   }
 
-  private static ZooKeeperConfig of(Configuration settings) {
+  static ZooKeeperConfig of(Configuration settings) {
     ZooKeeperConfig config =
         new ZooKeeperConfig(
             settings.get(DATA_DIR),

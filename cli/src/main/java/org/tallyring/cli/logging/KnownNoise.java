@@ -1,5 +1,6 @@
 package org.tallyring.cli.logging;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.filter.Filter;
@@ -10,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Drops library warnings and errors that are harmless and need no action.
  *
- * <p>Each is matched by logger and text, so the logger's other messages still appear. Stateless and
- * thread-safe.
+ * <p>Each is matched by logger and text, so the logger's other messages still appear. Thread-safe.
  */
 public final class KnownNoise extends Filter<ILoggingEvent> {
 
@@ -48,8 +48,28 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           // When a bookie stops, a second shutdown races the first, after the storage has closed.
           new Noise("org.apache.bookkeeper.bookie", "RejectedExecutionException"));
 
+  /** Prefixes of the loggers that report unreachable ZooKeeper servers and closed connections. */
+  private static final List<String> CONNECTION_LOGGERS =
+      List.of(
+          ELECTION_LOGGER,
+          "org.apache.zookeeper.ClientCnxn",
+          "org.apache.zookeeper.server.NIOServerCnxn",
+          "org.apache.zookeeper.server.NettyServerCnxn");
+
+  private static volatile boolean votersMayBeAbsent;
+
+  /** Sets whether to drop ZooKeeper's connection warnings too, while a node starts or stops. */
+  public static void expectAbsentVoters(boolean expected) {
+    votersMayBeAbsent = expected;
+  }
+
   @Override
   public FilterReply decide(ILoggingEvent event) {
+    if (votersMayBeAbsent
+        && event.getLevel().equals(Level.WARN)
+        && CONNECTION_LOGGERS.stream().anyMatch(event.getLoggerName()::startsWith)) {
+      return FilterReply.DENY;
+    }
     for (Noise noise : NOISE) {
       if (event.getLoggerName().startsWith(noise.logger) && mentions(event, noise.text)) {
         return FilterReply.DENY;

@@ -2,6 +2,7 @@ package org.tallyring.cli.server;
 
 import org.tallyring.cli.config.AggregatorRoleConfig;
 import org.tallyring.cli.config.BookieConfig;
+import org.tallyring.cli.config.NodeConfig;
 import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
 
@@ -14,6 +15,8 @@ public interface Roles {
 
   /** Runs a whole cluster in this process. */
   void standalone(StandaloneOptions options);
+
+  void node(NodeConfig config);
 
   void zooKeeper(ZooKeeperConfig config);
 

@@ -1,57 +1,49 @@
 package org.tallyring.cli.server;
 
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Supplier;
+import java.util.concurrent.TimeUnit;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.cli.config.AggregatorRoleConfig;
 import org.tallyring.cli.config.BookieConfig;
-import org.tallyring.cli.config.ConnectString;
+import org.tallyring.cli.config.NodeConfig;
 import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
+import org.tallyring.cli.logging.KnownNoise;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.cli.process.StartedParts;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.connection.Login;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.shardserver.coordination.ChrootCreation;
-import org.tallyring.shardserver.coordination.CoordinationSettings;
-import org.tallyring.shardserver.coordination.CuratorCoordination;
-import org.tallyring.shardserver.journal.JournalSettings;
-import org.tallyring.shardserver.journal.bookie.BookieSettings;
-import org.tallyring.shardserver.journal.bookie.JournalBookie;
-import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
-import org.tallyring.shardserver.ownership.RangeSettings;
-import org.tallyring.shardserver.server.Health;
+import org.tallyring.node.Node;
 import org.tallyring.shardserver.server.MetricsServer;
 import org.tallyring.shardserver.server.ShardServer;
-import org.tallyring.shardserver.server.ShardServerSettings;
 import org.tallyring.standalone.DirectoryLock;
-import org.tallyring.standalone.EnsembleZooKeeper;
-import org.tallyring.standalone.LocalZooKeeper;
 import org.tallyring.standalone.ProcessMetrics;
 import org.tallyring.standalone.QuorumTls;
+import org.tallyring.standalone.ServerGroup;
+import org.tallyring.standalone.ShardSettings;
 import org.tallyring.standalone.StandaloneCluster;
 import org.tallyring.standalone.StandaloneSettings;
-import org.tallyring.standalone.ZooKeeperSeed;
+import org.tallyring.standalone.ZooKeeperSettings;
 
-/** Starts the servers from their configuration. */
+/** Runs servers in the foreground, and reports their start and their failures. */
 public final class ServerRoles implements Roles {
 
   /** The certificate names of a cluster that listens only on loopback. */
   private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
+
+  /** How long after a node's start it is normal that other nodes have not started. */
+  private static final long QUIET_START_SECONDS = 60;
 
   private final Console console;
 
@@ -105,248 +97,156 @@ public final class ServerRoles implements Roles {
     Foreground.run(started, explained(failure));
   }
 
-  /**
-   * Locks and seeds the data directory. ZooKeeper does not lock it, although two servers would
-   * overwrite each other's log. The lock file is separate from that of a bookie that shares the
-   * directory.
-   */
-  private static DirectoryLock lock(ZooKeeperConfig config) throws IOException {
-    DirectoryLock lock =
-        DirectoryLock.take("zookeeper.data-dir", config.dataDir(), "zookeeper.lock");
-    try {
-      if (config.seedDir().isPresent()) {
-        ZooKeeperSeed.copyIfEmpty(config.seedDir().get(), config.dataDir());
-      }
-      return lock;
-    } catch (IOException e) {
-      lock.close();
-      throw e;
-    }
+  @Override
+  public void node(NodeConfig config) {
+    ShardConfig shard = config.shard();
+    AggregatorRoleConfig aggregator = config.aggregator();
+    List<ListeningPort> ports = new ArrayList<>();
+    ports.add(new ListeningPort("node.port", aggregator.host(), aggregator.port()));
+    ports.add(new ListeningPort("shard.port", shard.host(), shard.port()));
+    ports.add(new ListeningPort("bookie.port", config.bookie().host(), config.bookie().port()));
+    config
+        .voter()
+        .ifPresent(
+            voter -> ports.add(new ListeningPort("zookeeper.port", voter.host(), voter.port())));
+    ServerGroup servers = new ServerGroup(() -> ProcessMetrics.registry(config.bookie().dataDir()));
+    KnownNoise.expectAbsentVoters(true);
+    CompletableFuture<Boolean> quiet = new CompletableFuture<>();
+    var unused =
+        quiet
+            .completeOnTimeout(false, QUIET_START_SECONDS, TimeUnit.SECONDS)
+            .thenAccept(KnownNoise::expectAbsentVoters);
+    run(
+        config.id(),
+        servers,
+        shard.drainTimeout(),
+        () -> {
+          servers.closeOnStop(DirectoryLock.take("node.data-dir", config.dataDir(), "lock"));
+          ServerSecurity security = SecuritySetup.of(shard.security());
+          Optional<ZooKeeperSettings> voter = config.voter().map(this::prepare);
+          StorageTlsSetup.ofClients(config.bookie().tls());
+          Node node =
+              new Node(
+                  servers,
+                  voter,
+                  RoleSettings.of(config.bookie()),
+                  RoleSettings.of(shard, security),
+                  metrics -> RoleSettings.of(aggregator, security, metrics),
+                  shard.drainTimeout());
+          var unusedReady =
+              node.ready()
+                  .thenRun(
+                      () -> {
+                        quiet.complete(false);
+                        printReady(config.id(), scheme(security) + shard.host(), aggregator.port());
+                      });
+          return () -> {
+            KnownNoise.expectAbsentVoters(true);
+            node.close();
+          };
+        },
+        ports.toArray(ListeningPort[]::new));
   }
 
   @Override
   public void zooKeeper(ZooKeeperConfig config) {
-    if (config.servers().size() > 1) {
-      zooKeeperOfEnsemble(config);
-      return;
-    }
-    try (DirectoryLock ignored = lock(config)) {
-      LocalZooKeeper server =
-          LocalZooKeeper.start(
-              config.dataDir(),
-              config.host(),
-              config.port(),
-              Math.toIntExact(config.tick().toMillis()),
-              StorageTlsSetup.ofZooKeeper(config.tls()));
-      AutoCloseable running =
-          withMetrics(
-              server,
-              config.metricsHost(),
-              config.metricsPort(),
-              config.dataDir(),
-              () -> StorageHealth.of(server));
-      println("zookeeper is ready: " + config.host() + ":" + server.port());
-      Foreground.run(running, explained(server.failure()));
-    } catch (CliException e) {
-      throw e;
-    } catch (IOException | RuntimeException e) {
-      throw notStarted(
-          "zookeeper",
-          e,
-          new ListeningPort("zookeeper.port", config.host(), config.port()),
-          new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
-    }
+    int voters = config.servers().size();
+    String name = voters > 1 ? "zookeeper " + config.id() : "zookeeper";
+    ServerGroup servers = new ServerGroup(() -> ProcessMetrics.registry(config.dataDir()));
+    run(
+        name,
+        servers,
+        Duration.ZERO,
+        () -> {
+          CompletableFuture<Void> serving = servers.startZooKeeper(prepare(config));
+          serveMetrics(servers, config.metricsHost(), config.metricsPort());
+          if (voters > 1) {
+            println(
+                "%s is started; waiting for a quorum of %d of %d servers"
+                    .formatted(name, voters / 2 + 1, voters));
+          }
+          var unused = serving.thenRun(() -> printReady("zookeeper", config.host(), config.port()));
+          return servers;
+        },
+        new ListeningPort("zookeeper.port", config.host(), config.port()),
+        new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
   }
 
-  private void zooKeeperOfEnsemble(ZooKeeperConfig config) {
-    int servers = config.servers().size();
-    int quorum = servers / 2 + 1;
-    if (servers % 2 == 0) {
+  /** Sets up TLS, and points out a weak ensemble. */
+  private ZooKeeperSettings prepare(ZooKeeperConfig config) {
+    int voters = config.servers().size();
+    if (voters > 1 && voters % 2 == 0) {
       console.note(
           ("zookeeper.servers: %d servers (expected: an odd number; one fewer tolerates"
                   + " as many failures)")
-              .formatted(servers));
+              .formatted(voters));
     }
-    if (config.tls() != null && config.quorumTls() == QuorumTls.PLAIN) {
+    if (voters > 1 && config.tls() != null && config.quorumTls() == QuorumTls.PLAIN) {
       console.note(
           "tls.servers is plain, so the ZooKeeper servers do not use TLS with each"
               + " other; set it to optional on all of them, then to required");
     }
-    try (DirectoryLock ignored = lock(config)) {
-      EnsembleZooKeeper server =
-          EnsembleZooKeeper.start(
-              config.dataDir(),
-              config.host(),
-              config.port(),
-              Math.toIntExact(config.tick().toMillis()),
-              config.id(),
-              config.servers(),
-              StorageTlsSetup.ofZooKeeper(config.tls()),
-              config.quorumTls());
-      println(
-          "zookeeper %d is started; waiting for a quorum of %d of %d servers"
-              .formatted(config.id(), quorum, servers));
-      server
-          .serving()
-          .thenRun(() -> println("zookeeper is ready: " + config.host() + ":" + config.port()));
-      AutoCloseable running =
-          withMetrics(
-              server,
-              config.metricsHost(),
-              config.metricsPort(),
-              config.dataDir(),
-              () -> StorageHealth.of(server));
-      Foreground.run(running, server.stopped());
-    } catch (CliException e) {
-      throw e;
-    } catch (IOException | RuntimeException e) {
-      throw notStarted(
-          "zookeeper " + config.id(),
-          e,
-          new ListeningPort("zookeeper.port", config.host(), config.port()),
-          new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
-    }
+    return RoleSettings.of(config, StorageTlsSetup.ofZooKeeper(config.tls()));
   }
 
   @Override
   public void bookie(BookieConfig config) {
-    try {
-      StorageTlsSetup.ofClients(config.tls());
-      createChroot(config.zookeeper());
-      JournalBookie bookie =
-          JournalBookie.start(
-              new BookieSettings(
-                  config.id(),
-                  config.dataDir(),
-                  config.zookeeper().toString(),
-                  config.sessionTimeout(),
-                  Optional.of(new InetSocketAddress(config.host(), config.port())),
-                  true,
-                  true,
-                  config.zone()));
-      AutoCloseable running =
-          withMetrics(
-              bookie,
-              config.metricsHost(),
-              config.metricsPort(),
-              config.dataDir(),
-              () -> StorageHealth.of(bookie.status()));
-      println("bookie " + config.id() + " is ready: " + config.host() + ":" + config.port());
-      Foreground.run(running, explained(bookie.stopped()));
-    } catch (CliException e) {
-      throw e;
-    } catch (IOException | RuntimeException e) {
-      throw notStarted(
-          "bookie",
-          e,
-          new ListeningPort("bookie.port", config.host(), config.port()),
-          new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
-    }
+    ServerGroup servers = new ServerGroup(() -> ProcessMetrics.registry(config.dataDir()));
+    run(
+        "bookie",
+        servers,
+        Duration.ZERO,
+        () -> {
+          StorageTlsSetup.ofClients(config.tls());
+          servers.startBookie(RoleSettings.of(config));
+          serveMetrics(servers, config.metricsHost(), config.metricsPort());
+          printReady("bookie " + config.id(), config.host(), config.port());
+          return servers;
+        },
+        new ListeningPort("bookie.port", config.host(), config.port()),
+        new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
   }
 
-  /**
-   * Starts an endpoint for health and for process and disk metrics, unless the port is 0. The
-   * result closes both it and the server. If the endpoint fails to start, the server is closed.
-   */
-  private static AutoCloseable withMetrics(
-      AutoCloseable server, String host, int port, Path data, Supplier<Health> health)
-      throws IOException {
-    if (port == 0) {
-      return server;
-    }
-    StartedParts parts = new StartedParts();
-    parts.push(server);
-    try {
-      parts.push(MetricsServer.start(host, port, ProcessMetrics.registry(data), health));
-      return parts;
-    } catch (IOException | RuntimeException e) {
-      parts.closeAfter(e);
-      throw e;
+  private static void serveMetrics(ServerGroup servers, String host, int port) throws IOException {
+    if (port != 0) {
+      servers.closeOnStop(MetricsServer.start(host, port, servers.metrics(), servers::health));
     }
   }
 
   @Override
   public void shardServer(ShardConfig config) {
-    CompletableFuture<Void> failure;
-    StartedParts started = new StartedParts();
-    try {
-      ServerSecurity security = SecuritySetup.of(config.security());
-      StorageTlsSetup.ofClients(config.storageTls());
-      createChroot(config.zookeeper());
-      CuratorCoordination coordination =
-          CuratorCoordination.connect(
-              new CoordinationSettings(
-                  config.zookeeper().toString(),
-                  config.clusterName(),
-                  Math.toIntExact(config.sessionTimeout().toMillis()),
-                  config.ranges(),
-                  config.zookeeperLogin()));
-      started.push(coordination);
-      failure = coordination.failure();
-      BookKeeperJournals journals =
-          BookKeeperJournals.connect(
-              JournalSettings.defaults(config.clusterName(), config.zookeeper().toString())
-                  .withZooKeeperSessionTimeout(config.sessionTimeout())
-                  .withRollBytes(config.journalRollBytes())
-                  .withRetention(config.journalRetention())
-                  .withHistoryCache(config.historyCache()),
-              coordination.ranges());
-      started.push(journals);
-      PrometheusMeterRegistry metrics = ProcessMetrics.registry();
-      journals.register(metrics);
-      ShardServer shard =
-          ShardServer.start(
-              new ShardServerSettings(
-                  config.clusterName(),
-                  config.id(),
-                  config.host(),
-                  config.port(),
-                  config.weight(),
-                  config.zone(),
-                  config.engineLoops(),
-                  new RangeSettings(
-                      config.journalSnapshotBytes(),
-                      RangeSettings.DEFAULT.snapshotEntries(),
-                      config.inFlightBytes(),
-                      config.historyHeadBytes(),
-                      config.standbys()),
-                  config.expectedMembers(),
-                  config.rejoinGrace(),
-                  config.movesAtOnce(),
-                  config.copyBytesPerSecond(),
-                  config.failureTimeout(),
-                  security,
-                  config.limits()),
-              coordination,
-              journals,
-              journals.archive(),
-              InstantSource.system(),
-              metrics);
-      started.push(shard);
-      if (config.metricsPort() != 0) {
-        started.push(
-            MetricsServer.start(
-                config.metricsHost(),
-                config.metricsPort(),
-                metrics,
-                shard::health,
-                shard::isReady,
-                security));
-      }
-      if (!config.drainTimeout().isZero()) {
-        // Closed first, so that the shard is fully functional while it drains.
-        started.push(() -> shard.drain(config.drainTimeout()));
-      }
-      println(config.id() + " is ready: " + config.host() + ":" + shard.port());
-    } catch (IOException | RuntimeException e) {
-      started.closeAfter(e);
-      throw notStarted(
-          config.id(),
-          e,
-          new ListeningPort("shard.port", config.host(), config.port()),
-          new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
-    }
-    Foreground.run(started, config.drainTimeout(), explained(failure));
+    ServerGroup servers = new ServerGroup(ProcessMetrics::registry);
+    run(
+        config.id(),
+        servers,
+        config.drainTimeout(),
+        () -> {
+          ServerSecurity security = SecuritySetup.of(config.security());
+          StorageTlsSetup.ofClients(config.storageTls());
+          ShardSettings settings = RoleSettings.of(config, security);
+          ShardServer shard =
+              servers.startShard(settings, servers.connect(settings.coordination()));
+          StartedParts started = new StartedParts();
+          started.push(servers);
+          if (config.metricsPort() != 0) {
+            started.push(
+                MetricsServer.start(
+                    config.metricsHost(),
+                    config.metricsPort(),
+                    servers.metrics(),
+                    shard::health,
+                    shard::isReady,
+                    security));
+          }
+          if (!config.drainTimeout().isZero()) {
+            // Closed first, so that the shard is fully functional while it drains.
+            started.push(() -> shard.drain(config.drainTimeout()));
+          }
+          printReady(config.id(), config.host(), shard.port());
+          return started;
+        },
+        new ListeningPort("shard.port", config.host(), config.port()),
+        new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
   }
 
   @Override
@@ -354,22 +254,34 @@ public final class ServerRoles implements Roles {
     try {
       ServerSecurity security = SecuritySetup.of(config.security());
       AggregatorServer aggregator =
-          AggregatorServer.start(
-              new AggregatorConfig(
-                  config.host(),
-                  config.port(),
-                  config.seeds().stream().map(HostPort::toString).toList(),
-                  InstantSource.system(),
-                  ProcessMetrics.registry(),
-                  config.sites(),
-                  security,
-                  config.limits()));
-      println("aggregator is ready: " + scheme(security) + config.host() + ":" + aggregator.port());
+          AggregatorServer.start(RoleSettings.of(config, security, ProcessMetrics.registry()));
+      printReady("aggregator", scheme(security) + config.host(), aggregator.port());
       Foreground.run(aggregator::closeGracefully);
     } catch (RuntimeException e) {
       throw notStarted(
           "aggregator", e, new ListeningPort("aggregator.port", config.host(), config.port()));
     }
+  }
+
+  /**
+   * Runs a group until a shutdown signal or a failure.
+   *
+   * @param start starts its servers, and returns what stops them
+   */
+  private static void run(
+      String name,
+      ServerGroup servers,
+      Duration drainTimeout,
+      Callable<AutoCloseable> start,
+      ListeningPort... ports) {
+    AutoCloseable running;
+    try {
+      running = start.call();
+    } catch (Exception e) {
+      servers.close();
+      throw notStarted(name, e, ports);
+    }
+    Foreground.run(running, drainTimeout, explained(servers.failure()));
   }
 
   /** Makes the message of a server's failure, which says what to do, the process's last line. */
@@ -393,10 +305,8 @@ public final class ServerRoles implements Roles {
     console.out().flush();
   }
 
-  private static void createChroot(ConnectString zookeeper) {
-    if (!zookeeper.chroot().isEmpty()) {
-      ChrootCreation.ensure(zookeeper.addresses(), zookeeper.chroot());
-    }
+  private void printReady(String name, String host, int port) {
+    println(name + " is ready: " + host + ":" + port);
   }
 
   private static CliException notStarted(String role, Exception cause, ListeningPort... ports) {

@@ -27,6 +27,7 @@ final class ConfigReferenceTest {
 
   static Stream<Arguments> roles() {
     return Stream.of(
+        Arguments.of("node", NodeConfig.OWN_SETTINGS),
         Arguments.of("shard-server", ShardConfig.SETTINGS),
         Arguments.of("aggregator", AggregatorRoleConfig.SETTINGS),
         Arguments.of("bookie", BookieConfig.SETTINGS),

@@ -23,6 +23,7 @@ final class ConfigSamplesTest {
 
   static Stream<Arguments> samples() {
     return Stream.of(
+        sample("node.conf", NodeConfig.OWN_SETTINGS, NodeConfig::read),
         sample("zookeeper.conf", ZooKeeperConfig.SETTINGS, ZooKeeperConfig::read),
         sample("bookie.conf", BookieConfig.SETTINGS, BookieConfig::read),
         sample("shard-server.conf", ShardConfig.SETTINGS, ShardConfig::read),

@@ -36,13 +36,6 @@ final class ClusterCreation {
     createIfAbsent(
         client, paths.config(), NewCluster.configuration(wantedRangeCount).toByteArray());
     ClusterConfig config = readWithId(client, paths);
-    if (config.getRangeCount() != wantedRangeCount) {
-      log.warn(
-          "Cluster {} was created with {} ranges; the configured number {} is ignored.",
-          paths.clusterName(),
-          config.getRangeCount(),
-          wantedRangeCount);
-    }
     createIfAbsent(
         client, paths.namespace(Namespaces.DEFAULT), NewCluster.defaultNamespace().toByteArray());
     createIfAbsent(

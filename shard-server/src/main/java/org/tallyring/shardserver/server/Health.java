@@ -9,6 +9,9 @@ public interface Health {
   /** A human-readable description of the state. */
   String sentence();
 
+  /** Describes a problem within the report of a process that has several servers. */
+  String reason();
+
   /** A process that is not serving. */
   record Failing(String reason) implements Health {
 

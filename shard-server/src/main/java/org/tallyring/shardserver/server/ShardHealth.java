@@ -40,6 +40,11 @@ public enum ShardHealth implements Health {
     return sentence;
   }
 
+  @Override
+  public String reason() {
+    return "the shard is " + sentence;
+  }
+
   /**
    * Degraded states count as serving: a restart would not help, and routing increments away from
    * the shard would make things worse.

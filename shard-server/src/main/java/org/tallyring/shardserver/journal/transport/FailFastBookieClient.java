@@ -231,7 +231,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
   }
 
   private void report() {
-    Set<BookieId> suspects = detector.suspects();
+    Set<BookieId> suspects = detector.lastingSuspects();
     for (BookieId bookie : Sets.difference(suspects, reported)) {
       log.warn("Bookie {} is not responding; ledgers avoid it if a spare is available", bookie);
     }

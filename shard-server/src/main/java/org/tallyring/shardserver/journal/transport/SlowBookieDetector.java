@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.transport;
 
+import com.google.common.collect.Sets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,9 @@ final class SlowBookieDetector {
 
   /** A shorter suspicion moves no idle ledgers. */
   static final long EVACUATION_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A shorter suspicion is normal while a new process connects and loads its classes. */
+  static final long WARNING_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final LongSupplier nanoTime;
   private final Map<BookieId, Integer> stalledChecks = new HashMap<>();
@@ -109,6 +113,11 @@ final class SlowBookieDetector {
 
   synchronized Set<BookieId> suspects() {
     return Set.copyOf(suspectSince.keySet());
+  }
+
+  /** The suspects that an operator should know about. */
+  synchronized Set<BookieId> lastingSuspects() {
+    return Set.copyOf(Sets.filter(suspects(), bookie -> isSuspectFor(bookie, WARNING_DELAY_NANOS)));
   }
 
   /** Drops the state of the bookies that can get no new replicas anyway. */

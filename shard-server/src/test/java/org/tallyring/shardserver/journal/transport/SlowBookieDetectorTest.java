@@ -43,6 +43,17 @@ final class SlowBookieDetectorTest {
   }
 
   @Test
+  void aSlowFirstResponseIsNotReportedButALastingStallIs() {
+    checksUntilSuspect(SLOW);
+    checksUntilSuspect(PEER);
+    nanos.addAndGet(SlowBookieDetector.WARNING_DELAY_NANOS - 1);
+    assertThat(detector.lastingSuspects()).isEmpty();
+    detector.responded(PEER);
+    nanos.incrementAndGet();
+    assertThat(detector.lastingSuspects()).containsExactly(SLOW);
+  }
+
+  @Test
   void aProcessPauseCountsAsOneCheck() {
     detector.check(Set.of(SLOW));
     nanos.addAndGet(100 * WINDOW_NANOS);

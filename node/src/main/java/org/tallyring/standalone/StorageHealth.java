@@ -1,10 +1,8 @@
-package org.tallyring.cli.server;
+package org.tallyring.standalone;
 
 import org.tallyring.shardserver.journal.bookie.BookieStatus;
 import org.tallyring.shardserver.server.Health;
 import org.tallyring.shardserver.server.ShardHealth;
-import org.tallyring.standalone.EnsembleZooKeeper;
-import org.tallyring.standalone.LocalZooKeeper;
 
 /** Maps the state of bookies and ZooKeeper servers to what their health endpoints report. */
 final class StorageHealth {

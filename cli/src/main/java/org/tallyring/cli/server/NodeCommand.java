@@ -1,0 +1,34 @@
+package org.tallyring.cli.server;
+
+import java.util.concurrent.Callable;
+import org.tallyring.cli.config.NodeConfig;
+import org.tallyring.console.failure.ExitCode;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "node",
+    description =
+        "Runs a node: a bookie, a shard, an aggregator and optionally a ZooKeeper voter, until Ctrl-C.",
+    footer = {
+      "",
+      "Examples:",
+      "  tally node --config node-1.conf",
+      "  tally node --config node-1.conf --set node.data-dir=/var/lib/tallyring/node-1"
+    })
+public final class NodeCommand implements Callable<Integer> {
+
+  private final Roles roles;
+
+  @Mixin private ConfigOption config = new ConfigOption();
+
+  public NodeCommand(Roles roles) {
+    this.roles = roles;
+  }
+
+  @Override
+  public Integer call() {
+    roles.node(NodeConfig.read(config.sources()));
+    return ExitCode.DONE;
+  }
+}

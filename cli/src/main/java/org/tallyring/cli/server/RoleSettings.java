@@ -1,0 +1,101 @@
+package org.tallyring.cli.server;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.net.InetSocketAddress;
+import java.time.InstantSource;
+import java.util.Optional;
+import org.tallyring.access.ServerSecurity;
+import org.tallyring.aggregator.server.AggregatorConfig;
+import org.tallyring.cli.config.AggregatorRoleConfig;
+import org.tallyring.cli.config.BookieConfig;
+import org.tallyring.cli.config.ShardConfig;
+import org.tallyring.cli.config.ZooKeeperConfig;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.shardserver.coordination.CoordinationSettings;
+import org.tallyring.shardserver.journal.JournalSettings;
+import org.tallyring.shardserver.journal.bookie.BookieSettings;
+import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.server.ShardServerSettings;
+import org.tallyring.standalone.ShardSettings;
+import org.tallyring.standalone.ZooKeeperPort;
+import org.tallyring.standalone.ZooKeeperSettings;
+
+/** Converts the configuration of each role to the settings of its server. */
+final class RoleSettings {
+
+  private RoleSettings() {}
+
+  static ZooKeeperSettings of(ZooKeeperConfig config, ZooKeeperPort clientTls) {
+    return new ZooKeeperSettings(
+        config.dataDir(),
+        config.seedDir(),
+        config.host(),
+        config.port(),
+        Math.toIntExact(config.tick().toMillis()),
+        config.id(),
+        config.servers(),
+        clientTls,
+        config.quorumTls());
+  }
+
+  static BookieSettings of(BookieConfig config) {
+    return new BookieSettings(
+        config.id(),
+        config.dataDir(),
+        config.zookeeper().toString(),
+        config.sessionTimeout(),
+        Optional.of(new InetSocketAddress(config.host(), config.port())),
+        true,
+        true,
+        config.zone());
+  }
+
+  static ShardSettings of(ShardConfig config, ServerSecurity security) {
+    return new ShardSettings(
+        new CoordinationSettings(
+            config.zookeeper().toString(),
+            config.clusterName(),
+            Math.toIntExact(config.sessionTimeout().toMillis()),
+            config.ranges(),
+            config.zookeeperLogin()),
+        JournalSettings.defaults(config.clusterName(), config.zookeeper().toString())
+            .withZooKeeperSessionTimeout(config.sessionTimeout())
+            .withRollBytes(config.journalRollBytes())
+            .withRetention(config.journalRetention())
+            .withHistoryCache(config.historyCache()),
+        new ShardServerSettings(
+            config.clusterName(),
+            config.id(),
+            config.host(),
+            config.port(),
+            config.weight(),
+            config.zone(),
+            config.engineLoops(),
+            new RangeSettings(
+                config.journalSnapshotBytes(),
+                RangeSettings.DEFAULT.snapshotEntries(),
+                config.inFlightBytes(),
+                config.historyHeadBytes(),
+                config.standbys()),
+            config.expectedMembers(),
+            config.rejoinGrace(),
+            config.movesAtOnce(),
+            config.copyBytesPerSecond(),
+            config.failureTimeout(),
+            security,
+            config.limits()));
+  }
+
+  static AggregatorConfig of(
+      AggregatorRoleConfig config, ServerSecurity security, PrometheusMeterRegistry metrics) {
+    return new AggregatorConfig(
+        config.host(),
+        config.port(),
+        config.seeds().stream().map(HostPort::toString).toList(),
+        InstantSource.system(),
+        metrics,
+        config.sites(),
+        security,
+        config.limits());
+  }
+}

@@ -1,0 +1,156 @@
+package org.tallyring.node;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.aggregator.server.AggregatorConfig;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.journal.bookie.BookieSettings;
+import org.tallyring.shardserver.server.ShardServer;
+import org.tallyring.standalone.ServerGroup;
+import org.tallyring.standalone.ShardSettings;
+import org.tallyring.standalone.ZooKeeperSettings;
+
+/**
+ * Runs a bookie, a shard, an aggregator and optionally a ZooKeeper voter. Nodes provide each
+ * other's storage, so they wait for each other when they start or stop together.
+ *
+ * <p>The shard reaches even the local bookie over the network. A direct call could block on a
+ * stalled disk, on the thread that must replace that bookie.
+ */
+public final class Node implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(Node.class);
+
+  private static final Duration POLL = Duration.ofMillis(50);
+
+  /** How long the shard's start waits for missing bookies. */
+  private static final Duration START_GRACE = Duration.ofSeconds(10);
+
+  /** How long each step of a shutdown waits for other nodes; longer than a leader election. */
+  private static final Duration STOP_GRACE = Duration.ofSeconds(4);
+
+  private final ServerGroup servers;
+  private final Duration drainTimeout;
+  private final StorageProbe storage;
+  private final ShardServer shard;
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+  private volatile boolean stopping;
+  private volatile boolean clusterStopping;
+
+  /**
+   * Starts the servers, and returns when the shard is a member. Waits for ZooKeeper without limit.
+   *
+   * @param servers an empty group, which the caller closes if the start fails
+   */
+  public Node(
+      ServerGroup servers,
+      Optional<ZooKeeperSettings> voter,
+      BookieSettings bookie,
+      ShardSettings shardSettings,
+      Function<PrometheusMeterRegistry, AggregatorConfig> aggregator,
+      Duration drainTimeout)
+      throws IOException {
+    this.servers = servers;
+    this.drainTimeout = drainTimeout;
+    servers.startAggregator(aggregator, () -> ready.isDone() && !stopping);
+    log.info("Waiting for a ZooKeeper quorum at {}", bookie.zooKeeper());
+    if (voter.isPresent()) {
+      awaitUnlessFailed(servers.startZooKeeper(voter.get())::isDone);
+    }
+    storage = servers.closeOnStop(new StorageProbe(shardSettings.coordination()));
+    awaitUnlessFailed(storage::isConnected);
+    servers.closeOnStop(this::awaitStoppingBookies);
+    servers.startBookie(bookie);
+    await(storage::allBookiesRun, START_GRACE);
+    Coordination coordination = servers.connect(shardSettings.coordination());
+    shard = servers.startShard(shardSettings, coordination);
+    servers.closeOnStop(
+        () -> awaitStoppingShards(coordination.watch(), shardSettings.server().shardId()));
+    var unused = servers.connectAggregator().thenRun(this::checkReady);
+  }
+
+  private void checkReady() {
+    if (shard.isReady()) {
+      ready.complete(null);
+    } else if (!stopping) {
+      CompletableFuture.delayedExecutor(POLL.toMillis(), TimeUnit.MILLISECONDS)
+          .execute(this::checkReady);
+    }
+  }
+
+  /** Completes when the shard serves its share, and the aggregator has collected every range. */
+  public CompletableFuture<Void> ready() {
+    return ready.copy();
+  }
+
+  /**
+   * Drains the shard and stops the servers. The last nodes of a cluster have no quorum, without
+   * which they cannot deregister. This method then returns early, and the process must end.
+   */
+  @Override
+  public void close() {
+    stopping = true;
+    CompletableFuture<Void> stopped =
+        CompletableFuture.runAsync(this::stop, task -> new Thread(task, "node-stop").start());
+    while (!await(stopped::isDone, POLL)) {
+      if (!await(() -> stopped.isDone() || storage.isConnected(), STOP_GRACE)) {
+        log.info("Stopping without a ZooKeeper quorum; acknowledged increments are on disk");
+        return;
+      }
+    }
+    stopped.join();
+  }
+
+  private void stop() {
+    if (!drainTimeout.isZero()) {
+      shard.drain(drainTimeout);
+    }
+    servers.aggregator().drain();
+    servers.close();
+  }
+
+  /** If only draining shards remain, they need this node's storage to close their journals. */
+  private void awaitStoppingShards(ClusterWatch cluster, String shardId) {
+    clusterStopping = stopping && cluster.view().otherEligibleShards(shardId).isEmpty();
+    if (clusterStopping) {
+      await(() -> cluster.view().members().isEmpty(), STOP_GRACE);
+    }
+  }
+
+  /** Bookies need this node's vote to deregister. */
+  private void awaitStoppingBookies() {
+    if (clusterStopping) {
+      await(storage::noBookieRuns, STOP_GRACE);
+    }
+  }
+
+  private void awaitUnlessFailed(BooleanSupplier condition) {
+    CompletableFuture<Void> failure = servers.failure();
+    while (!await(condition, POLL)) {
+      if (failure.isDone()) {
+        failure.join();
+      }
+    }
+  }
+
+  private static boolean await(BooleanSupplier condition, Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() - deadline >= 0) {
+        return false;
+      }
+      LockSupport.parkNanos(POLL.toNanos());
+    }
+    return true;
+  }
+}

@@ -1,0 +1,57 @@
+package org.tallyring.node;
+
+import java.util.List;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryNTimes;
+import org.tallyring.shardserver.coordination.CoordinationSettings;
+
+/**
+ * Reports whether ZooKeeper and the bookies run, before a node's shard starts and after it stops.
+ */
+final class StorageProbe implements AutoCloseable {
+
+  private static final String REGISTERED = "/ledgers/cookies";
+  private static final String WRITABLE = "/ledgers/available";
+
+  private final CuratorFramework client;
+
+  StorageProbe(CoordinationSettings settings) {
+    client =
+        CuratorFrameworkFactory.builder()
+            .connectString(settings.connectString())
+            .sessionTimeoutMs(settings.sessionTimeoutMillis())
+            .connectionTimeoutMs(settings.sessionTimeoutMillis())
+            .retryPolicy(new RetryNTimes(0, 0))
+            .ensembleTracker(false)
+            .build();
+    client.start();
+  }
+
+  boolean isConnected() {
+    return client.getZookeeperClient().isConnected();
+  }
+
+  /** Whether every known bookie is writable, and there are enough for two replicas. */
+  boolean allBookiesRun() {
+    return count(WRITABLE) >= Math.max(2, count(REGISTERED));
+  }
+
+  boolean noBookieRuns() {
+    return count(WRITABLE) == 0;
+  }
+
+  private long count(String path) {
+    try {
+      List<String> children = isConnected() ? client.getChildren().forPath(path) : List.of();
+      return children.stream().filter(child -> !child.equals("readonly")).count();
+    } catch (Exception disconnected) {
+      return 0;
+    }
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}
