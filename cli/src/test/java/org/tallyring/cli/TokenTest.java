@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.ExitCode;
@@ -45,5 +47,19 @@ final class TokenTest {
 
     assertThat(token("revoke", "token-1").out()).isEqualTo("revoked token-1\n");
     assertThat(token("list", "--output", "tsv").outLines()).hasSize(1);
+  }
+
+  @Test
+  void concurrentCommandsLoseNoToken() {
+    String[] create = {"token", "create", "--role", "read:*", "--file", directory + "/callers"};
+    Stream.generate(
+            () ->
+                CompletableFuture.supplyAsync(
+                    () -> new Shell().run(create), task -> new Thread(task).start()))
+        .limit(16)
+        .toList()
+        .forEach(each -> assertThat(each.join().exitCode()).isEqualTo(ExitCode.DONE));
+
+    assertThat(token("list", "--output", "tsv").outLines()).hasSize(16);
   }
 }

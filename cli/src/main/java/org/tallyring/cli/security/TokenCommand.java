@@ -117,8 +117,12 @@ public final class TokenCommand {
     @Override
     public Integer call() {
       List<Grant> grants = orUsageError(() -> Grant.parse("--role", String.join(",", roles)));
+      return orUsageError(() -> file.callers().locked(() -> create(grants)));
+    }
+
+    private int create(List<Grant> grants) {
       String caller = name == null ? freeName() : name;
-      String token = orUsageError(() -> file.callers().add(caller, grants, day()));
+      String token = file.callers().add(caller, grants, day());
       console.out().println(token);
       console.out().flush();
       console.note(
@@ -192,11 +196,11 @@ public final class TokenCommand {
 
     @Override
     public Integer call() {
-      orUsageError(
-          () -> {
-            file.callers().remove(name);
-            return name;
-          });
+      return orUsageError(() -> file.callers().locked(this::revoke));
+    }
+
+    private int revoke() {
+      file.callers().remove(name);
       console.out().println("revoked " + name);
       console.out().flush();
       return ExitCode.DONE;

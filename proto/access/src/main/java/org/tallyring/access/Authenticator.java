@@ -40,7 +40,7 @@ public final class Authenticator {
 
   private static final String BEARER = "Bearer ";
 
-  private final AuthSettings settings;
+  private final @Nullable CallerFile file;
   private final Map<String, Caller> builtInCallers;
   private final InstantSource clock;
   private final @Nullable JwtVerifier jwtVerifier;
@@ -50,15 +50,17 @@ public final class Authenticator {
   private volatile Map<String, Caller> callers = Map.of();
 
   private volatile long changes;
+  private List<CallerLine> loaded;
   private String loggedProblem = "";
 
   private Authenticator(
       AuthSettings settings, Map<String, Caller> builtInCallers, InstantSource clock) {
-    this.settings = settings;
+    file = settings.callers() == null ? null : new CallerFile(settings.callers());
     this.builtInCallers = builtInCallers;
     this.clock = clock;
     jwtVerifier = settings.signed() == null ? null : new JwtVerifier(settings.signed(), clock);
-    callers = read();
+    loaded = read();
+    callers = byCredential(loaded);
   }
 
   /**
@@ -83,14 +85,14 @@ public final class Authenticator {
         : new Authenticator(settings, Map.of(CallerLine.hashOf(peerToken), peer), clock);
   }
 
-  private Map<String, Caller> read() {
+  private List<CallerLine> read() {
+    return file == null ? List.of() : file.read();
+  }
+
+  private Map<String, Caller> byCredential(List<CallerLine> lines) {
     Map<String, Caller> known = new HashMap<>(builtInCallers);
-    if (settings.callers() != null) {
-      for (CallerLine line : new CallerFile(settings.callers()).read()) {
-        known.put(line.credential(), line.caller());
-      }
-    }
-    return Map.copyOf(known);
+    lines.forEach(line -> known.put(line.credential(), line.caller()));
+    return known;
   }
 
   /** Returns whether authentication is disabled. */
@@ -123,12 +125,12 @@ public final class Authenticator {
       jwtVerifier.reload();
     }
     try {
-      Map<String, Caller> now = read();
-      if (!now.equals(callers)) {
-        callers = now;
+      List<CallerLine> now = read();
+      if (!now.equals(loaded)) {
+        loaded = now;
+        callers = byCredential(now);
         changes++;
-        log.info(
-            "Reloaded the callers file, which has {} callers", now.size() - builtInCallers.size());
+        log.info("Reloaded the callers file, which has {} callers", now.size());
       }
       loggedProblem = "";
     } catch (IllegalArgumentException e) {

@@ -29,6 +29,7 @@ public record CallerLine(
   private static final String HASH = "sha256:";
   private static final String CERTIFICATE = "certificate:";
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
+  private static final Pattern WHITESPACE = Pattern.compile("\\s+");
   private static final Pattern HASH_VALUE = Pattern.compile("[0-9a-f]{64}");
 
   private static final String NAME_RULE = "1-64 letters, digits and . _ @ -";
@@ -57,7 +58,7 @@ public record CallerLine(
    * @throws IllegalArgumentException if it is malformed
    */
   static CallerLine parse(String line) {
-    String[] fields = line.strip().split("\\s+", -1);
+    String[] fields = WHITESPACE.split(line.strip(), -1);
     if (fields.length < 3 || fields.length > 4) {
       throw new IllegalArgumentException(
           "fields: "

@@ -18,6 +18,7 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -25,6 +26,7 @@ import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +76,27 @@ final class AuthenticatorTest {
     other.renew();
     authenticator.reload();
     assertThatThrownBy(other::renew).hasMessageStartingWith("UNAUTHENTICATED");
+  }
+
+  @Test
+  void aLargeFileIsParsedOnceAndRejectsOnlyAdditions() throws IOException {
+    Path path = directory.resolve("callers");
+    Files.write(
+        path,
+        IntStream.range(1, 50_000)
+            .mapToObj(i -> CallerLine.ofToken("t" + i, grants("read:t" + i), "s" + i, null).text())
+            .toList());
+    CallerFile file = new CallerFile(path);
+    List<CallerLine> first = file.read();
+    assertThat(file.read()).isSameAs(first);
+
+    file.add("last", grants("read:*"), null);
+    assertThat(file.read().get(0)).isSameAs(first.get(0));
+    assertThatThrownBy(() -> file.add("extra", grants("read:*"), null))
+        .hasMessageContaining("limit of 50000 callers");
+
+    Files.writeString(path, "extra read:* " + CallerLine.hashOf("s"), StandardOpenOption.APPEND);
+    assertThat(authenticator(null).identify("Bearer s", null).name()).isEqualTo("extra");
   }
 
   @Test
