@@ -1,10 +1,13 @@
 package org.tallyring.aggregator.collect;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.MetricErrors;
@@ -20,9 +23,9 @@ import org.tallyring.topology.name.NameRules;
 /**
  * Caches the namespace definitions, which it reads from the shards. Thread-safe.
  *
- * <p>While it is in use, all definitions are reloaded every second, which detects deletions. The
- * first lookup after an idle period waits for a reload. A cache miss is fetched immediately, so
- * that a new namespace or metric is usable at once.
+ * <p>The definitions that are in use are reloaded every second, which detects deletions. The first
+ * lookup of an idle namespace waits for its reload. A cache miss is fetched immediately, so that a
+ * new namespace or metric is usable at once.
  */
 public final class NamespaceDirectory implements AutoCloseable {
 
@@ -32,19 +35,25 @@ public final class NamespaceDirectory implements AutoCloseable {
   /** How long a lookup waits for a reload, so that a hung shard does not block queries. */
   static final Duration MAX_RELOAD_WAIT = Duration.ofMillis(250);
 
+  /** More than a cluster has. It bounds the namespaces that were deleted while idle. */
+  private static final int MAX_CACHED = 20_000;
+
   private final ShardCalls calls;
   private final EventLoop loop;
-  private volatile Map<String, NamespaceDefinition> definitions = new ConcurrentHashMap<>();
+  private final Map<String, NamespaceDefinition> definitions =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_CACHED)
+          .executor(Runnable::run)
+          .<String, NamespaceDefinition>build()
+          .asMap();
+
+  /** The names that were looked up in this refresh period. */
+  private final Set<String> used = ConcurrentHashMap.newKeySet();
+
+  /** The names that have missed no refresh, each with the reload that lookups wait for. */
+  private final Map<String, CompletableFuture<Void>> fresh = new ConcurrentHashMap<>();
+
   private volatile boolean closed;
-
-  /** Whether there was a lookup in this refresh period. */
-  private volatile boolean used;
-
-  /** Whether a refresh was skipped for lack of lookups, so that the definitions may be stale. */
-  private volatile boolean idle;
-
-  /** Completes when the reload ends or exceeds its wait limit; null if none is in flight. */
-  private @Nullable CompletableFuture<Void> pendingReload;
 
   public NamespaceDirectory(ShardCalls calls, EventLoop loop) {
     this.calls = calls;
@@ -53,7 +62,6 @@ public final class NamespaceDirectory implements AutoCloseable {
 
   /** Starts the periodic refresh. Call it once. */
   public void start() {
-    used = true;
     loop.execute(this::refresh);
   }
 
@@ -72,14 +80,17 @@ public final class NamespaceDirectory implements AutoCloseable {
    *     invalid
    */
   public CompletableFuture<NamespaceDefinition> resolve(String namespace, String metric) {
-    used = true;
-    return idle
-        ? reloadAll().thenCompose(done -> resolveCached(namespace, metric))
-        : resolveCached(namespace, metric);
+    String name = namespace.isEmpty() ? Namespaces.DEFAULT : namespace;
+    if (!definitions.containsKey(name)) {
+      return resolveCached(name, metric);
+    }
+    used.add(name);
+    return fresh
+        .computeIfAbsent(name, idle -> reloadAll(Set.of(idle)))
+        .thenCompose(done -> resolveCached(name, metric));
   }
 
-  private CompletableFuture<NamespaceDefinition> resolveCached(String namespace, String metric) {
-    String name = namespace.isEmpty() ? Namespaces.DEFAULT : namespace;
+  private CompletableFuture<NamespaceDefinition> resolveCached(String name, String metric) {
     NamespaceDefinition known = definitions.get(name);
     if (known != null && hasMetric(known, metric)) {
       return CompletableFuture.completedFuture(known);
@@ -94,14 +105,22 @@ public final class NamespaceDirectory implements AutoCloseable {
       return CompletableFuture.failedFuture(
           Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "metric", violation));
     }
-    return reload(name)
-        .thenApply(
-            definition -> {
-              if (!hasMetric(definition, metric)) {
-                throw MetricErrors.notFound(metric, definition.getMetricsList().stream());
-              }
-              return definition;
-            });
+    CompletableFuture<NamespaceDefinition> fetched = reload(name);
+    // A hedged request: the first one may have gone to a hung shard.
+    loop.schedule(
+        () -> {
+          if (!fetched.isDone()) {
+            var unused = reload(name).thenAccept(fetched::complete);
+          }
+        },
+        MAX_RELOAD_WAIT);
+    return fetched.thenApply(
+        definition -> {
+          if (!hasMetric(definition, metric)) {
+            throw MetricErrors.notFound(metric, definition.getMetricsList().stream());
+          }
+          return definition;
+        });
   }
 
   /** Reads a definition from a shard, bypassing the cache, and caches it. */
@@ -133,6 +152,7 @@ public final class NamespaceDirectory implements AutoCloseable {
   /** Caches a definition that a shard has just returned. */
   public void put(NamespaceDefinition definition) {
     definitions.put(definition.getName(), definition);
+    fresh.putIfAbsent(definition.getName(), CompletableFuture.completedFuture(null));
   }
 
   /** Evicts a definition. */
@@ -145,47 +165,35 @@ public final class NamespaceDirectory implements AutoCloseable {
       return;
     }
     loop.schedule(this::refresh, REFRESH_PERIOD);
-    if (used) {
-      used = false;
-      var unused = reloadAll();
-    } else {
-      idle = true;
+    Set<String> names = new HashSet<>(used);
+    used.removeAll(names);
+    fresh.keySet().retainAll(names);
+    if (!names.isEmpty()) {
+      var unused = reloadAll(names);
     }
   }
 
-  /** Reloads all definitions. Concurrent callers share one call. The future never fails. */
-  private CompletableFuture<Void> reloadAll() {
+  /** Completes when the reload ends or exceeds its wait limit. The future never fails. */
+  private CompletableFuture<Void> reloadAll(Set<String> names) {
     CompletableFuture<Void> reloaded = new CompletableFuture<>();
-    synchronized (this) {
-      if (pendingReload != null) {
-        return pendingReload;
-      }
-      pendingReload = reloaded;
-    }
     loop.schedule(() -> reloaded.complete(null), MAX_RELOAD_WAIT);
-    calls
-        .toAny(
-            AdminServiceGrpc.getListNamespacesMethod(),
-            ListNamespacesRequest.getDefaultInstance(),
-            TIMEOUT,
-            ShardCalls.Retry.SAFE)
-        .thenAccept(this::replace)
-        .whenComplete(
-            (done, failure) -> {
-              // After a failure, stale definitions are used until the next refresh.
-              idle = false;
-              synchronized (this) {
-                pendingReload = null;
-              }
-              reloaded.complete(null);
-            });
+    var unused =
+        calls
+            .toAny(
+                AdminServiceGrpc.getListNamespacesMethod(),
+                ListNamespacesRequest.newBuilder().addAllNames(names).build(),
+                TIMEOUT,
+                ShardCalls.Retry.SAFE)
+            .thenAccept(response -> replace(names, response))
+            // After a failure, stale definitions are used until the next refresh.
+            .whenComplete((done, failure) -> reloaded.complete(null));
     return reloaded;
   }
 
-  private void replace(ListNamespacesResponse response) {
-    Map<String, NamespaceDefinition> newer = new ConcurrentHashMap<>();
+  private void replace(Set<String> names, ListNamespacesResponse response) {
+    Map<String, NamespaceDefinition> newer = new HashMap<>();
     response.getNamespacesList().forEach(definition -> newer.put(definition.getName(), definition));
-    definitions = newer;
+    names.forEach(name -> definitions.compute(name, (key, stale) -> newer.get(name)));
   }
 
   private static boolean hasMetric(NamespaceDefinition definition, String metric) {

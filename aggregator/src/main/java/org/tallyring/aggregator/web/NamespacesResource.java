@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.web;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
@@ -11,7 +10,12 @@ import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Post;
 import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.Caller;
+import org.tallyring.access.Grant;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
@@ -38,17 +42,34 @@ final class NamespacesResource {
   @PermissionOf("AdminService/ListNamespaces")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    return admin
-        .call(
-            AdminServiceGrpc.getListNamespacesMethod(), ListNamespacesRequest.getDefaultInstance())
+    Caller caller = RestAuthorizer.callerOf(context);
+    List<String> granted = caller.grants().stream().map(Grant::namespace).toList();
+    ListNamespacesRequest.Builder request = ListNamespacesRequest.newBuilder().setCursor(0);
+    if (!caller.knows(Grant.EVERYWHERE)) {
+      request.addAllNames(granted);
+    }
+    SortedMap<String, ObjectNode> found = new TreeMap<>();
+    return readPages(request, caller, found)
         .thenApply(
-            response -> {
+            done -> {
               ObjectNode document = Json.object();
-              ArrayNode namespaces = document.putArray("namespaces");
-              response.getNamespacesList().stream()
-                  .filter(each -> RestAuthorizer.callerOf(context).knows(each.getName()))
-                  .forEach(each -> DefinitionDocument.write(namespaces.addObject(), each));
+              document.putArray("namespaces").addAll(found.values());
               return parameters.reply().with(document);
+            });
+  }
+
+  private CompletableFuture<Void> readPages(
+      ListNamespacesRequest.Builder request, Caller caller, Map<String, ObjectNode> found) {
+    return admin
+        .call(AdminServiceGrpc.getListNamespacesMethod(), request.build())
+        .thenCompose(
+            page -> {
+              page.getNamespacesList().stream()
+                  .filter(each -> caller.knows(each.getName()))
+                  .forEach(each -> found.put(each.getName(), document(each)));
+              return page.getNextCursor() == 0
+                  ? CompletableFuture.completedFuture(null)
+                  : readPages(request.setCursor(page.getNextCursor()), caller, found);
             });
   }
 

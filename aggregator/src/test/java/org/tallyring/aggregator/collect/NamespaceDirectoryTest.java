@@ -64,6 +64,7 @@ final class NamespaceDirectoryTest {
 
   @Test
   void doesNotRefreshWhileIdle() {
+    assertThat(uidOfShop()).isEqualTo(1);
     loop.advance(PERIOD.multipliedBy(2));
     long before = shards.namespacesListed.get();
 
@@ -83,6 +84,7 @@ final class NamespaceDirectoryTest {
 
   @Test
   void aHungShardDelaysLookupsOnlyUntilTheWaitLimit() {
+    assertThat(uidOfShop()).isEqualTo(1);
     loop.advance(PERIOD.multipliedBy(10));
     shards.silentOnNamespaces = true;
     CompletableFuture<NamespaceDefinition> first = namespaces.resolve("shop", "views");
@@ -92,5 +94,28 @@ final class NamespaceDirectoryTest {
 
     assertThat(first).isCompleted();
     assertThat(namespaces.resolve("shop", "views")).isCompleted();
+  }
+
+  @Test
+  void refreshesOnlyTheNamespacesInUse() {
+    assertThat(uidOfShop()).isEqualTo(1);
+    defineShop(2);
+
+    for (int second = 0; second < 5; second++) {
+      namespaces.resolve("default", "").join();
+      loop.advance(PERIOD);
+    }
+
+    assertThat(namespaces.known("shop").getUid()).isEqualTo(1);
+    assertThat(uidOfShop()).isEqualTo(2);
+  }
+
+  @Test
+  void detectsThatAnIdleNamespaceWasDeleted() {
+    namespaces.put(namespaces.resolve("shop", "").join().toBuilder().setName("gone").build());
+
+    loop.advance(PERIOD);
+
+    assertThat(namespaces.resolve("gone", "")).isCompletedExceptionally();
   }
 }

@@ -32,10 +32,9 @@ final class BenchNamespace {
       List<String> metrics,
       List<String> labels,
       Consumer<String> notes) {
+    ListNamespacesRequest named = ListNamespacesRequest.newBuilder().addNames(namespace).build();
     Optional<NamespaceDefinition> existing =
-        call(connection, stub -> stub.listNamespaces(ListNamespacesRequest.getDefaultInstance()))
-            .getNamespacesList()
-            .stream()
+        call(connection, stub -> stub.listNamespaces(named)).getNamespacesList().stream()
             .filter(other -> other.getName().equals(namespace))
             .findFirst();
     if (existing.isEmpty()) {

@@ -21,13 +21,13 @@ import org.tallyring.proto.namespace.DefinitionField;
 import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.namespace.NamespaceFields;
 import org.tallyring.proto.namespace.NamespaceLimit;
+import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceUseRequest;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
-import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
@@ -309,8 +309,10 @@ public final class NamespaceCommand {
 
     @Override
     public void run() {
-      ListNamespacesRequest request = ListNamespacesRequest.getDefaultInstance();
-      print(console, output, callAdmin(stub -> stub.listNamespaces(request)).getNamespacesList());
+      print(
+          console,
+          output,
+          NamespacePages.all(page -> callAdmin(stub -> stub.listNamespaces(page))));
     }
   }
 

@@ -243,8 +243,8 @@ public record ReplayTarget(
 
   /** The namespace; null if it does not exist. */
   @Nullable NamespaceDefinition definition(ServerConnection connection) {
-    ListNamespacesRequest all = ListNamespacesRequest.getDefaultInstance();
-    return callWithRetries(connection, stub -> stub.listNamespaces(all))
+    ListNamespacesRequest named = ListNamespacesRequest.newBuilder().addNames(namespace).build();
+    return callWithRetries(connection, stub -> stub.listNamespaces(named))
         .getNamespacesList()
         .stream()
         .filter(other -> other.getName().equals(namespace))

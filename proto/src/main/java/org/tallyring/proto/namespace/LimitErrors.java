@@ -39,6 +39,15 @@ public final class LimitErrors {
         Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_NAMESPACE_FULL, message, metadata(limit));
   }
 
+  /** Creates a non-retryable error for a fixed limit, which no setting raises. */
+  public static StatusRuntimeException fixed(String limit, String message) {
+    return Errors.of(
+        Code.RESOURCE_EXHAUSTED,
+        ErrorReason.ERROR_REASON_NAMESPACE_FULL,
+        message,
+        Map.of("limit", limit));
+  }
+
   /** Returns the error metadata that names the limit. */
   public static Map<String, String> metadata(NamespaceLimit limit) {
     return Map.of("limit", limit.text());

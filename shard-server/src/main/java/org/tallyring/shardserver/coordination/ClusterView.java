@@ -3,6 +3,7 @@ package org.tallyring.shardserver.coordination;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -38,7 +39,7 @@ public record ClusterView(
     String controller,
     Versioned<AssignmentTarget> assignment,
     List<RangeRecord> ranges,
-    SortedMap<String, NamespaceDefinition> namespaces,
+    NamespaceCatalog namespaces,
     SortedMap<String, Member> registered,
     TaskSuccesses tasks) {
 
@@ -53,7 +54,7 @@ public record ClusterView(
       List<String> candidates,
       Versioned<AssignmentTarget> assignment,
       List<RangeRecord> ranges,
-      SortedMap<String, NamespaceDefinition> namespaces) {
+      Map<String, NamespaceDefinition> namespaces) {
     Set<String> suspected = Suspicions.confirmed(registered);
     SortedMap<String, Member> members = new TreeMap<>(registered);
     members.keySet().removeAll(suspected);
@@ -63,7 +64,7 @@ public record ClusterView(
         candidates.stream().filter(id -> !suspected.contains(id)).findFirst().orElse(""),
         assignment,
         ranges,
-        Collections.unmodifiableSortedMap(namespaces),
+        NamespaceCatalog.copyOf(namespaces),
         Collections.unmodifiableSortedMap(registered),
         TaskSuccesses.getDefaultInstance());
   }

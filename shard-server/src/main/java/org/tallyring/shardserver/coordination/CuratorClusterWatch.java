@@ -1,8 +1,10 @@
 package org.tallyring.shardserver.coordination;
 
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,11 +14,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.cache.ChildData;
-import org.apache.curator.framework.recipes.cache.CuratorCache;
-import org.apache.curator.framework.recipes.cache.CuratorCacheListener;
-import org.apache.curator.framework.recipes.cache.CuratorCacheStorage;
 import org.apache.zookeeper.KeeperException.Code;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,15 +24,15 @@ import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.Member;
 
 /**
- * Builds cluster views from a recursive Curator cache.
+ * Builds cluster views from watches on their nodes.
  *
  * <p>Changes within {@value #COALESCING_MILLIS} ms are coalesced into one view. Views are built and
  * published on one thread.
  *
- * <p>A member that disappears from the cache stays in the view until a lookup confirms that it is
- * gone, which delays real departures by one round trip. A restarted shard replaces its
- * predecessor's node in one transaction, but the cache sees a deletion followed by a creation. A
- * view from between the two would make the controller reassign the ranges of a live shard.
+ * <p>A member whose node is deleted stays in the view until a lookup confirms that it is gone,
+ * which delays real departures by one round trip. A restarted shard replaces its predecessor's node
+ * in one transaction, but the watch sees a deletion followed by a creation. A view from between the
+ * two would make the controller reassign the ranges of a live shard.
  */
 final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
 
@@ -40,7 +40,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
 
   private static final long COALESCING_MILLIS = 5;
 
-  /** Delay before rechecking a member whose node exists but is not cached yet. */
+  /** Delay before rechecking a member whose node exists but has not been read yet. */
   private static final long RECHECK_MILLIS = 50;
 
   private final CuratorFramework client;
@@ -48,13 +48,14 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   private final ScheduledExecutorService executor;
   private final ReconnectGuard guard;
   private final ViewDecoder decoder;
-  private final CuratorCache cache;
+  private final List<NodeWatch> watches;
   private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean publishScheduled = new AtomicBoolean();
 
   /** Members that a lookup did not find. Confined to the executor. */
   private final Set<String> confirmedGone = new HashSet<>();
 
+  private Map<String, Optional<ChildData>> unpublished = new HashMap<>();
   private volatile ClusterView view;
 
   private CuratorClusterWatch(
@@ -68,13 +69,19 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
     this.executor = executor;
     this.guard = guard;
     decoder = new ViewDecoder(paths, config);
-    view = decoder.decode(List.of(), members -> {});
-    cache =
-        CuratorCache.builder(client, paths.root())
-            .withStorage(
-                new NotifyingStorage(
-                    CuratorCacheStorage.standard(), () -> schedulePublish(COALESCING_MILLIS)))
-            .build();
+    view = decoder.view(members -> {});
+    // Snapshots are not in a view, but the guard observes them.
+    watches =
+        Stream.of(
+                paths.members(),
+                paths.controller(),
+                paths.assignment(),
+                paths.ranges(),
+                paths.tasks(),
+                paths.namespaces(),
+                paths.snapshots())
+            .map(path -> new NodeWatch(client, path, this::changed))
+            .toList();
   }
 
   /** Starts a watch, and blocks until its first view is complete. */
@@ -87,19 +94,15 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
       long timeoutMillis)
       throws Exception {
     CuratorClusterWatch watch = new CuratorClusterWatch(client, paths, executor, guard, config);
-    CountDownLatch complete = new CountDownLatch(1);
-    watch
-        .cache
-        .listenable()
-        .addListener(CuratorCacheListener.builder().forInitialized(complete::countDown).build());
-    watch.cache.start();
+    CountDownLatch complete = new CountDownLatch(watch.watches.size());
+    watch.watches.forEach(each -> each.start().thenRun(complete::countDown));
     if (!complete.await(timeoutMillis, TimeUnit.MILLISECONDS)) {
       watch.close();
       throw new CoordinationException(
           "reading " + paths.root() + " from ZooKeeper timed out after " + timeoutMillis + " ms");
     }
     // The first view must be complete even if the connection has just been lost.
-    executor.submit(() -> watch.publish(watch.cache.stream().toList())).get();
+    executor.submit(() -> watch.publish(watch.takeChanges())).get();
     guard.onTrusted(() -> watch.schedulePublish(COALESCING_MILLIS));
     watch.schedulePublish(COALESCING_MILLIS);
     return watch;
@@ -117,6 +120,17 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
           listeners.add(listener);
           Listeners.call(listener, view);
         });
+  }
+
+  private synchronized void changed(String path, Optional<ChildData> node) {
+    unpublished.put(path, node);
+    schedulePublish(COALESCING_MILLIS);
+  }
+
+  private synchronized Map<String, Optional<ChildData>> takeChanges() {
+    Map<String, Optional<ChildData>> changes = unpublished;
+    unpublished = new HashMap<>();
+    return changes;
   }
 
   private void schedulePublish(long delayMillis) {
@@ -138,17 +152,24 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   }
 
   private void publish() {
-    // Read the cache first: nodes from an unverified connection arrive only after the guard has
-    // stopped trusting it.
-    List<ChildData> nodes = cache.stream().toList();
-    if (guard.isTrusted()) {
-      publish(nodes);
+    Map<String, Optional<ChildData>> changes;
+    // Nodes from an unverified connection arrive only after the guard has stopped trusting it.
+    synchronized (this) {
+      if (!guard.isTrusted()) {
+        return;
+      }
+      changes = takeChanges();
     }
+    publish(changes);
   }
 
-  private void publish(List<ChildData> nodes) {
-    nodes.forEach(guard::observe);
-    ClusterView next = decoder.decode(nodes, this::addUnconfirmed);
+  private void publish(Map<String, Optional<ChildData>> changes) {
+    changes.forEach(
+        (path, node) -> {
+          node.ifPresent(guard::observe);
+          decoder.update(path, node.orElse(null));
+        });
+    ClusterView next = decoder.view(this::addUnconfirmed);
     if (!next.equals(view)) {
       view = next;
       Listeners.call(listeners, next);
@@ -192,6 +213,6 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   /** Stops watching; the last view remains available. */
   @Override
   public void close() {
-    cache.close();
+    watches.forEach(NodeWatch::close);
   }
 }

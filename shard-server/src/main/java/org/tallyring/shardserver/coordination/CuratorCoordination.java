@@ -9,6 +9,8 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.BoundedExponentialBackoffRetry;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.common.ZKConfig;
 import org.apache.zookeeper.data.Stat;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 
@@ -28,6 +30,9 @@ public final class CuratorCoordination implements Coordination {
   private static final int MAX_BACKOFF_MILLIS = 500;
   private static final int RETRIES = 8;
 
+  /** The default of 1 MB lists only 15,000 namespaces or 7,800 snapshots with the longest names. */
+  private static final int MAX_RESPONSE_BYTES = 64 << 20;
+
   private final CuratorFramework client;
   private final ScheduledExecutorService executor;
   private final CuratorSession session;
@@ -43,10 +48,13 @@ public final class CuratorCoordination implements Coordination {
     paths = new Paths(settings.clusterName());
     executor = singleThread("coordination-" + settings.clusterName());
     TreeAccess access = new TreeAccess(settings.login());
+    ZKClientConfig limits = new ZKClientConfig();
+    limits.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(MAX_RESPONSE_BYTES));
     client =
         CuratorFrameworkFactory.builder()
             .authorization(access.logins())
             .aclProvider(access)
+            .zkClientConfig(limits)
             .connectString(settings.connectString())
             .sessionTimeoutMs(settings.sessionTimeoutMillis())
             .connectionTimeoutMs(settings.sessionTimeoutMillis())

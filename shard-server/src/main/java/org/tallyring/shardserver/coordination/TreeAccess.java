@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.curator.framework.AuthInfo;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.api.ACLProvider;
@@ -109,10 +111,15 @@ final class TreeAccess implements ACLProvider {
     }
     restricted = true;
     mayHaveOpenNodes = false;
-    restrict(client, root);
+    restrict(client, new ConcurrentLinkedQueue<>(List.of(root)));
   }
 
-  private void restrict(CuratorFramework client, String path) {
+  /** Visits one node at a time, so that the session's other requests do not wait for all. */
+  private void restrict(CuratorFramework client, Queue<String> unvisited) {
+    String path = unvisited.poll();
+    if (path == null) {
+      return;
+    }
     try {
       client
           .getACL()
@@ -132,8 +139,9 @@ final class TreeAccess implements ACLProvider {
           .inBackground(
               (unused, event) -> {
                 if (succeeded(event)) {
-                  event.getChildren().forEach(child -> restrict(client, path + "/" + child));
+                  event.getChildren().forEach(child -> unvisited.add(path + "/" + child));
                 }
+                restrict(client, unvisited);
               })
           .forPath(path);
     } catch (Exception e) {

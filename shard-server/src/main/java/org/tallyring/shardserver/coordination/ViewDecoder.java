@@ -1,14 +1,11 @@
 package org.tallyring.shardserver.coordination;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
-import com.google.protobuf.Parser;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -22,11 +19,11 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.TaskSuccesses;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.TimeZone;
 
 /**
- * Decodes nodes into a {@link ClusterView}, parsing only those that have changed. When 64 ranges
- * are acquired at startup, each intermediate view costs one traversal instead of 64 parses.
- * Unchanged values keep their identity from view to view. Not thread-safe.
+ * Accumulates the changes of nodes, and builds a {@link ClusterView} from them. Unchanged values
+ * keep their identity from view to view. Not thread-safe.
  */
 final class ViewDecoder {
 
@@ -35,104 +32,86 @@ final class ViewDecoder {
   /** Separates the random prefix from the sequence number in the name of a candidate's node. */
   private static final String CANDIDATE = "latch-";
 
-  private record Decoded(long mzxid, Message value) {}
+  /** The transitions of a time zone take kilobytes, and many namespaces have the same. */
+  private static final Interner<TimeZone> ZONES = Interners.newWeakInterner();
 
   private final Paths paths;
   private final ClusterConfig config;
-  private Map<String, Decoded> decoded = new HashMap<>();
+  private final RangeRecord[] ranges;
+  private final SortedMap<String, Member> members = new TreeMap<>();
+  private final SortedMap<String, String> candidates = new TreeMap<>();
+  private NamespaceCatalog namespaces = NamespaceCatalog.EMPTY;
+  private Versioned<AssignmentTarget> assignment =
+      new Versioned<>(Versioned.ABSENT, AssignmentTarget.getDefaultInstance());
+  private TaskSuccesses tasks = TaskSuccesses.getDefaultInstance();
 
   ViewDecoder(Paths paths, ClusterConfig config) {
     this.paths = paths;
     this.config = config;
+    ranges = new RangeRecord[config.getRangeCount()];
+    Arrays.fill(ranges, RangeRecord.getDefaultInstance());
+  }
+
+  /** Applies the new content of a path; null for a deletion. */
+  void update(String path, @Nullable ChildData node) {
+    String parent = Paths.parent(path);
+    String name = Paths.name(path);
+    byte[] data = node == null || node.getData() == null ? new byte[0] : node.getData();
+    try {
+      if (parent.equals(paths.ranges())) {
+        int id = rangeId(name, ranges.length);
+        if (id >= 0) {
+          ranges[id] = RangeRecord.parseFrom(data);
+        }
+      } else if (parent.equals(paths.members())) {
+        Member member = Member.parseFrom(data);
+        members.compute(name, (id, before) -> node == null ? null : member);
+      } else if (parent.equals(paths.namespaces())) {
+        namespaces =
+            node == null
+                ? namespaces.without(name)
+                : namespaces.with(name, definition(data), node.getStat().getCzxid());
+      } else if (parent.equals(paths.controller())) {
+        // The candidate with the lowest sequence leads; its node holds its id.
+        candidates.compute(
+            name.substring(name.lastIndexOf(CANDIDATE) + CANDIDATE.length()),
+            (sequence, before) -> node == null ? null : new String(data, StandardCharsets.UTF_8));
+      } else if (path.equals(paths.tasks())) {
+        tasks = TaskSuccesses.parseFrom(data);
+      } else if (path.equals(paths.assignment())) {
+        int version = node == null ? Versioned.ABSENT : node.getStat().getVersion();
+        // The controller needs the version of a corrupt assignment to overwrite it.
+        assignment = new Versioned<>(version, assignment.value());
+        assignment = new Versioned<>(version, AssignmentTarget.parseFrom(data));
+      }
+    } catch (InvalidProtocolBufferException e) {
+      log.error("{} cannot be decoded; using its last valid value.", path, e);
+    }
+  }
+
+  private static NamespaceDefinition definition(byte[] data) throws InvalidProtocolBufferException {
+    NamespaceDefinition parsed = NamespaceDefinition.parseFrom(data);
+    return parsed.hasTimeZone()
+        ? parsed.toBuilder().setTimeZone(ZONES.intern(parsed.getTimeZone())).build()
+        : parsed;
   }
 
   /**
-   * Builds a view from the complete set of nodes.
+   * Builds a view of the current nodes.
    *
    * @param addMembers may add registrations that the nodes lack
    */
-  ClusterView decode(Iterable<ChildData> nodes, Consumer<SortedMap<String, Member>> addMembers) {
-    Map<String, Decoded> nextDecoded = new HashMap<>();
-    RangeRecord[] ranges = new RangeRecord[config.getRangeCount()];
-    Arrays.fill(ranges, RangeRecord.getDefaultInstance());
-    SortedMap<String, Member> members = new TreeMap<>();
-    SortedMap<String, NamespaceDefinition> namespaces = new TreeMap<>();
-    Versioned<AssignmentTarget> assignment =
-        new Versioned<>(Versioned.ABSENT, AssignmentTarget.getDefaultInstance());
-    TaskSuccesses tasks = TaskSuccesses.getDefaultInstance();
-    SortedMap<String, String> candidates = new TreeMap<>();
-    for (ChildData node : nodes) {
-      String parent = Paths.parent(node.getPath());
-      String name = Paths.name(node.getPath());
-      if (parent.equals(paths.ranges())) {
-        int id = rangeId(name, ranges.length);
-        RangeRecord record = decode(node, RangeRecord.parser(), nextDecoded);
-        if (record != null && id >= 0) {
-          ranges[id] = record;
-        }
-      } else if (parent.equals(paths.members())) {
-        Member member = decode(node, Member.parser(), nextDecoded);
-        if (member != null) {
-          members.put(name, member);
-        }
-      } else if (parent.equals(paths.namespaces())) {
-        NamespaceDefinition definition = decode(node, NamespaceDefinition.parser(), nextDecoded);
-        if (definition != null) {
-          namespaces.put(name, definition);
-        }
-      } else if (parent.equals(paths.controller())) {
-        // The candidate with the lowest sequence leads; its node holds its id.
-        String sequence = name.substring(name.lastIndexOf(CANDIDATE) + CANDIDATE.length());
-        candidates.put(sequence, new String(node.getData(), StandardCharsets.UTF_8));
-      } else if (node.getPath().equals(paths.tasks())) {
-        tasks =
-            Objects.requireNonNullElse(decode(node, TaskSuccesses.parser(), nextDecoded), tasks);
-      } else if (node.getPath().equals(paths.assignment())) {
-        AssignmentTarget target = decode(node, AssignmentTarget.parser(), nextDecoded);
-        if (target != null) {
-          assignment = new Versioned<>(node.getStat().getVersion(), target);
-        }
-      }
-    }
-    decoded = nextDecoded;
-    addMembers.accept(members);
+  ClusterView view(Consumer<SortedMap<String, Member>> addMembers) {
+    SortedMap<String, Member> registered = new TreeMap<>(members);
+    addMembers.accept(registered);
     return ClusterView.of(
             config,
-            members,
+            registered,
             List.copyOf(candidates.values()),
             assignment,
             List.of(ranges),
             namespaces)
         .withTasks(tasks);
-  }
-
-  /** A node's value or, if it cannot be decoded, its last valid value; null if there is neither. */
-  private <T extends Message> @Nullable T decode(
-      ChildData node, Parser<T> parser, Map<String, Decoded> nextDecoded) {
-    Decoded before = decoded.get(node.getPath());
-    long mzxid = node.getStat().getMzxid();
-    if (before != null && before.mzxid() == mzxid) {
-      nextDecoded.put(node.getPath(), before);
-      return cast(before.value());
-    }
-    try {
-      T value = parser.parseFrom(node.getData());
-      nextDecoded.put(node.getPath(), new Decoded(mzxid, value));
-      return value;
-    } catch (InvalidProtocolBufferException e) {
-      log.error("{} cannot be decoded; using its last valid value.", node.getPath(), e);
-      if (before == null) {
-        return null;
-      }
-      nextDecoded.put(node.getPath(), new Decoded(mzxid, before.value()));
-      return cast(before.value());
-    }
-  }
-
-  /** Safe because the path alone determines the type of the value. */
-  @SuppressWarnings("unchecked")
-  private static <T extends Message> T cast(Message value) {
-    return (T) value;
   }
 
   private static int rangeId(String name, int rangeCount) {

@@ -17,7 +17,6 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
-import org.tallyring.proto.v1.ListNamespacesResponse;
 import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterWatch;
@@ -29,6 +28,7 @@ import org.tallyring.shardserver.grpc.event.EventWatches;
 import org.tallyring.shardserver.grpc.namespace.DefinitionEdits;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
+import org.tallyring.shardserver.grpc.namespace.NamespaceListing;
 import org.tallyring.shardserver.grpc.namespace.NamespaceUsageReader;
 import org.tallyring.shardserver.grpc.namespace.WebhookEditor;
 import org.tallyring.shardserver.grpc.peer.Calls;
@@ -83,9 +83,7 @@ final class AdminEndpoint implements BindableService {
         AdminServiceGrpc.getListNamespacesMethod(),
         request ->
             CompletableFuture.completedFuture(
-                ListNamespacesResponse.newBuilder()
-                    .addAllNamespaces(watch.view().namespaces().values())
-                    .build()));
+                NamespaceListing.of(watch.view().namespaces(), request)));
     var usage = new NamespaceUsageReader(shardId, watch, namespaces, ranges, peers);
     unary(AdminServiceGrpc.getGetNamespaceUseMethod(), request -> usage.of(request.getNamespace()));
     unary(AdminServiceGrpc.getGetUsageMethod(), reports::read);

@@ -127,7 +127,7 @@ final class ShardServices implements AutoCloseable {
     router =
         new BatchRouter(
             table.rangeCount(), ranges, owners, new Forwarding(peers, scheduler), namespaces);
-    topology = new TopologyEndpoint(cluster, coordination);
+    topology = new TopologyEndpoint(cluster, coordination, executor);
     events =
         new EventWatches(
             cluster,
@@ -166,7 +166,11 @@ final class ShardServices implements AutoCloseable {
                 clock,
                 security.audit());
     FormatGate formats = new FormatGate(() -> coordination.watch().view().readableFormat());
-    NamespaceEditor editor = new NamespaceEditor(coordination.namespaces(), formats);
+    NamespaceEditor editor =
+        new NamespaceEditor(
+            coordination.namespaces(),
+            formats,
+            () -> coordination.watch().view().namespaces().size());
     services =
         List.of(
             new CounterBinding(

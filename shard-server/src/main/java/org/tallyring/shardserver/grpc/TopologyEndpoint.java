@@ -4,7 +4,11 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.Topology;
@@ -13,36 +17,73 @@ import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.shardserver.coordination.Coordination;
 
-/** Serves the topology from the latest cluster view. Slow watchers skip intermediate updates. */
+/**
+ * Serves the topology from the latest cluster view. Slow watchers skip intermediate updates.
+ *
+ * <p>An update is built once for all watchers. It is not sent on the coordination thread, which
+ * also delivers lease proofs.
+ */
 final class TopologyEndpoint extends TopologyServiceImplBase {
+
+  /** A failover changes each range twice. With many watchers, a delay coalesces those updates. */
+  private static final int WATCHERS_PER_MILLI_OF_DELAY = 10;
+
+  private static final int MAX_DELAY_MILLIS = 250;
 
   private final String cluster;
   private final Coordination coordination;
   private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
+  private final Executor executor;
+  private final AtomicBoolean publishScheduled = new AtomicBoolean();
+  private volatile Topology latest = Topology.getDefaultInstance();
   private volatile Set<String> neighbours = Set.of();
 
-  TopologyEndpoint(String cluster, Coordination coordination) {
+  TopologyEndpoint(String cluster, Coordination coordination, Executor executor) {
+    this.executor = executor;
     this.cluster = cluster;
     this.coordination = coordination;
-    coordination.watch().listen(view -> watchers.forEach(Watcher::offer));
-    coordination.listenToSession(state -> watchers.forEach(Watcher::offer));
+    coordination.watch().listen(view -> schedulePublish());
+    coordination.listenToSession(state -> schedulePublish());
   }
 
   /** Registers the shards of this process and notifies the watchers. */
   void setColocated(List<String> shardIds) {
     neighbours = Set.copyOf(shardIds);
-    watchers.forEach(Watcher::offer);
+    schedulePublish();
   }
 
-  private Topology currentTopology() {
-    return TopologyMessages.of(
-        cluster, coordination.watch().view(), coordination.sessionState(), neighbours);
+  private void schedulePublish() {
+    if (watchers.isEmpty() || !publishScheduled.compareAndSet(false, true)) {
+      return;
+    }
+    int delay = Math.min(watchers.size() / WATCHERS_PER_MILLI_OF_DELAY, MAX_DELAY_MILLIS);
+    Executor sender =
+        delay == 0
+            ? executor
+            : CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, executor);
+    sender.execute(
+        () -> {
+          publishScheduled.set(false);
+          refresh();
+          watchers.forEach(Watcher::offer);
+        });
+  }
+
+  /** An unchanged topology keeps its identity, so that watchers compare it in constant time. */
+  private synchronized Topology refresh() {
+    Topology now =
+        TopologyMessages.of(
+            cluster, coordination.watch().view(), coordination.sessionState(), neighbours);
+    if (!now.equals(latest)) {
+      latest = now;
+    }
+    return latest;
   }
 
   @Override
   public void getTopology(
       GetTopologyRequest request, StreamObserver<GetTopologyResponse> responses) {
-    responses.onNext(GetTopologyResponse.newBuilder().setTopology(currentTopology()).build());
+    responses.onNext(GetTopologyResponse.newBuilder().setTopology(refresh()).build());
     responses.onCompleted();
   }
 
@@ -53,6 +94,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
     watcher.calls.setOnReadyHandler(watcher::offer);
     watcher.calls.setOnCancelHandler(() -> watchers.remove(watcher));
     watchers.add(watcher);
+    refresh();
     watcher.offer();
   }
 
@@ -72,7 +114,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
     }
 
     synchronized void offer() {
-      Topology now = currentTopology();
+      Topology now = latest;
       if (!ended && !calls.isCancelled() && calls.isReady() && !now.equals(sent)) {
         sent = now;
         calls.onNext(WatchTopologyResponse.newBuilder().setTopology(now).build());

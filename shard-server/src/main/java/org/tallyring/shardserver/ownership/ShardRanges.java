@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.RangeRecord;
-import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.RangeJournals;
@@ -120,7 +120,7 @@ public final class ShardRanges {
 
     this.budget = new InFlightBudget(settings.inFlightBytes(), memory);
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
-    this.namespaceCleaner = new NamespaceCleaner(namespaces, this::all);
+    this.namespaceCleaner = new NamespaceCleaner(namespaces, this::all, quotas);
     this.audit = new RangeAudit(journals, loops.scanner(), scheduler, meters);
     this.repair = new HistoryRepair(journals, this::find);
     this.standbys =
@@ -143,9 +143,6 @@ public final class ShardRanges {
       standbys.reconcile(view);
     }
     namespaceCleaner.compare(view);
-    quotas.keep(view.namespaces().values());
-    // A stale view is harmless here: older revisions are ignored.
-    all().forEach(range -> range.redefineNamespaces(view.namespaces().values()));
   }
 
   private void releaseIfUnwanted(int rangeId, ClusterView view) {
@@ -328,7 +325,6 @@ public final class ShardRanges {
     if (latest != null) {
       // The range missed the views that arrived while it was opening.
       namespaceCleaner.compare(range, latest);
-      range.redefineNamespaces(latest.namespaces().values());
     }
   }
 
@@ -427,6 +423,7 @@ public final class ShardRanges {
   public void maintain() {
     all().forEach(range -> range.term().maintain());
     standbys.maintain();
+    namespaceCleaner.maintain();
   }
 
   /** Signals changes in this shard's ranges. */
@@ -486,8 +483,8 @@ public final class ShardRanges {
   }
 
   /** The namespaces in the latest view, by name. */
-  synchronized Map<String, NamespaceDefinition> namespaces() {
-    return latest == null ? Map.of() : latest.namespaces();
+  synchronized NamespaceCatalog namespaces() {
+    return latest == null ? NamespaceCatalog.EMPTY : latest.namespaces();
   }
 
   /** Releases all ranges and opens no more. Completes when all journals are closed. */

@@ -1,10 +1,8 @@
 package org.tallyring.shardserver.quota;
 
-import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /** The quota of each namespace on this shard. Thread-safe. */
@@ -36,13 +34,5 @@ public final class Quotas {
   /** Removes the quota of a deleted namespace. */
   public void remove(long uid) {
     quotas.remove(uid);
-  }
-
-  /** Retains only the quotas of these namespaces. */
-  public void keep(Collection<NamespaceDefinition> namespaces) {
-    quotas
-        .keySet()
-        .retainAll(
-            namespaces.stream().map(NamespaceDefinition::getUid).collect(Collectors.toSet()));
   }
 }

@@ -166,6 +166,18 @@ class SnapshotsTest {
   }
 
   @Test
+  void theLimitRejectsANewSnapshotButNoRestore() {
+    snapshot("monday", "shop");
+    for (int i = 1; i < 20_000; i++) {
+      cluster.coordination.snapshots().tamper("s" + i, absent -> absent);
+    }
+
+    assertThatThrownBy(() -> snapshot("tuesday", "shop"))
+        .hasMessageContainingAll("RESOURCE_EXHAUSTED", "limit of 20000 snapshots");
+    assertThat(restore("monday", "then").getKeys()).isEqualTo(KEYS);
+  }
+
+  @Test
   void snapshotAndRestoreCallsHaveNoDeadline() {
     snapshot("monday", "shop");
     restore("monday", "then");

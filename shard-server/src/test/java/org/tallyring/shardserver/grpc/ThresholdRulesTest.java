@@ -32,7 +32,7 @@ class ThresholdRulesTest {
 
   private final MapStore store = new MapStore();
   private final NamespaceEditor editor =
-      new NamespaceEditor(store, new FormatGate(() -> StorageFormat.LATEST));
+      new NamespaceEditor(store, new FormatGate(() -> StorageFormat.LATEST), () -> 0);
 
   private static ThresholdRule.Builder rule(String name) {
     return ThresholdRule.newBuilder()

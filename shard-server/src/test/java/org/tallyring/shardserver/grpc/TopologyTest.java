@@ -10,9 +10,13 @@ import static org.tallyring.shardserver.grpc.ShardCluster.UNOWNED;
 import io.grpc.internal.testing.StreamRecorder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,6 +31,7 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
+import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.testkit.Waits;
 
 final class TopologyTest {
@@ -223,5 +228,29 @@ final class TopologyTest {
     assertThat(pictures.getError()).isNull();
     cluster.elect(FIRST);
     assertThat(pictures.getValues()).hasSize(1);
+  }
+
+  @Test
+  void buildsOneUpdateForAllWatchersOffTheCoordinationThread() throws Exception {
+    InMemoryCluster state = new InMemoryCluster();
+    BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+    var endpoint = new TopologyEndpoint("test", state.connect(1, Runnable::run), tasks::add);
+    grpc.serve("topology", builder -> builder.addService(endpoint));
+    var stub = TopologyServiceGrpc.newBlockingStub(grpc.channel("topology"));
+    var watchers =
+        Stream.generate(() -> stub.watchTopology(WatchTopologyRequest.getDefaultInstance()))
+            .limit(100)
+            .toList();
+    watchers.forEach(Iterator::next);
+
+    state.assign(AssignmentTarget.newBuilder().addOwners(FIRST).build());
+    state.assign(AssignmentTarget.newBuilder().addOwners(SECOND).build());
+    tasks.take().run();
+
+    var updates = watchers.stream().map(each -> each.next().getTopology()).toList();
+    assertThat(updates).allSatisfy(each -> assertThat(each).isSameAs(updates.get(0)));
+    assertThat(updates.get(0).getRanges(0).getAssigned()).isEqualTo(SECOND);
+    assertThat(tasks).isEmpty();
+    endpoint.close();
   }
 }

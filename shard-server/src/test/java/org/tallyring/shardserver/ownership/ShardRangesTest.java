@@ -330,12 +330,16 @@ final class ShardRangesTest {
 
   /** One click, in no session. */
   private static void record(OwnedRange range, String key) {
+    record(range, key, RangeHarness.NAMESPACE);
+  }
+
+  private static void record(OwnedRange range, String key, NamespaceDefinition namespace) {
     CompletableFuture<RecordStreamResponse> answer = new CompletableFuture<>();
     range.submit(
         new Submission(
             RangeHarness.session(0),
             ReceivedBatch.of(RangeHarness.batch(0, key)),
-            RangeHarness.NAMESPACE,
+            namespace,
             answer::complete));
     assertThat(answer.join().getOutcome()).isEqualTo(Outcome.OUTCOME_APPLIED);
   }
@@ -474,6 +478,29 @@ final class ShardRangesTest {
     namespaces.unreachable = false;
     ranges.reconcile(view(List.of(ME)));
     assertThat(clicks(range)).isZero();
+  }
+
+  @Test
+  void aDefinitionIsOfferedWhenItChangesAndOnceMoreForBatchesInFlight() {
+    ShardRanges ranges = ranges(1, journals);
+    ranges.reconcile(view(List.of(ME)));
+    OwnedRange range = serving(ranges, 0);
+    range.namespaces().join();
+    NamespaceDefinition newer = RangeHarness.NAMESPACE.toBuilder().setRevision(99).build();
+    ranges.reconcile(view(List.of(ME), newer));
+    NamespaceDefinition older = newer.toBuilder().setRevision(98).build();
+    record(range, "x", older);
+
+    ranges.reconcile(view(List.of(ME), newer));
+    assertThat(definition(range)).isEqualTo(older);
+
+    ranges.maintain();
+    assertThat(definition(range)).isEqualTo(newer);
+  }
+
+  private static @Nullable NamespaceDefinition definition(OwnedRange range) {
+    range.status().join();
+    return range.read(engine -> engine.reads().definition(RangeHarness.NAMESPACE.getUid())).join();
   }
 
   private static final List<String> BOTH = List.of(ME, OTHER);

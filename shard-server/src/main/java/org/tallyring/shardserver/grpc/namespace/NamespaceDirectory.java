@@ -21,8 +21,8 @@ import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.window.BucketWidth;
 
 /**
- * Looks up namespaces and metrics by name. On a miss in the latest view it reads the store, so it
- * also finds definitions that were just created through another shard.
+ * Looks up namespaces and metrics by name. On a miss in the latest cluster view it reads the store,
+ * so it also finds definitions that were just created through another shard.
  */
 public final class NamespaceDirectory {
 

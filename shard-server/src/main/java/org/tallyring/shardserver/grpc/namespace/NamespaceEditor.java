@@ -6,8 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
@@ -30,11 +32,19 @@ public final class NamespaceEditor {
 
   private static final String DEFAULT_METRIC = "clicks";
 
+  /** Even with the longest names, a shard of 0.4.0 can list these within ZooKeeper's 1 MB. */
+  private static final int MAX_NAMESPACES = 12_000;
+
+  /** ZooKeeper closes the connection of a client that writes 1 MB. */
+  private static final int MAX_DEFINITION_BYTES = 512 << 10;
+
   private final NamespaceStore store;
   private final FormatGate formats;
+  private final IntSupplier namespaceCount;
   private final Random random = new SecureRandom();
 
-  public NamespaceEditor(NamespaceStore store, FormatGate formats) {
+  public NamespaceEditor(NamespaceStore store, FormatGate formats, IntSupplier namespaceCount) {
+    this.namespaceCount = namespaceCount;
     this.formats = formats;
     this.store = store;
   }
@@ -60,6 +70,10 @@ public final class NamespaceEditor {
     formats.require(definition.build());
     wanted.getWebhooksList().forEach(webhook -> WebhookChecks.checkRules(webhook, wanted));
     LimitChecks.checkMetricLimit(definition.build());
+    checkSize(definition.build());
+    if (isFull()) {
+      return existing(wanted, definition.build());
+    }
     return Calls.mapStoreFailure(store.compareAndSet(Versioned.ABSENT, definition.build()))
         .thenApply(Versioned::value)
         .exceptionallyCompose(
@@ -67,6 +81,19 @@ public final class NamespaceEditor {
                 Errors.unwrap(failure) instanceof ConflictException
                     ? existing(wanted, definition.build())
                     : CompletableFuture.failedFuture(failure));
+  }
+
+  private boolean isFull() {
+    return namespaceCount.getAsInt() >= MAX_NAMESPACES;
+  }
+
+  private static void checkSize(NamespaceDefinition definition) {
+    if (definition.getSerializedSize() > MAX_DEFINITION_BYTES) {
+      throw LimitErrors.fixed(
+          "definition_bytes",
+          "the definition of namespace %s would exceed %d bytes, including the names of its deleted metrics. Use a new namespace"
+              .formatted(definition.getName(), MAX_DEFINITION_BYTES));
+    }
   }
 
   /** Validates a complete definition. */
@@ -85,6 +112,12 @@ public final class NamespaceEditor {
         .thenCompose(
             stored -> {
               if (stored.version() == Versioned.ABSENT) {
+                if (isFull()) {
+                  throw LimitErrors.fixed(
+                      "namespaces",
+                      "cannot create namespace %s: the cluster has reached its limit of %d namespaces. Delete one, or use another cluster"
+                          .formatted(wanted.getName(), MAX_NAMESPACES));
+                }
                 // Deleted since the conflict.
                 return create(wanted);
               }
@@ -360,6 +393,9 @@ public final class NamespaceEditor {
               NamespaceDefinition changed = change.apply(stored.value());
               if (changed.equals(stored.value())) {
                 return CompletableFuture.completedFuture(stored.value());
+              }
+              if (changed.getSerializedSize() > stored.value().getSerializedSize()) {
+                checkSize(changed);
               }
               NamespaceDefinition next =
                   changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();

@@ -20,6 +20,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
+import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.shardserver.coordination.ClusterWatch;
@@ -45,6 +46,9 @@ import org.tallyring.topology.name.NameRules;
 public final class NamedSnapshots {
 
   private static final Logger log = LoggerFactory.getLogger(NamedSnapshots.class);
+
+  /** Even with the longest names, their list fits in one gRPC message. */
+  private static final int MAX_SNAPSHOTS = 20_000;
 
   private final SnapshotStore store;
   private final SnapshotArchive archive;
@@ -147,6 +151,16 @@ public final class NamedSnapshots {
   /** The name that users see, which may differ from the key of the record. */
   static String nameOf(NamedSnapshot snapshot) {
     return SnapshotReference.parse(snapshot.getName()).name();
+  }
+
+  /** Rejects a new snapshot at the limit. An import is exempt, because it restores a backup. */
+  void checkRoomFor(String name) {
+    if (Calls.mapStoreFailure(store.names()).join().size() >= MAX_SNAPSHOTS) {
+      throw LimitErrors.fixed(
+          "snapshots",
+          "cannot create snapshot %s: the cluster has reached its limit of %d snapshots. Delete one with `tally snapshot delete`"
+              .formatted(name, MAX_SNAPSHOTS));
+    }
   }
 
   /** Reserves a name within its namespace for a new snapshot. */

@@ -59,6 +59,7 @@ public final class SnapshotCreation {
     String name = request.getNamespace();
     NamespaceDefinition namespace =
         namespaces.findStored(name.isEmpty() ? Namespaces.DEFAULT : name).join().value();
+    snapshots.checkRoomFor(request.getName());
     NamedSnapshot claimed =
         snapshots.claim(
             NamedSnapshot.newBuilder()

@@ -29,7 +29,7 @@ class NamespaceEditorTest {
 
   private final MapStore store = new MapStore();
   private final NamespaceEditor editor =
-      new NamespaceEditor(store, new FormatGate(() -> StorageFormat.LATEST));
+      new NamespaceEditor(store, new FormatGate(() -> StorageFormat.LATEST), store.stored::size);
 
   private static NamespaceDefinition.Builder shop() {
     return NamespaceDefinition.newBuilder().setName("shop");
@@ -101,7 +101,8 @@ class NamespaceEditorTest {
 
   @Test
   void maxMemoryNeedsFormat5() {
-    NamespaceEditor mixed = new NamespaceEditor(store, new FormatGate(() -> StorageFormat.V4));
+    NamespaceEditor mixed =
+        new NamespaceEditor(store, new FormatGate(() -> StorageFormat.V4), () -> 0);
     NamespaceLimits limits = limits().setMaxMemory(1 << 20).build();
 
     assertThatThrownBy(() -> mixed.create(shop().setLimits(limits).build()).join())
@@ -424,5 +425,34 @@ class NamespaceEditorTest {
         .extracting(Errors::reasonOf)
         .isEqualTo(ErrorReason.ERROR_REASON_BAD_PARAMETER);
     assertThat(store.stored).isEmpty();
+  }
+
+  @Test
+  void atTheLimitOnlyNewNamespacesAreRejected() {
+    NamespaceDefinition shop = editor.create(shop().build()).join();
+    for (int i = 1; i < 12_000; i++) {
+      editor.create(shop().setName("t" + i).build()).join();
+    }
+    NamespaceDefinition extra = shop().setName("extra").build();
+
+    assertThatThrownBy(() -> editor.create(extra).join())
+        .hasMessageContainingAll("RESOURCE_EXHAUSTED", "limit of 12000 namespaces");
+    assertThat(editor.create(shop().build()).join()).isEqualTo(shop);
+    editor.delete("t1").join();
+    assertThat(editor.create(extra).join().getName()).isEqualTo("extra");
+  }
+
+  @Test
+  void anOversizedDefinitionCannotGrow() {
+    NamespaceDefinition.Builder large = editor.create(shop().build()).join().toBuilder();
+    for (int i = 0; i < 8_000; i++) {
+      large.putDeletedMetrics("%064d".formatted(i), 1);
+    }
+    store.compareAndSet(0, large.build()).join();
+    MetricDefinition views = MetricDefinition.newBuilder().setName("views").build();
+
+    assertThatThrownBy(() -> editor.addMetric("shop", views).join())
+        .hasMessageContainingAll("RESOURCE_EXHAUSTED", "524288 bytes");
+    assertThat(store.read("shop").join().value()).isEqualTo(large.build());
   }
 }
