@@ -196,7 +196,10 @@ public final class ClusterApi implements AutoCloseable {
         .sum();
   }
 
-  /** Waits until rankings include everything that was acknowledged before this call. */
+  /**
+   * Waits until rankings include everything that was acknowledged before this call. With many
+   * namespaces, another query that was just polled can still lag by one collection period.
+   */
   public void awaitFreshRankings(String namespace, String metric) {
     Instant now = Instant.now();
     GetTopKRequest request =

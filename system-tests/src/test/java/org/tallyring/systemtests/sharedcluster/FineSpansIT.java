@@ -208,13 +208,16 @@ final class FineSpansIT {
     RestResponse expired =
         cluster.api().get("/top-k?namespace=" + NAMESPACE + "&metric=pings&last=30s&at=" + end);
     assertThat(expired.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
-    // A poll above may have cached this hour, which lasts until the last increment is collected.
-    cluster.api().awaitFreshRankings(NAMESPACE, "pings");
-    JsonNode before = topAround("pings", "30s", end);
-    assertThat(before.path("wider").booleanValue()).isTrue();
-    assertThat(before.path("bucket").textValue()).isEqualTo("hour");
-    assertThat(before.path("items").path(0).path("count").longValue())
-        .isEqualTo(5 + (millis.get() - 50_000) / 10_000);
+    // A poll above may have cached this hour without the last increment.
+    await()
+        .untilAsserted(
+            () -> {
+              JsonNode before = topAround("pings", "30s", end);
+              assertThat(before.path("wider").booleanValue()).isTrue();
+              assertThat(before.path("bucket").textValue()).isEqualTo("hour");
+              assertThat(before.path("items").path(0).path("count").longValue())
+                  .isEqualTo(5 + (millis.get() - 50_000) / 10_000);
+            });
   }
 
   private static JsonNode lastTenSeconds(long millis) {
