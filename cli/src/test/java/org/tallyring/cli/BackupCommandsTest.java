@@ -126,4 +126,14 @@ final class BackupCommandsTest {
     assertThat(run("backup", "--to", directory).err())
         .contains("tally snapshot delete backup-0123456789abcdef");
   }
+
+  @Test
+  void aRestoreResumesAtANamespace() {
+    Path monday = backup("monday");
+    cluster.listNamespaces("default");
+
+    assertFailsWithoutChanges("one of default, shop", "restore", monday, "--start-at", "blog");
+    assertThat(run("restore", monday, "--start-at", "shop", "--output", "tsv").out())
+        .isEqualTo("shop\t3\t0\n");
+  }
 }

@@ -15,8 +15,6 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.TaskSuccess;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.cli.snapshot.SnapshotClient;
-import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.internal.v1.BackedUpRange;
 import org.tallyring.proto.internal.v1.BackupManifest;
@@ -92,9 +90,7 @@ public final class BackupCommand extends AdminCommand {
       } else {
         Map<String, List<WebhookSecrets>> secrets = new LinkedHashMap<>();
         namespaces.forEach(namespace -> secrets.put(namespace.getName(), secrets(namespace)));
-        complete(
-            new FullBackup(new SnapshotClient(console, server), console, Path.of(to))
-                .run(List.copyOf(secrets.keySet()), secrets));
+        complete(new FullBackup(this, Path.of(to)).run(List.copyOf(secrets.keySet()), secrets));
       }
     } catch (IOException e) {
       throw BackupRepository.failure("back up to", to, e);
@@ -106,12 +102,11 @@ public final class BackupCommand extends AdminCommand {
     if (!S3Location.isUrl(to) && !BackupRepository.existsIn(Path.of(to))) {
       new BackupDirectory(Path.of(to)).prepare();
     }
-    try (ObjectStore store = location.get();
-        ServerConnection connection = server.connection()) {
+    try (ObjectStore store = location.get()) {
       store.lock();
       BackupRepository repository = new BackupRepository(store);
       IncrementalBackup backup =
-          new IncrementalBackup(connection, repository, Instant.now(), console);
+          new IncrementalBackup(connection(), repository, Instant.now(), console);
       List<Long> addedBytes = new ArrayList<>();
       for (NamespaceDefinition namespace : namespaces) {
         console.note(
@@ -168,6 +163,7 @@ public final class BackupCommand extends AdminCommand {
         ListWebhooksRequest.newBuilder()
             .setNamespace(namespace.getName())
             .setWithSecrets(true)
+            .setWithoutStatus(true)
             .build();
     return callAdmin(stub -> stub.listWebhooks(request)).getWebhooksList().stream()
         .filter(state -> !state.getSecret().isEmpty())

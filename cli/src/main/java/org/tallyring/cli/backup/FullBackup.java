@@ -8,6 +8,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
@@ -23,12 +25,14 @@ final class FullBackup {
   private static final String TEMPORARY_PATTERN = "backup-[0-9a-f]{16}";
 
   private final SnapshotClient snapshots;
+  private final ServerOption server;
   private final Console console;
   private final Path to;
 
-  FullBackup(SnapshotClient snapshots, Console console, Path to) {
-    this.snapshots = snapshots;
-    this.console = console;
+  FullBackup(AdminCommand command, Path to) {
+    this.snapshots = new SnapshotClient(command.console, command.connection());
+    this.server = command.server;
+    this.console = command.console;
     this.to = to;
   }
 
@@ -73,13 +77,17 @@ final class FullBackup {
     try {
       long keys = snapshots.create(name, namespace).getKeys();
       // If the command is interrupted earlier, the cluster discards the incomplete snapshot.
-      Thread onStop = new Thread(() -> discard(name), "discard-snapshot");
+      // A connection is not thread-safe, so the hook opens its own.
+      Thread onStop =
+          new Thread(
+              () -> discard(new SnapshotClient(console, server.connection()), name),
+              "discard-snapshot");
       Runtime.getRuntime().addShutdownHook(onStop);
       try {
         snapshots.export(name, file);
       } finally {
         if (unregister(onStop)) {
-          discard(name);
+          discard(snapshots, name);
         }
       }
       return keys;
@@ -100,9 +108,9 @@ final class FullBackup {
     }
   }
 
-  private void discard(String name) {
+  private void discard(SnapshotClient client, String name) {
     try {
-      snapshots.delete(name);
+      client.delete(name);
     } catch (CliException e) {
       console.note(
           "cannot delete the temporary snapshot; run `tally snapshot delete %s`: %s"

@@ -1,5 +1,7 @@
 package org.tallyring.cli.backup;
 
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -8,7 +10,6 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -52,8 +53,8 @@ final class IncrementalBackup {
   private final int rangeCount;
   private final BackupManifest.Builder manifest;
 
-  /** The files whose blocks are in the repository. */
-  private final Map<HistoryFile, BackedUpFile> known = new HashMap<>();
+  /** The files whose blocks are in the repository, by range. */
+  private final Table<Integer, HistoryFile, BackedUpFile> known = HashBasedTable.create();
 
   /** Those that this backup refers to, by id. */
   private final Map<Long, BackedUpFile> used = new TreeMap<>();
@@ -83,7 +84,7 @@ final class IncrementalBackup {
         // A shard that is not upgraded yet sends the token 0 for every file.
         if (file.getFile().getToken() != 0
             && file.getBlocksList().stream().allMatch(blocks::contains)) {
-          known.put(file.getFile(), file);
+          known.put(file.getRangeId(), file.getFile(), file);
         }
       }
     }
@@ -141,9 +142,7 @@ final class IncrementalBackup {
             .setNamespace(definition.getName())
             .setNamespaceUid(definition.getUid())
             .setRevision(definition.getRevision());
-    known.values().stream()
-        .filter(file -> file.getRangeId() == rangeId)
-        .forEach(file -> request.addKnownFiles(file.getFile()));
+    request.addAllKnownFiles(known.row(rangeId).keySet());
     Download download = new Download(rangeId);
     connection.read(
         () -> AdminServiceGrpc.newBlockingStub(connection.channel()).backUpRange(request.build()),
@@ -208,8 +207,8 @@ final class IncrementalBackup {
       if (ended == null) {
         range.addAllState(stored);
       } else {
-        files.add(
-            stored.isEmpty() && known.containsKey(ended) ? known.get(ended) : received(ended));
+        BackedUpFile skipped = stored.isEmpty() ? known.get(rangeId, ended) : null;
+        files.add(skipped == null ? received(ended) : skipped);
         range.addFileIds(ended.getId());
       }
       stored.clear();
@@ -223,7 +222,7 @@ final class IncrementalBackup {
       }
       BackedUpFile complete =
           BackedUpFile.newBuilder().setFile(ended).setRangeId(rangeId).addAllBlocks(stored).build();
-      known.put(ended, complete);
+      known.put(rangeId, ended, complete);
       return complete;
     }
   }

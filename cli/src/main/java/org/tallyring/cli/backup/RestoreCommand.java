@@ -67,6 +67,12 @@ public final class RestoreCommand extends AdminCommand {
   private List<String> selected = new ArrayList<>();
 
   @Option(
+      names = "--start-at",
+      paramLabel = "NAME",
+      description = "Skip the namespaces before this one, to resume an interrupted restore.")
+  private @Nullable String startAt;
+
+  @Option(
       names = "--replace",
       description = "Replace existing namespaces. Their current counts and definitions are lost.")
   private boolean replace;
@@ -118,7 +124,13 @@ public final class RestoreCommand extends AdminCommand {
    *
    * @param source the arguments that select the backup
    */
-  private void restore(List<SavedNamespace> saved, String source) {
+  private void restore(List<SavedNamespace> verified, String source) {
+    List<String> names = verified.stream().map(each -> each.definition().getName()).toList();
+    if (startAt != null && !names.contains(startAt)) {
+      throw CliException.usage("--start-at", startAt, "one of " + SavedNamespace.abbreviate(names));
+    }
+    int first = startAt == null ? 0 : names.indexOf(startAt);
+    List<SavedNamespace> saved = verified.subList(first, verified.size());
     Map<String, NamespaceDefinition> existing =
         callAdmin(stub -> stub.listNamespaces(ListNamespacesRequest.getDefaultInstance()))
             .getNamespacesList()
@@ -133,13 +145,13 @@ public final class RestoreCommand extends AdminCommand {
         long keys = restore(saved.get(i), existing.get(wanted.getName()));
         listing.add(wanted.getName(), keys, wanted.getWebhooksCount());
       } catch (CliException e) {
+        // Thousands of names would exceed the size limit of an argument.
         String remaining =
-            saved.stream()
-                .skip(i)
-                .map(each -> each.definition().getName())
-                .collect(Collectors.joining(","));
+            selected.isEmpty() && saved.size() - i > SavedNamespace.MAX_LISTED
+                ? "--start-at " + wanted.getName()
+                : "--namespace " + String.join(",", names.subList(first + i, names.size()));
         throw CliException.failed(
-            "cannot restore namespace %s: %s. Resume with `tally restore %s --replace --namespace %s`"
+            "cannot restore namespace %s: %s. Resume with `tally restore %s --replace %s`"
                 .formatted(wanted.getName(), e.getMessage(), source, remaining),
             e);
       }
@@ -167,14 +179,14 @@ public final class RestoreCommand extends AdminCommand {
     if (!replace && !conflicts.isEmpty()) {
       throw CliException.failed(
           "nothing was restored, because these namespaces exist: %s. Add --replace to overwrite"
-                  .formatted(String.join(", ", conflicts))
+                  .formatted(SavedNamespace.abbreviate(conflicts))
               + " them, or select others with --namespace");
     }
   }
 
   /** Returns the number of keys. */
   private long restore(SavedNamespace saved, @Nullable NamespaceDefinition present) {
-    SnapshotClient snapshots = new SnapshotClient(console, server);
+    SnapshotClient snapshots = new SnapshotClient(console, connection());
     NamespaceDefinition wanted = saved.definition();
     String name = wanted.getName();
     // Upload first, so that nothing is deleted before the cluster has its replacement.

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.snapshot.SnapshotClient;
@@ -33,10 +34,14 @@ final class StoredBackup {
 
   private final BlockStore blocks;
   private final BackupManifest manifest;
+  private final HistoryFiles history;
+  private final ByteString digest;
 
   StoredBackup(BlockStore blocks, BackupManifest manifest) {
     this.blocks = blocks;
     this.manifest = manifest;
+    history = new BackedUpHistory(blocks, manifest);
+    digest = BlockStore.sha256(manifest.toByteArray());
   }
 
   /**
@@ -45,7 +50,7 @@ final class StoredBackup {
    * @param selected empty for all namespaces
    */
   List<SavedNamespace> verify(List<String> selected, Console console) throws IOException {
-    List<String> names =
+    Set<String> names =
         SavedNamespace.select(
             manifest.getNamespacesList().stream()
                 .map(each -> each.getDefinition().getName())
@@ -75,8 +80,7 @@ final class StoredBackup {
 
   private String upload(BackedUpNamespace namespace, SnapshotClient snapshots) {
     // An upload of this name is reused, so the name must depend on the history files too.
-    BackupManifest content =
-        manifest.toBuilder().clearNamespaces().addNamespaces(namespace).build();
+    ByteString content = digest.concat(namespace.getDefinition().getNameBytes());
     String name =
         "file-"
             + HexFormat.of()
@@ -89,10 +93,9 @@ final class StoredBackup {
           name,
           upload -> {
             upload.send(header(namespace, name).toByteString());
-            HistoryFiles history = new BackedUpHistory(blocks, manifest);
             for (int rangeId = 0; rangeId < namespace.getRangesCount(); rangeId++) {
               upload.progress(rangeId, namespace.getRangesCount());
-              sendRange(namespace, rangeId, history, upload::send);
+              sendRange(namespace, rangeId, upload::send);
             }
           });
     } catch (IOException | HistoryException e) {
@@ -116,8 +119,7 @@ final class StoredBackup {
     return PortableBlock.newBuilder().setHeader(header).build();
   }
 
-  private void sendRange(
-      BackedUpNamespace namespace, int rangeId, HistoryFiles history, Consumer<ByteString> send)
+  private void sendRange(BackedUpNamespace namespace, int rangeId, Consumer<ByteString> send)
       throws IOException {
     List<byte[]> chunks = new ArrayList<>();
     for (BackupBlock block : namespace.getRanges(rangeId).getStateList()) {

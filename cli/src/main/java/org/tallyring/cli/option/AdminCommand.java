@@ -2,6 +2,7 @@ package org.tallyring.cli.option;
 
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.Console;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.ExitCode;
@@ -15,6 +16,8 @@ public abstract class AdminCommand implements Callable<Integer> {
 
   @Mixin public ServerOption server = new ServerOption();
 
+  private @Nullable ServerConnection connection;
+
   public AdminCommand(Console console) {
     this.console = console;
   }
@@ -24,15 +27,28 @@ public abstract class AdminCommand implements Callable<Integer> {
 
   @Override
   public final Integer call() {
-    run();
-    return ExitCode.DONE;
+    try {
+      run();
+      return ExitCode.DONE;
+    } finally {
+      if (connection != null) {
+        connection.close();
+        connection = null;
+      }
+    }
   }
 
-  /** Makes one admin call on a new connection. */
-  public final <T> T callAdmin(Function<AdminServiceBlockingStub, T> rpc) {
-    try (ServerConnection connection = server.connection()) {
-      return connection.admin(rpc);
+  /** The connection that the calls of this command share. It is closed when the command ends. */
+  public final ServerConnection connection() {
+    if (connection == null) {
+      connection = server.connection();
     }
+    return connection;
+  }
+
+  /** Makes one admin call. */
+  public final <T> T callAdmin(Function<AdminServiceBlockingStub, T> rpc) {
+    return connection().admin(rpc);
   }
 
   public final void printDeleted(String name) {

@@ -5,14 +5,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Function;
-import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
@@ -30,11 +27,11 @@ import org.tallyring.proto.v1.SnapshotInfo;
 public final class SnapshotClient {
 
   private final Console console;
-  private final ServerOption server;
+  private final ServerConnection connection;
 
-  public SnapshotClient(Console console, ServerOption server) {
+  public SnapshotClient(Console console, ServerConnection connection) {
     this.console = console;
-    this.server = server;
+    this.connection = connection;
   }
 
   /** Takes a snapshot of a namespace. */
@@ -42,8 +39,7 @@ public final class SnapshotClient {
     CreateSnapshotRequest request =
         CreateSnapshotRequest.newBuilder().setName(name).setNamespace(namespace).build();
     CreateSnapshotResponse[] last = {CreateSnapshotResponse.getDefaultInstance()};
-    try (ServerConnection connection = server.connection();
-        TaskProgress progress = progress("snapshot")) {
+    try (TaskProgress progress = progress("snapshot")) {
       connection.read(
           () -> AdminServiceGrpc.newBlockingStub(connection.channel()).createSnapshot(request),
           response -> {
@@ -56,7 +52,8 @@ public final class SnapshotClient {
 
   /** Returns all snapshots, including incomplete ones. */
   public List<SnapshotInfo> list() {
-    return admin(stub -> stub.listSnapshots(ListSnapshotsRequest.getDefaultInstance()))
+    return connection
+        .admin(stub -> stub.listSnapshots(ListSnapshotsRequest.getDefaultInstance()))
         .getSnapshotsList();
   }
 
@@ -64,8 +61,7 @@ public final class SnapshotClient {
   public void export(String name, Path to) throws IOException {
     ExportSnapshotRequest request = ExportSnapshotRequest.newBuilder().setName(name).build();
     try (SnapshotFileWriter file = SnapshotFileWriter.create(to)) {
-      try (ServerConnection connection = server.connection();
-          TaskProgress progress = progress("export")) {
+      try (TaskProgress progress = progress("export")) {
         connection.read(
             () -> AdminServiceGrpc.newBlockingStub(connection.channel()).exportSnapshot(request),
             response -> {
@@ -126,8 +122,7 @@ public final class SnapshotClient {
     if (list().stream().anyMatch(stored -> stored.getName().equals(name) && stored.getComplete())) {
       return;
     }
-    try (ServerConnection connection = server.connection();
-        TaskProgress progress = progress("upload")) {
+    try (TaskProgress progress = progress("upload")) {
       new SnapshotUpload(connection, name, progress).run(source);
     }
   }
@@ -141,8 +136,7 @@ public final class SnapshotClient {
     RestoreSnapshotRequest request =
         RestoreSnapshotRequest.newBuilder().setName(name).setNamespace(into).build();
     RestoreSnapshotResponse[] last = {RestoreSnapshotResponse.getDefaultInstance()};
-    try (ServerConnection connection = server.connection();
-        TaskProgress progress = progress("restore")) {
+    try (TaskProgress progress = progress("restore")) {
       connection.read(
           () -> AdminServiceGrpc.newBlockingStub(connection.channel()).restoreSnapshot(request),
           response -> {
@@ -155,7 +149,8 @@ public final class SnapshotClient {
 
   /** Deletes a snapshot. */
   public void delete(String name) {
-    admin(stub -> stub.deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName(name).build()));
+    connection.admin(
+        stub -> stub.deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName(name).build()));
   }
 
   /** Describes why a file could not be read or written. */
@@ -163,12 +158,6 @@ public final class SnapshotClient {
     return e instanceof NoSuchFileException
         ? "no such file or directory"
         : e.getClass().getSimpleName() + " " + e.getMessage();
-  }
-
-  private <T> T admin(Function<AdminServiceBlockingStub, T> rpc) {
-    try (ServerConnection connection = server.connection()) {
-      return connection.admin(rpc);
-    }
   }
 
   private TaskProgress progress(String task) {

@@ -96,7 +96,7 @@ public final class SnapshotCommand {
       print(
           console,
           output,
-          List.of(new SnapshotClient(console, server).create(checked, namespace.name())));
+          List.of(new SnapshotClient(console, connection()).create(checked, namespace.name())));
     }
   }
 
@@ -114,7 +114,7 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      print(console, output, new SnapshotClient(console, server).list());
+      print(console, output, new SnapshotClient(console, connection()).list());
     }
   }
 
@@ -142,7 +142,7 @@ public final class SnapshotCommand {
     @Override
     public void run() {
       try {
-        new SnapshotClient(console, server).export(reference(name), to);
+        new SnapshotClient(console, connection()).export(reference(name), to);
         Listing listing = new Listing("files", "snapshot", "file", "bytes");
         listing.add(name, to.toString(), Files.size(to));
         listing.print(output.format(), console.out());
@@ -192,7 +192,7 @@ public final class SnapshotCommand {
     @Override
     public void run() {
       String into = namespace == null ? "" : NameChecks.checked("--namespace", namespace);
-      SnapshotClient snapshots = new SnapshotClient(console, server);
+      SnapshotClient snapshots = new SnapshotClient(console, connection());
       if (NameRules.violation("name", SnapshotReference.parse(source).name()) == null) {
         print(snapshots.restore(source, into));
         return;
@@ -238,7 +238,7 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      new SnapshotClient(console, server).delete(reference(name));
+      new SnapshotClient(console, connection()).delete(reference(name));
       printDeleted(name);
     }
   }
