@@ -1,12 +1,11 @@
 package org.tallyring.shardserver.grpc;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.tallyring.proto.v1.GetUsageResponse;
 import org.tallyring.proto.v1.KindUsage;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -33,16 +32,38 @@ final class LocalUsage {
   }
 
   CompletableFuture<GetUsageResponse> read(List<NamespaceDefinition> namespaces, boolean byKind) {
+    return byKind
+        ? read(
+            engine -> measure(engine, namespaces),
+            (part, ranges) ->
+                part.addAllKinds(UsageSums.kinds(ranges.stream().flatMap(List::stream))))
+        : read(
+            engine -> sizes(engine, namespaces),
+            (part, ranges) -> part.addAllNamespaces(totals(namespaces, ranges)));
+  }
+
+  private <T> CompletableFuture<GetUsageResponse> read(
+      Function<RangeEngine, T> measure, BiConsumer<GetUsageResponse.Builder, List<T>> sum) {
     return fanOut
-        .local(fanOut.allRanges(), (id, engine) -> measure(engine, namespaces))
+        .local(fanOut.allRanges(), (id, engine) -> measure.apply(engine))
         .thenApply(
             found -> {
               GetUsageResponse.Builder part = status().addAllRangeIds(found.ranges());
-              Stream<KindUsage> kinds = found.responses().stream().flatMap(List::stream);
-              return byKind
-                  ? part.addAllKinds(UsageSums.kinds(kinds)).build()
-                  : part.addAllNamespaces(totals(namespaces, kinds)).build();
+              sum.accept(part, found.responses());
+              return part.build();
             });
+  }
+
+  /** The heap and then the disk of each namespace. */
+  private static long[] sizes(RangeEngine engine, List<NamespaceDefinition> namespaces) {
+    long[] sizes = new long[2 * namespaces.size()];
+    for (int i = 0; i < namespaces.size(); i++) {
+      for (StateUsage state : engine.stats().usage(namespaces.get(i).getUid())) {
+        sizes[2 * i] += state.heapBytes();
+        sizes[2 * i + 1] += state.diskBytes();
+      }
+    }
+    return sizes;
   }
 
   private static List<KindUsage> measure(RangeEngine engine, List<NamespaceDefinition> namespaces) {
@@ -62,24 +83,20 @@ final class LocalUsage {
     return kinds;
   }
 
-  private List<NamespaceUsage> totals(
-      List<NamespaceDefinition> namespaces, Stream<KindUsage> kinds) {
-    Map<String, NamespaceUsage.Builder> totals = new HashMap<>();
+  private List<NamespaceUsage> totals(List<NamespaceDefinition> namespaces, List<long[]> ranges) {
+    List<NamespaceUsage> totals = new ArrayList<>();
     for (NamespaceDefinition namespace : namespaces) {
       NamespaceUsage.Builder total = NamespaceUsage.newBuilder().setNamespace(namespace.getName());
       if (namespace.getLimits().hasMaxMemory()) {
         total.setMaxMemoryBytes(namespace.getLimits().getMaxMemory());
         total.setChargedBytes(quotas.of(namespace).use().getMemory());
       }
-      totals.put(namespace.getName(), total);
+      int index = 2 * totals.size();
+      total.setHeapBytes(ranges.stream().mapToLong(sizes -> sizes[index]).sum());
+      total.setDiskBytes(ranges.stream().mapToLong(sizes -> sizes[index + 1]).sum());
+      totals.add(total.build());
     }
-    kinds.forEach(
-        kind -> {
-          NamespaceUsage.Builder total = Objects.requireNonNull(totals.get(kind.getNamespace()));
-          total.setHeapBytes(total.getHeapBytes() + kind.getHeapBytes());
-          total.setDiskBytes(total.getDiskBytes() + kind.getDiskBytes());
-        });
-    return totals.values().stream().map(NamespaceUsage.Builder::build).toList();
+    return totals;
   }
 
   private GetUsageResponse.Builder status() {

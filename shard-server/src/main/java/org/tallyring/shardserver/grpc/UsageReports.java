@@ -2,12 +2,14 @@ package org.tallyring.shardserver.grpc;
 
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -83,9 +85,10 @@ final class UsageReports {
 
   private List<NamespaceDefinition> selected(GetUsageRequest request) {
     Set<String> names = Set.copyOf(request.getNamespacesList());
-    return watch.view().namespaces().values().stream()
-        .filter(each -> names.isEmpty() || names.contains(each.getName()))
-        .toList();
+    Map<String, NamespaceDefinition> all = watch.view().namespaces();
+    return names.isEmpty()
+        ? List.copyOf(all.values())
+        : names.stream().flatMap(name -> Stream.ofNullable(all.get(name))).toList();
   }
 
   private CompletableFuture<GetUsageResponse.Builder> detail(
