@@ -341,7 +341,7 @@ final class QueryPropertiesTest {
     PageCursor cursor =
         plan.request().getPageToken().isEmpty()
             ? PageCursor.newBuilder().setQueryHash(PageTokens.hash(plan)).build()
-            : PageTokens.read(plan);
+            : PageTokens.read(plan, 1);
     RowSelection.Builder rows = RowSelection.newBuilder().setK(plan.k());
     if (cursor.hasLast()) {
       rows.setAfter(cursor.getLast());

@@ -197,7 +197,8 @@ public final class Queries {
   private CompletableFuture<QueryResponse> scan(
       QueryPlan plan, QueryMetrics.Sample sample, CompletableFuture<?> abandoned, int rounds) {
     boolean firstPage = plan.request().getPageToken().isEmpty();
-    PageCursor cursor = firstPage ? PageCursor.getDefaultInstance() : PageTokens.read(plan);
+    PageCursor cursor =
+        firstPage ? PageCursor.getDefaultInstance() : PageTokens.read(plan, scans.rangeCount());
     long now = firstPage ? clock.millis() : cursor.getNowMillis();
     KeptBuckets kept =
         firstPage ? retention.of(plan) : Intervals.fromProto(cursor.getRetainedList());
@@ -205,6 +206,7 @@ public final class Queries {
       cursor =
           PageCursor.newBuilder()
               .setQueryHash(PageTokens.hash(plan))
+              .setRangeCount(scans.rangeCount())
               .setNowMillis(now)
               .addAllRetained(Intervals.toProto(0, kept))
               .setReading(random.nextLong() | 1)

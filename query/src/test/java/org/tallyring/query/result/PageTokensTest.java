@@ -19,13 +19,13 @@ final class PageTokensTest {
 
   @Test
   void aTokenIsValidWithAnotherPageSize() {
-    assertThat(PageTokens.read(Fixtures.plan("metric=views&page_size=9&page_token=" + TOKEN)))
+    assertThat(PageTokens.read(Fixtures.plan("metric=views&page_size=9&page_token=" + TOKEN), 8))
         .isEqualTo(CURSOR);
   }
 
   @Test
   void rejectsTheTokenOfAnotherQuery() {
-    assertThatThrownBy(() -> PageTokens.read(Fixtures.plan("order=asc&page_token=" + TOKEN)))
+    assertThatThrownBy(() -> PageTokens.read(Fixtures.plan("order=asc&page_token=" + TOKEN), 8))
         .hasMessageContaining("page_token: of another query");
   }
 
@@ -33,7 +33,16 @@ final class PageTokensTest {
   void rejectsEveryTruncatedToken() {
     for (int length = 1; length < TOKEN.length(); length++) {
       QueryPlan plan = Fixtures.plan("page_token=" + TOKEN.substring(0, length));
-      assertThatThrownBy(() -> PageTokens.read(plan)).hasMessageContaining("page_token: damaged");
+      assertThatThrownBy(() -> PageTokens.read(plan, 8))
+          .hasMessageContaining("page_token: damaged");
     }
+  }
+
+  @Test
+  void rejectsTheTokenOfAnotherRangeCount() {
+    PageCursor cursor = CURSOR.toBuilder().setRangeCount(8).build();
+    QueryPlan plan = Fixtures.plan("page_token=" + PageTokens.of(cursor));
+    assertThat(PageTokens.read(plan, 8)).isEqualTo(cursor);
+    assertThatThrownBy(() -> PageTokens.read(plan, 16)).hasMessageContaining("with 8 ranges");
   }
 }
