@@ -1,9 +1,10 @@
 package org.tallyring.shardserver.alert;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.DeliveryStore;
+import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /**
@@ -39,6 +41,8 @@ public final class Alerts implements AutoCloseable {
   private final InstantSource clock;
   private final DeliveryMeters meters;
   private final Map<Integer, Served> served = new HashMap<>();
+  private final ListMultimap<String, WebhookTarget> targets = ArrayListMultimap.create();
+  private NamespaceCatalog catalog = NamespaceCatalog.EMPTY;
   private @Nullable ClusterView view;
   private @Nullable ByteString signingKey;
   private boolean loadingKey;
@@ -94,13 +98,17 @@ public final class Alerts implements AutoCloseable {
     if (closed || current == null) {
       return;
     }
-    boolean anyWebhook =
-        current.namespaces().values().stream().anyMatch(each -> each.getWebhooksCount() > 0);
-    if (anyWebhook && signingKey == null) {
+    List<NamespaceCatalog.Change> changes = current.namespaces().changesSince(catalog);
+    ByteString key = signingKey;
+    if (key != null) {
+      changes.forEach(change -> retarget(change.name(), change.after(), key));
+    } else if (changes.stream()
+        .map(NamespaceCatalog.Change::after)
+        .anyMatch(after -> after != null && after.getWebhooksCount() > 0)) {
       loadSigningKey();
       return;
     }
-    List<WebhookTarget> targets = targets(current);
+    catalog = current.namespaces();
     for (int rangeId = 0; rangeId < current.ranges().size(); rangeId++) {
       RangeRecord record = current.ranges().get(rangeId);
       boolean isOurs = record.getServing() && record.getOwner().equals(shardId);
@@ -112,15 +120,14 @@ public final class Alerts implements AutoCloseable {
         before.webhooks.close();
         served.remove(rangeId);
       }
-      if (source.isPresent()) {
-        served
-            .computeIfAbsent(rangeId, id -> new Served(source.get(), webhooks(id, source.get())))
-            .webhooks
-            .serve(targets);
+      if (source.isPresent() && !served.containsKey(rangeId)) {
+        RangeWebhooks webhooks = webhooks(rangeId, source.get());
+        served.put(rangeId, new Served(source.get(), webhooks));
+        webhooks.start();
       }
     }
     meters.backlog(served.values().stream().mapToLong(range -> range.webhooks.backlog()).sum());
-    if (anyWebhook && !checkScheduled) {
+    if (!targets.isEmpty() && !checkScheduled) {
       checkScheduled = true;
       var unused = executor.schedule(this::check, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -154,22 +161,15 @@ public final class Alerts implements AutoCloseable {
     }
   }
 
-  private List<WebhookTarget> targets(ClusterView current) {
-    List<WebhookTarget> targets = new ArrayList<>();
-    ByteString key = signingKey;
-    for (NamespaceDefinition namespace : current.namespaces().values()) {
+  private void retarget(String name, @Nullable NamespaceDefinition namespace, ByteString key) {
+    List<WebhookTarget> before = targets.removeAll(name);
+    if (namespace != null) {
       for (Webhook webhook : namespace.getWebhooksList()) {
-        if (key != null) {
-          targets.add(
-              new WebhookTarget(
-                  namespace.getName(),
-                  WebhookSecret.originUid(namespace.getUid(), webhook),
-                  webhook,
-                  key));
-        }
+        long originUid = WebhookSecret.originUid(namespace.getUid(), webhook);
+        targets.put(name, new WebhookTarget(name, originUid, webhook, key));
       }
     }
-    return targets;
+    served.values().forEach(range -> range.webhooks.changed(before, targets.get(name)));
   }
 
   private RangeWebhooks webhooks(int rangeId, EventSource source) {
@@ -178,6 +178,8 @@ public final class Alerts implements AutoCloseable {
     sender = used;
     return new RangeWebhooks(
         rangeId,
+        source,
+        targets,
         store,
         executor,
         (target, progress, save) ->

@@ -1,27 +1,51 @@
 package org.tallyring.shardserver.alert;
 
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Maps;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
+import org.tallyring.proto.v1.Event;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.ownership.EventSource;
 
 /**
  * Manages the webhook dispatchers of one owned range and persists their progress. Confined to one
  * serial executor.
+ *
+ * <p>One reader follows the range's threshold events, and wakes the webhooks of their namespaces. A
+ * webhook has a dispatcher only while it has work.
  */
 final class RangeWebhooks {
 
   /** Delay that coalesces progress updates, so that a burst of alerts causes few writes. */
   private static final long SAVE_MILLIS = 200;
 
+  /** Extends that delay for a large node, to limit the load on ZooKeeper. */
+  private static final int SAVED_BYTES_PER_MILLI = 100;
+
+  /** ZooKeeper drops the connection of a client that writes 1 MB. */
+  private static final int MAX_SAVED_BYTES = 900_000;
+
   private static final long RETRY_MILLIS = 2_000;
+
+  private record Id(long originUid, String webhook) {
+    static Id of(WebhookTarget target) {
+      return new Id(target.originUid(), target.webhook().getName());
+    }
+  }
 
   interface DispatcherFactory {
 
@@ -38,19 +62,41 @@ final class RangeWebhooks {
   private final DeliveryStore store;
   private final ScheduledExecutorService executor;
   private final DispatcherFactory dispatcherFactory;
-  private final List<WebhookDispatcher> running = new ArrayList<>();
-  private List<WebhookTarget> targets = List.of();
+  private final EventSource source;
+  private final ListMultimap<String, WebhookTarget> targets;
+  private final Map<Id, WebhookDispatcher> running = new LinkedHashMap<>();
+
+  /** The progress of webhooks without a dispatcher, least recently active first. */
+  private final Map<Id, WebhookDelivery> idle = new LinkedHashMap<>();
+
+  private final Runnable listener = this::wake;
+
+  /** The wake-ups that no finished read covers. It starts at 1 for the first read. */
+  private final AtomicInteger wakeUps = new AtomicInteger(1);
+
+  /** The number of the last event read; -1 before the first read. */
+  private long position = -1;
+
   private @Nullable Versioned<RangeDeliveries> stored;
-  private boolean loading;
+  private boolean unsaved;
   private boolean saving;
   private boolean closed;
 
+  /**
+   * Sends nothing before {@link #start}.
+   *
+   * @param targets the webhooks by namespace; the caller reports each {@link #changed change}
+   */
   RangeWebhooks(
       int rangeId,
+      EventSource source,
+      ListMultimap<String, WebhookTarget> targets,
       DeliveryStore store,
       ScheduledExecutorService executor,
       DispatcherFactory dispatcherFactory) {
     this.rangeId = rangeId;
+    this.source = source;
+    this.targets = targets;
     this.store = store;
     this.executor = executor;
     this.dispatcherFactory = dispatcherFactory;
@@ -58,21 +104,11 @@ final class RangeWebhooks {
 
   /** The number of undelivered messages across all webhooks. */
   int backlog() {
-    return running.stream().mapToInt(WebhookDispatcher::backlog).sum();
+    retireIdle();
+    return running.values().stream().mapToInt(WebhookDispatcher::backlog).sum();
   }
 
-  /** Replaces the webhooks to deliver to. */
-  void serve(List<WebhookTarget> wanted) {
-    targets = wanted;
-    if (stored != null) {
-      reconcile();
-    } else if (!loading) {
-      loading = true;
-      load();
-    }
-  }
-
-  private void load() {
+  void start() {
     store
         .read(rangeId)
         .whenComplete(
@@ -80,64 +116,157 @@ final class RangeWebhooks {
                 executor.execute(
                     () -> {
                       if (failure == null) {
-                        stored = read;
-                        reconcile();
+                        resume(read);
                       } else if (!closed) {
-                        executor.schedule(this::load, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                        executor.schedule(this::start, RETRY_MILLIS, TimeUnit.MILLISECONDS);
                       }
                     }));
   }
 
-  private void reconcile() {
-    Versioned<RangeDeliveries> known = stored;
-    if (closed || known == null) {
+  private void resume(Versioned<RangeDeliveries> read) {
+    if (closed) {
       return;
     }
-    Map<String, WebhookDelivery> progress = new HashMap<>();
-    known.value().getWebhooksList().forEach(each -> progress.put(nameOf(each), each));
-    for (WebhookDispatcher dispatcher : List.copyOf(running)) {
-      if (targets.stream().noneMatch(target -> target.sameAs(dispatcher.target()))) {
-        dispatcher.stop();
-        running.remove(dispatcher);
-        progress.put(nameOf(dispatcher.progress()), dispatcher.progress());
+    stored = read;
+    Map<Id, WebhookTarget> existing = new HashMap<>();
+    targets.values().forEach(target -> existing.put(Id.of(target), target));
+    for (WebhookDelivery progress : read.value().getWebhooksList()) {
+      WebhookTarget target =
+          existing.get(new Id(progress.getNamespaceUid(), progress.getWebhook()));
+      if (target != null) {
+        idle.put(Id.of(target), progress);
+        if (!progress.getFailure().isEmpty()) {
+          // Its events may have been evicted, which it must report.
+          dispatcher(target).read();
+        }
       }
     }
-    for (WebhookTarget target : targets) {
-      if (running.stream().noneMatch(dispatcher -> target.sameAs(dispatcher.target()))) {
-        WebhookDelivery initial =
-            WebhookDelivery.newBuilder()
-                .setNamespaceUid(target.originUid())
-                .setWebhook(target.webhook().getName())
-                .build();
-        WebhookDispatcher dispatcher =
-            dispatcherFactory.create(
-                target, progress.getOrDefault(nameOf(initial), initial), this::saveSoon);
-        running.add(dispatcher);
-        dispatcher.start();
+    source.listen(listener, 0);
+    read();
+  }
+
+  /** Applies a change of one namespace's webhooks. */
+  void changed(List<WebhookTarget> before, List<WebhookTarget> after) {
+    for (WebhookTarget target : before) {
+      Id id = Id.of(target);
+      if (!after.contains(target)) {
+        retire(id);
+      }
+      if (after.stream().map(Id::of).noneMatch(id::equals)) {
+        idle.remove(id);
+      }
+    }
+    for (WebhookTarget target : after) {
+      if (stored != null && !before.contains(target)) {
+        // Its first events can precede the view that has it.
+        dispatcher(target).read();
       }
     }
   }
 
-  private static String nameOf(WebhookDelivery delivery) {
-    return delivery.getNamespaceUid() + "/" + delivery.getWebhook();
+  /** Called on the range's loop. */
+  private void wake() {
+    if (wakeUps.getAndIncrement() == 0) {
+      executor.execute(this::read);
+    }
+  }
+
+  private void read() {
+    int covered = wakeUps.get();
+    EventQuery all =
+        new EventQuery(
+            Math.max(0, position),
+            EventQuery.NEWEST,
+            "",
+            WebhookDispatcher.KINDS,
+            0,
+            Integer.MAX_VALUE);
+    source
+        .events(all)
+        .whenComplete((page, failure) -> executor.execute(() -> onPage(page, covered)));
+  }
+
+  private void onPage(@Nullable EventPage page, int covered) {
+    if (closed) {
+      return;
+    }
+    if (page == null) {
+      executor.schedule(this::read, WebhookDispatcher.READ_RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      return;
+    }
+    if (position >= 0 && page.missed() > 0) {
+      // The evicted events may have been of any namespace.
+      long last = page.events().isEmpty() ? page.number() : page.events().get(0).getNumber() - 1;
+      targets.values().forEach(target -> dispatcher(target).skipTo(last, page.missed()));
+    }
+    for (Event event : page.events()) {
+      for (WebhookTarget target : targets.get(event.getNamespace())) {
+        WebhookDispatcher dispatcher = dispatcher(target);
+        dispatcher.skipTo(position < 0 ? 0 : event.getNumber() - 1, 0);
+        dispatcher.read();
+      }
+    }
+    position = page.number();
+    if (wakeUps.addAndGet(-covered) > 0) {
+      read();
+    }
+  }
+
+  private WebhookDispatcher dispatcher(WebhookTarget target) {
+    return running.computeIfAbsent(
+        Id.of(target),
+        id -> {
+          var initial =
+              WebhookDelivery.newBuilder().setNamespaceUid(id.originUid).setWebhook(id.webhook);
+          return dispatcherFactory.create(
+              target,
+              Objects.requireNonNullElseGet(idle.remove(id), initial::build),
+              this::saveSoon);
+        });
+  }
+
+  private void retireIdle() {
+    List.copyOf(Maps.filterValues(running, WebhookDispatcher::isIdle).keySet())
+        .forEach(this::retire);
+  }
+
+  private void retire(Id id) {
+    WebhookDispatcher dispatcher = running.remove(id);
+    if (dispatcher != null) {
+      dispatcher.stop();
+      WebhookDelivery last = dispatcher.progress();
+      if (last.getNumber() > 0 || last.getGivenUp() > 0 || !last.getFailure().isEmpty()) {
+        idle.put(id, last);
+      }
+    }
   }
 
   private void saveSoon() {
-    if (!saving) {
+    unsaved = true;
+    if (!saving && stored != null) {
       saving = true;
-      executor.schedule(this::save, SAVE_MILLIS, TimeUnit.MILLISECONDS);
+      long delay = SAVE_MILLIS + stored.value().getSerializedSize() / SAVED_BYTES_PER_MILLI;
+      executor.schedule(this::save, delay, TimeUnit.MILLISECONDS);
     }
   }
 
+  /**
+   * The progress of as many recently active webhooks as fit. Omitting one loses its statistics, but
+   * no message: the next owner sends it all of its retained events.
+   */
   private RangeDeliveries progress() {
-    RangeDeliveries.Builder progress = RangeDeliveries.newBuilder();
-    for (WebhookDispatcher dispatcher : running) {
-      WebhookDelivery each = dispatcher.progress();
-      if (each.getNumber() > 0 || each.getGivenUp() > 0 || !each.getFailure().isEmpty()) {
-        progress.addWebhooks(each);
-      }
+    retireIdle();
+    List<WebhookDelivery> all = new ArrayList<>();
+    for (WebhookDelivery each : idle.values()) {
+      all.add(each.toBuilder().setNumber(Math.max(each.getNumber(), position)).build());
     }
-    return progress.build();
+    running.values().forEach(dispatcher -> all.add(dispatcher.progress()));
+    int bytes = RangeDeliveries.newBuilder().addAllWebhooks(all).build().getSerializedSize();
+    int first = 0;
+    while (bytes > MAX_SAVED_BYTES) {
+      bytes -= all.get(first++).getSerializedSize();
+    }
+    return RangeDeliveries.newBuilder().addAllWebhooks(all.subList(first, all.size())).build();
   }
 
   private void save() {
@@ -145,13 +274,13 @@ final class RangeWebhooks {
     if (closed || known == null) {
       return;
     }
-    RangeDeliveries now = progress();
+    unsaved = false;
     store
-        .compareAndSet(rangeId, known.version(), now)
-        .whenComplete((written, failure) -> executor.execute(() -> saved(now, written)));
+        .compareAndSet(rangeId, known.version(), progress())
+        .whenComplete((written, failure) -> executor.execute(() -> saved(written)));
   }
 
-  private void saved(RangeDeliveries attempted, @Nullable Versioned<RangeDeliveries> written) {
+  private void saved(@Nullable Versioned<RangeDeliveries> written) {
     if (written == null) {
       // A conflict or an unknown outcome: read the current version for the next attempt.
       store
@@ -167,7 +296,7 @@ final class RangeWebhooks {
     }
     stored = written;
     saving = false;
-    if (!closed && !progress().equals(attempted)) {
+    if (!closed && unsaved) {
       saveSoon();
     }
   }
@@ -175,7 +304,8 @@ final class RangeWebhooks {
   /** Stops delivery, for example because the range has moved. */
   void close() {
     closed = true;
-    running.forEach(WebhookDispatcher::stop);
+    source.unlisten(listener);
+    running.values().forEach(WebhookDispatcher::stop);
     running.clear();
   }
 }

@@ -8,7 +8,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
@@ -35,7 +34,7 @@ final class WebhookDispatcher {
   private static final long MAX_BACKOFF_MILLIS = 300_000;
 
   /** Retry interval for reading from a range that is not serving. */
-  private static final long READ_RETRY_MILLIS = 1_000;
+  static final long READ_RETRY_MILLIS = 1_000;
 
   private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
 
@@ -44,7 +43,7 @@ final class WebhookDispatcher {
   /** As many events as a range retains. Further events stay in the range. */
   private static final int MAX_QUEUED = 1_024;
 
-  private static final Set<EventKind> KINDS = EnumSet.of(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
+  static final Set<EventKind> KINDS = EnumSet.of(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
 
   private final WebhookTarget target;
   private final String cluster;
@@ -55,8 +54,6 @@ final class WebhookDispatcher {
   private final DeliveryMeters meters;
   private final Runnable save;
   private final Random random = new Random();
-  private final Runnable listener = this::wake;
-  private final AtomicBoolean wakeScheduled = new AtomicBoolean();
   private final ArrayDeque<Event> queue = new ArrayDeque<>();
   private final WebhookDelivery.Builder progress;
 
@@ -77,7 +74,7 @@ final class WebhookDispatcher {
   private boolean stopped;
 
   /**
-   * Sends nothing before {@link #start}.
+   * Sends nothing before {@link #read}.
    *
    * @param progress the stored progress
    * @param save schedules a write of {@link #progress}
@@ -117,29 +114,41 @@ final class WebhookDispatcher {
     return queue.size();
   }
 
-  void start() {
-    source.listen(listener, 0);
-    read();
+  /** Whether only a new event can give it work. */
+  boolean isIdle() {
+    return queue.isEmpty() && !reading && !mayHaveUnread;
   }
 
   /** Stops sending. One message may still be in flight. */
   void stop() {
     stopped = true;
-    source.unlisten(listener);
   }
 
-  /** Called on the range's loop. */
-  private void wake() {
-    if (wakeScheduled.compareAndSet(false, true)) {
-      executor.execute(
-          () -> {
-            wakeScheduled.set(false);
-            read();
-          });
+  /**
+   * Skips other namespaces' events, so that their eviction is not reported as a loss. Has no effect
+   * while its own events are unread.
+   *
+   * @param missed how many of the skipped events were evicted unseen
+   */
+  void skipTo(long number, long missed) {
+    if (reading || mayHaveUnread) {
+      mayHaveUnread = true;
+    } else if (number > readUpTo) {
+      abandon(Math.min(missed, number - readUpTo));
+      readUpTo = number;
     }
   }
 
-  private void read() {
+  private void abandon(long events) {
+    if (events > 0) {
+      progress.setGivenUp(progress.getGivenUp() + events);
+      meters.abandoned(events);
+      save.run();
+    }
+  }
+
+  /** Reads and sends the namespace's new events. */
+  void read() {
     if (reading || stopped || queue.size() >= MAX_QUEUED) {
       mayHaveUnread = true;
       return;
@@ -158,14 +167,11 @@ final class WebhookDispatcher {
       return;
     }
     if (page == null) {
+      mayHaveUnread = true;
       executor.schedule(this::read, READ_RETRY_MILLIS, TimeUnit.MILLISECONDS);
       return;
     }
-    if (page.missed() > 0 && readUpTo > 0) {
-      progress.setGivenUp(progress.getGivenUp() + page.missed());
-      meters.abandoned(page.missed());
-      save.run();
-    }
+    abandon(readUpTo > 0 ? page.missed() : 0);
     page.events().stream().filter(target::wants).forEach(queue::add);
     readUpTo = page.number();
     send();
@@ -204,8 +210,7 @@ final class WebhookDispatcher {
     }
     long now = clock.millis();
     if (now - event.getJournalTimeMillis() > MAX_AGE.toMillis()) {
-      progress.setGivenUp(progress.getGivenUp() + 1);
-      meters.abandoned(1);
+      abandon(1);
       advance(event);
       return;
     }

@@ -22,11 +22,6 @@ record WebhookTarget(String namespace, long originUid, Webhook webhook, ByteStri
             || webhook.getRulesList().contains(event.getThresholdExceeded().getRule()));
   }
 
-  /** Whether the webhook is unchanged, so that its dispatcher can keep running. */
-  boolean sameAs(WebhookTarget before) {
-    return originUid == before.originUid && webhook.equals(before.webhook);
-  }
-
   /** The {@code webhook-signature} header. It has two signatures during a secret rotation. */
   String signatures(WebhookMessage message, Instant now) {
     return Stream.concat(

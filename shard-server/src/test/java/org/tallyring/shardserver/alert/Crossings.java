@@ -30,6 +30,8 @@ final class Crossings implements EventSource {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private int keys;
 
+  int reads;
+
   Crossings(int rangeId) {
     engine = new RangeEngine(rangeId);
     engine.apply(
@@ -78,6 +80,7 @@ final class Crossings implements EventSource {
 
   @Override
   public CompletableFuture<@Nullable EventPage> events(EventQuery query) {
+    reads++;
     return CompletableFuture.completedFuture(engine.reads().events(query));
   }
 

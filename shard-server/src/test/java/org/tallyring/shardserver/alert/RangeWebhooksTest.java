@@ -2,6 +2,8 @@ package org.tallyring.shardserver.alert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -35,6 +37,7 @@ class RangeWebhooksTest {
   private @Nullable String failureReason;
   private Duration retryAfter = Duration.ZERO;
   private int attempts;
+  private final ListMultimap<String, WebhookTarget> all = ArrayListMultimap.create();
   private long nowMillis = Crossings.START.toEpochMilli();
 
   private final WebhookSender receiver =
@@ -51,21 +54,37 @@ class RangeWebhooksTest {
 
   /** Simulates a shard that owns the range. */
   private RangeWebhooks owner() {
-    return new RangeWebhooks(
-        RANGE,
-        store,
-        time,
-        (target, progress, save) ->
-            new WebhookDispatcher(
-                target,
-                "main",
-                range,
-                receiver,
-                progress,
-                save,
-                time,
-                () -> Instant.ofEpochMilli(nowMillis),
-                new DeliveryMeters(new SimpleMeterRegistry(), "shard-1")));
+    RangeWebhooks owner =
+        new RangeWebhooks(
+            RANGE,
+            range,
+            all,
+            store,
+            time,
+            (target, progress, save) ->
+                new WebhookDispatcher(
+                    target,
+                    "main",
+                    range,
+                    receiver,
+                    progress,
+                    save,
+                    time,
+                    () -> Instant.ofEpochMilli(nowMillis),
+                    new DeliveryMeters(new SimpleMeterRegistry(), "shard-1")));
+    owner.start();
+    return owner;
+  }
+
+  private void serve(RangeWebhooks owner, List<WebhookTarget> wanted) {
+    owner.changed(all.replaceValues(Crossings.NAMESPACE, wanted), wanted);
+  }
+
+  private void addIdleTenants() {
+    Webhook webhook = PAGER.toBuilder().setName("w".repeat(64)).build();
+    for (int i = 1; i <= 12_000; i++) {
+      all.put("t" + i, new WebhookTarget("t" + i, -i, webhook, ByteString.EMPTY));
+    }
   }
 
   private static List<WebhookTarget> targets(Webhook... webhooks) {
@@ -89,7 +108,7 @@ class RangeWebhooksTest {
   @Test
   void deliversEachCrossingOnceInOrder() {
     RangeWebhooks owner = owner();
-    owner.serve(targets(PAGER));
+    serve(owner, targets(PAGER));
     range.cross(3);
     advance(Duration.ofSeconds(1));
     range.cross(1);
@@ -102,7 +121,7 @@ class RangeWebhooksTest {
   @Test
   void theNextOwnerResumesFailedDeliveries() {
     RangeWebhooks first = owner();
-    first.serve(targets(PAGER));
+    serve(first, targets(PAGER));
     range.cross(2);
     advance(Duration.ofSeconds(1));
     failureReason = "status 503";
@@ -113,7 +132,7 @@ class RangeWebhooksTest {
 
     first.close();
     failureReason = null;
-    owner().serve(targets(PAGER));
+    serve(owner(), targets(PAGER));
     advance(Duration.ofSeconds(1));
 
     assertThat(delivered).containsExactlyElementsOf(range.ids("main"));
@@ -124,7 +143,7 @@ class RangeWebhooksTest {
   @Test
   void abandonsAMessageAfterADay() {
     RangeWebhooks owner = owner();
-    owner.serve(targets(PAGER));
+    serve(owner, targets(PAGER));
     failureReason = "cannot connect";
     range.cross(1);
     advance(WebhookDispatcher.MAX_AGE.plusMinutes(10));
@@ -139,7 +158,7 @@ class RangeWebhooksTest {
   @Test
   void newAlertsWaitForTheBackoffAndForRetryAfter() {
     RangeWebhooks owner = owner();
-    owner.serve(targets(PAGER));
+    serve(owner, targets(PAGER));
     failureReason = "status 429";
     retryAfter = Duration.ofMinutes(10);
     for (int second = 0; second < 100; second++) {
@@ -158,18 +177,18 @@ class RangeWebhooksTest {
   @Test
   void aReceiverThatIsGoneGetsNothingUntilTheWebhookIsSetAgain() {
     RangeWebhooks first = owner();
-    first.serve(targets(PAGER));
+    serve(first, targets(PAGER));
     failureReason = "gone";
     range.cross(2);
     advance(Duration.ofHours(1));
     first.close();
     failureReason = null;
     RangeWebhooks second = owner();
-    second.serve(targets(PAGER));
+    serve(second, targets(PAGER));
     advance(Duration.ofHours(1));
     assertThat(attempts).isEqualTo(1);
 
-    second.serve(targets(PAGER.toBuilder().setRevision(1).build()));
+    serve(second, targets(PAGER.toBuilder().setRevision(1).build()));
     advance(Duration.ofSeconds(1));
     assertThat(delivered).containsExactlyElementsOf(range.ids("main"));
   }
@@ -180,7 +199,7 @@ class RangeWebhooksTest {
     Webhook late = PAGER.toBuilder().setSinceMillis(nowMillis + 60_000).build();
     Webhook others = PAGER.toBuilder().setName("others").addRules("no such rule").build();
     RangeWebhooks owner = owner();
-    owner.serve(targets(late, others));
+    serve(owner, targets(late, others));
     advance(Duration.ofMinutes(2));
     assertThat(delivered).isEmpty();
 
@@ -188,9 +207,60 @@ class RangeWebhooksTest {
     advance(Duration.ofSeconds(1));
     assertThat(delivered).containsExactly(range.ids("main").get(2));
 
-    owner.serve(targets(others));
+    serve(owner, targets(others));
     range.cross(1, nowMillis);
     advance(Duration.ofSeconds(1));
     assertThat(delivered).hasSize(1);
+  }
+
+  @Test
+  void idleWebhooksReadNothing() {
+    addIdleTenants();
+    serve(owner(), targets(PAGER));
+    advance(Duration.ofMinutes(1));
+    assertThat(range.reads).isEqualTo(1);
+
+    range.cross(1);
+    advance(Duration.ofMinutes(1));
+    assertThat(range.reads).isEqualTo(3);
+    assertThat(delivered).isEqualTo(range.ids("main"));
+  }
+
+  @Test
+  void aWebhookGetsTheEventsThatPrecedeItsView() {
+    RangeWebhooks owner = owner();
+    range.cross(2);
+    advance(Duration.ofSeconds(1));
+    serve(owner, targets(PAGER));
+    advance(Duration.ofSeconds(1));
+    assertThat(delivered).isEqualTo(range.ids("main"));
+  }
+
+  @Test
+  void evictedEventsAreReportedOnce() {
+    serve(owner(), targets(PAGER));
+    advance(Duration.ofSeconds(1));
+    range.cross(1_030);
+    advance(Duration.ofSeconds(1));
+    assertThat(stored().getDelivered()).isEqualTo(1_024);
+    assertThat(stored().getGivenUp()).isEqualTo(6);
+  }
+
+  @Test
+  void theProgressFitsAZooKeeperNodeAndRetainsTheActiveWebhook() {
+    addIdleTenants();
+    RangeWebhooks first = owner();
+    serve(first, targets(PAGER));
+    advance(Duration.ofSeconds(1));
+    range.cross(1_030);
+    advance(Duration.ofMinutes(1));
+    range.cross(1);
+    advance(Duration.ofMinutes(1));
+    assertThat(store.read(RANGE).join().value().getSerializedSize()).isBetween(800_000, 900_000);
+
+    first.close();
+    owner();
+    advance(Duration.ofMinutes(1));
+    assertThat(delivered).hasSize(1_025).doesNotHaveDuplicates();
   }
 }
