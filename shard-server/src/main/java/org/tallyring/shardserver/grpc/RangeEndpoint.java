@@ -118,7 +118,11 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void tellUse(TellUseRequest request, StreamObserver<TellUseResponse> call) {
-    Calls.respond(call, NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
+    Calls.respond(
+        call,
+        request.hasSince()
+            ? CompletableFuture.completedFuture(ranges.quotas().changesSince(request.getSince()))
+            : NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
   }
 
   @Override

@@ -24,6 +24,7 @@ public final class Quota {
 
   private final LongSupplier nanoTime;
   private final RateMeter demand;
+  private final Runnable onChange;
 
   /** Key counts by range. */
   private final Map<Object, Long> keys = new HashMap<>();
@@ -37,7 +38,11 @@ public final class Quota {
   private long bytes;
   private long memoryHere;
 
-  Quota(LongSupplier nanoTime) {
+  /** Whether the usage may differ from the last {@link #report}. */
+  private boolean changed;
+
+  Quota(LongSupplier nanoTime, Runnable onChange) {
+    this.onChange = onChange;
     this.nanoTime = nanoTime;
     this.demand = new RateMeter(nanoTime.getAsLong());
   }
@@ -50,6 +55,7 @@ public final class Quota {
   public synchronized long waitNanos(NamespaceLimits limits, long increments) {
     long now = nanoTime.getAsLong();
     demand.add(increments, now);
+    markChanged();
     return limits.hasMaxRate() ? bucket(limits.getMaxRate(), now).waitNanos(increments, now) : 0;
   }
 
@@ -89,7 +95,7 @@ public final class Quota {
    * @return the number of keys that fit
    */
   public synchronized long takeKeys(NamespaceLimits limits, Object range, long held, long newKeys) {
-    keys.put(range, held);
+    holdKeys(range, held);
     long room = Math.max(0, limits.getMaxKeys() - elsewhere(NamespaceUse::getKeys) - keysHere());
     if (room >= newKeys) {
       keys.put(range, held + newKeys);
@@ -100,12 +106,14 @@ public final class Quota {
   /** Sets a range's key count. */
   public synchronized void holdKeys(Object range, long held) {
     keys.put(range, held);
+    markChanged();
   }
 
   /** Sets the bytes of a range that count against {@code max_memory}. */
   public synchronized void holdMemory(Object range, long held) {
     Long before = held == 0 ? memory.remove(range) : memory.put(range, held);
     memoryHere += held - (before == null ? 0 : before);
+    markChanged();
   }
 
   /** The bytes of all shards that count against {@code max_memory}. */
@@ -134,11 +142,13 @@ public final class Quota {
       }
     }
     bytes += more;
+    markChanged();
     return bytes;
   }
 
   public synchronized void giveBackBytes(int released) {
     bytes -= released;
+    markChanged();
   }
 
   /** Admits a watcher; false if the limit is reached. */
@@ -148,11 +158,13 @@ public final class Quota {
       return false;
     }
     watchers++;
+    markChanged();
     return true;
   }
 
   public synchronized void giveBackWatcher() {
     watchers--;
+    markChanged();
   }
 
   private long elsewhere(ToLongFunction<NamespaceUse> figure) {
@@ -191,5 +203,23 @@ public final class Quota {
         .setRate(demand.perSecond(nanoTime.getAsLong()))
         .setWatchers(watchers)
         .setBytesInFlight(bytes);
+  }
+
+  private void markChanged() {
+    if (!changed) {
+      changed = true;
+      onChange.run();
+    }
+  }
+
+  /** Returns the usage. {@code onChange} runs once it may be outdated, even by time alone. */
+  synchronized NamespaceUse report() {
+    boolean idle = demand.isIdle(nanoTime.getAsLong());
+    NamespaceUse use = use().setKeys(keysHere()).build();
+    changed = false;
+    if (!idle || use.getDebt() > 0) {
+      markChanged();
+    }
+    return use;
   }
 }

@@ -1,15 +1,34 @@
 package org.tallyring.shardserver.quota;
 
+import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import org.tallyring.proto.internal.v1.NamespaceUse;
+import org.tallyring.proto.internal.v1.TellUseResponse;
+import org.tallyring.proto.internal.v1.UseVersion;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /** The quota of each namespace on this shard. Thread-safe. */
 public final class Quotas {
 
+  private record Report(long uid, long number, NamespaceUse use) {}
+
   private final LongSupplier nanoTime;
   private final Map<Long, Quota> quotas = new ConcurrentHashMap<>();
+  private final Set<Long> changed = ConcurrentHashMap.newKeySet();
+  private final long process = new SecureRandom().nextLong();
+
+  /** The latest report of each namespace, by uid and by number. Guarded by this. */
+  private final Map<Long, Report> reports = new HashMap<>();
+
+  private final NavigableMap<Long, Report> sequence = new TreeMap<>();
+  private long lastNumber;
 
   public Quotas(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -22,7 +41,7 @@ public final class Quotas {
   public Quota of(long namespaceUid) {
     Quota known = quotas.get(namespaceUid);
     return known == null
-        ? quotas.computeIfAbsent(namespaceUid, absent -> new Quota(nanoTime))
+        ? quotas.computeIfAbsent(namespaceUid, uid -> new Quota(nanoTime, () -> changed.add(uid)))
         : known;
   }
 
@@ -32,7 +51,33 @@ public final class Quotas {
   }
 
   /** Removes the quota of a deleted namespace. */
-  public void remove(long uid) {
+  public synchronized void remove(long uid) {
     quotas.remove(uid);
+    changed.remove(uid);
+    Report last = reports.remove(uid);
+    if (last != null) {
+      sequence.remove(last.number);
+    }
+  }
+
+  /** Returns the usage that has changed after a version. Visits no idle namespace. */
+  public synchronized TellUseResponse changesSince(UseVersion since) {
+    for (long uid : List.copyOf(changed)) {
+      changed.remove(uid);
+      Report next = new Report(uid, ++lastNumber, of(uid).report());
+      Report last = reports.put(uid, next);
+      sequence.put(next.number, next);
+      if (last != null) {
+        sequence.remove(last.number);
+      }
+    }
+    TellUseResponse.Builder response = TellUseResponse.newBuilder();
+    response.getVersionBuilder().setProcess(process).setNumber(lastNumber);
+    long after = since.getProcess() == process ? since.getNumber() : 0;
+    sequence
+        .tailMap(after, false)
+        .values()
+        .forEach(each -> response.putChanges(each.uid, each.use));
+    return response.build();
   }
 }

@@ -26,6 +26,11 @@ final class RateMeter {
     return last;
   }
 
+  /** Whether the rate is 0, and stays so without further increments. */
+  boolean isIdle(long nowNanos) {
+    return perSecond(nowNanos) == 0 && current == 0;
+  }
+
   private void advance(long nowNanos) {
     long passed = nowNanos - begunNanos;
     if (passed >= SECOND) {

@@ -76,7 +76,7 @@ final class QuotaTest {
     now = 0;
     List<Quota> shards = new ArrayList<>();
     for (int i = 0; i < shardCount; i++) {
-      shards.add(new Quota(() -> now));
+      shards.add(new Quota(() -> now, () -> {}));
     }
     long taken = 0;
     for (int second = 0; second < seconds; second++) {
@@ -115,7 +115,8 @@ final class QuotaTest {
   void largeBatchesWaitNoLongerThanTheLimitRequires(long seed) {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxRate(400).build();
     Random random = new Random(seed);
-    List<Quota> shards = IntStream.range(0, 3).mapToObj(i -> new Quota(() -> now)).toList();
+    List<Quota> shards =
+        IntStream.range(0, 3).mapToObj(i -> new Quota(() -> now, () -> {})).toList();
     int[] shardOf = random.ints(20, 0, 3).toArray();
     long[] dueNanos = new long[shardOf.length];
     int waiting = shardOf.length;
@@ -141,7 +142,7 @@ final class QuotaTest {
   @Test
   void keysOfOtherShardsAndRangesCount() {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxKeys(10).build();
-    Quota quota = new Quota(() -> now);
+    Quota quota = new Quota(() -> now, () -> {});
     Object range = new Object();
     quota.setPeerUsage(List.of(NamespaceUse.newBuilder().setKeys(3).build()));
     quota.holdKeys(new Object(), 2);

@@ -26,6 +26,7 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Serves one cluster-wide watch by merging a stream from each range owner, including this shard.
@@ -59,6 +60,7 @@ final class EventWatch {
   private final Map<String, OwnerStream> streams = new HashMap<>();
   private Map<String, Set<Integer>> owned = Map.of();
   private boolean reopening;
+  private boolean packsTokens;
   private boolean tokenSent;
   private boolean ended;
 
@@ -118,6 +120,7 @@ final class EventWatch {
     run(
         () -> {
           owned = byAddress;
+          packsTokens = view.readableFormat() >= StorageFormat.V5;
           reconcile();
         });
   }
@@ -231,7 +234,10 @@ final class EventWatch {
     }
     if (complete) {
       tokenSent = true;
-      response.setResumeToken(ResumeToken.of(cluster, positions));
+      response.setResumeToken(
+          packsTokens
+              ? ResumeToken.packed(cluster, positions)
+              : ResumeToken.of(cluster, positions));
     }
     call.onNext(response.build());
   }

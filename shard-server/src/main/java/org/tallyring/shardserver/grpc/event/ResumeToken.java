@@ -1,10 +1,15 @@
 package org.tallyring.shardserver.grpc.event;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.StatusRuntimeException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
@@ -23,7 +28,7 @@ public final class ResumeToken {
 
   private ResumeToken() {}
 
-  /** Encodes the number of the last event seen in each range. */
+  /** Encodes the last event number of every range, in the form that all releases read. */
   public static String of(String cluster, Map<Integer, Long> positions) {
     EventPositions.Builder content = EventPositions.newBuilder().setCluster(cluster);
     new TreeMap<>(positions)
@@ -31,6 +36,45 @@ public final class ResumeToken {
             (rangeId, number) ->
                 content.addPositions(
                     EventPosition.newBuilder().setRangeId(rangeId).setNumber(number)));
+    return encode(content.setRangeCount(positions.size()));
+  }
+
+  /** As {@link #of}, but small enough for an HTTP header. A shard before 0.5.0 would misread it. */
+  static String packed(String cluster, Map<Integer, Long> positions) {
+    long base = Collections.min(positions.values());
+    int width = Long.SIZE - Long.numberOfLeadingZeros(Collections.max(positions.values()) - base);
+    BitSet offsets = new BitSet();
+    positions.forEach(
+        (rangeId, number) -> {
+          for (int bit = 0; bit < width; bit++) {
+            offsets.set(rangeId * width + bit, (((number - base) >>> bit) & 1) != 0);
+          }
+        });
+    return encode(
+        EventPositions.newBuilder()
+            .setCluster(cluster)
+            .setRangeCount(positions.size())
+            .setBase(base)
+            .setOffsetBits(width)
+            .setOffsets(ByteString.copyFrom(offsets.toByteArray())));
+  }
+
+  private static List<EventPosition> unpack(EventPositions content) {
+    int width = content.getOffsetBits();
+    if (width < 0 || width >= Long.SIZE) {
+      throw damaged();
+    }
+    BitSet offsets = BitSet.valueOf(content.getOffsets().toByteArray());
+    List<EventPosition> positions = new ArrayList<>();
+    for (int id = 0; id < content.getRangeCount(); id++) {
+      long[] offset = offsets.get(id * width, (id + 1) * width).toLongArray();
+      long number = content.getBase() + (offset.length == 0 ? 0 : offset[0]);
+      positions.add(EventPosition.newBuilder().setRangeId(id).setNumber(number).build());
+    }
+    return positions;
+  }
+
+  private static String encode(EventPositions.Builder content) {
     byte[] bytes = content.build().toByteArray();
     return Base64.getUrlEncoder()
         .withoutPadding()
@@ -56,8 +100,15 @@ public final class ResumeToken {
               + cluster
               + ")");
     }
+    int issuedFor = Math.max(content.getRangeCount(), content.getPositionsCount());
+    if (issuedFor != rangeCount) {
+      throw bad(
+          "issued for %s ranges, but the cluster has %s. Watch again without a token"
+              .formatted(issuedFor, rangeCount));
+    }
     Map<Integer, Long> positions = new TreeMap<>();
-    for (EventPosition position : content.getPositionsList()) {
+    for (EventPosition position :
+        content.getPositionsCount() == 0 ? unpack(content) : content.getPositionsList()) {
       if (Integer.compareUnsigned(position.getRangeId(), rangeCount) >= 0
           || position.getNumber() < 0) {
         throw bad("issued by another cluster (expected: a token of this cluster)");

@@ -66,20 +66,24 @@ public final class NamespaceUsageReader {
             });
   }
 
+  static CompletableFuture<TellUseResponse> fromPeer(
+      PeerChannels peers, Member peer, TellUseRequest request) {
+    return Calls.toFuture(
+        peers
+            .ranges(peer.getAddress())
+            .withDeadlineAfter(PEER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .tellUse(request));
+  }
+
   /** The usage of namespaces on each other shard. Shards that do not respond are omitted. */
-  static CompletableFuture<Map<String, TellUseResponse>> fromPeers(
-      String shardId, ClusterWatch watch, PeerChannels peers, List<Long> uids) {
+  private CompletableFuture<Map<String, TellUseResponse>> fromPeers(List<Long> uids) {
     TellUseRequest request = TellUseRequest.newBuilder().addAllNamespaceUids(uids).build();
     Map<String, CompletableFuture<TellUseResponse>> requests = new LinkedHashMap<>();
     for (Member member : watch.view().members().values()) {
       if (!member.getId().equals(shardId)) {
         requests.put(
             member.getId(),
-            Calls.toFuture(
-                    peers
-                        .ranges(member.getAddress())
-                        .withDeadlineAfter(PEER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .tellUse(request))
+            fromPeer(peers, member, request)
                 .exceptionally(failure -> TellUseResponse.getDefaultInstance()));
       }
     }
@@ -106,7 +110,7 @@ public final class NamespaceUsageReader {
               List<Long> uid = List.of(namespace.getUid());
               return here(ranges, uid)
                   .thenCombine(
-                      fromPeers(shardId, watch, peers, uid),
+                      fromPeers(uid),
                       (own, others) -> {
                         GetNamespaceUseResponse.Builder sum =
                             GetNamespaceUseResponse.newBuilder()

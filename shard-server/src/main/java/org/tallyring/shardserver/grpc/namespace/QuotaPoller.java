@@ -1,24 +1,35 @@
 package org.tallyring.shardserver.grpc.namespace;
 
-import java.util.ArrayList;
-import java.util.List;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Sets;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamespaceUse;
+import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
+import org.tallyring.proto.internal.v1.UseVersion;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.quota.Quotas;
 
 /**
- * Polls the other shards once a second for the usage of namespaces that have limits, so that the
- * limits hold cluster-wide. Sends no requests if no namespace has limits.
+ * Polls the other shards once a second for changes in usage, so that namespace limits hold
+ * cluster-wide. Sends no requests if no namespace has limits.
  *
  * <p>The last report of an unresponsive shard counts until that shard leaves the cluster.
  */
@@ -28,19 +39,39 @@ public final class QuotaPoller {
 
   private static final long PERIOD_MILLIS = 1_000;
 
+  /** What another shard has reported. */
+  private static final class Peer {
+    final Map<Long, NamespaceUse> uses = new HashMap<>();
+    UseVersion version = UseVersion.getDefaultInstance();
+    CompletableFuture<?> request = completedFuture(null);
+  }
+
   private final String shardId;
-  private final ClusterWatch watch;
+  private final Supplier<ClusterView> views;
   private final Quotas quotas;
-  private final PeerChannels peers;
+  private final BiFunction<Member, TellUseRequest, CompletableFuture<TellUseResponse>> rpc;
+  private final Map<String, Peer> peers = new HashMap<>();
+  private final Set<Long> limited = new HashSet<>();
+  private NamespaceCatalog catalog = NamespaceCatalog.EMPTY;
+  private UseVersion ownVersion = UseVersion.getDefaultInstance();
 
-  /** The last reports, by shard id and then by namespace uid. */
-  private final Map<String, Map<Long, NamespaceUse>> reports = new ConcurrentHashMap<>();
+  public QuotaPoller(String shardId, ClusterWatch watch, Quotas quotas, PeerChannels channels) {
+    this(
+        shardId,
+        watch::view,
+        quotas,
+        (peer, request) -> NamespaceUsageReader.fromPeer(channels, peer, request));
+  }
 
-  public QuotaPoller(String shardId, ClusterWatch watch, Quotas quotas, PeerChannels peers) {
+  QuotaPoller(
+      String shardId,
+      Supplier<ClusterView> views,
+      Quotas quotas,
+      BiFunction<Member, TellUseRequest, CompletableFuture<TellUseResponse>> rpc) {
     this.shardId = shardId;
-    this.watch = watch;
+    this.views = views;
     this.quotas = quotas;
-    this.peers = peers;
+    this.rpc = rpc;
   }
 
   /** Polls until the scheduler shuts down. */
@@ -50,20 +81,23 @@ public final class QuotaPoller {
             this::poll, PERIOD_MILLIS, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  void poll() {
+  synchronized void poll() {
     try {
-      ClusterView view = watch.view();
-      List<Long> limited = new ArrayList<>();
-      for (NamespaceDefinition namespace : view.namespaces().values()) {
-        if (namespace.hasLimits()) {
-          limited.add(namespace.getUid());
-        }
+      ClusterView view = views.get();
+      view.namespaces().changesSince(catalog).forEach(each -> follow(each.before(), each.after()));
+      catalog = view.namespaces();
+      Set<String> others = Sets.difference(view.members().keySet(), Set.of(shardId));
+      if (!peers.keySet().equals(others)) {
+        peers.keySet().retainAll(others);
+        others.forEach(id -> peers.putIfAbsent(id, new Peer()));
+        limited.forEach(this::share);
       }
-      reports.keySet().retainAll(view.members().keySet());
       if (!limited.isEmpty()) {
-        var unused =
-            NamespaceUsageReader.fromPeers(shardId, watch, peers, limited)
-                .thenAccept(responses -> update(limited, responses));
+        // A share of a rate also depends on this shard's demand.
+        TellUseResponse own = quotas.changesSince(ownVersion);
+        ownVersion = own.getVersion();
+        own.getChangesMap().keySet().forEach(this::share);
+        view.members().values().forEach(this::request);
       }
     } catch (RuntimeException e) {
       // An exception would cancel the periodic task.
@@ -71,21 +105,61 @@ public final class QuotaPoller {
     }
   }
 
-  private void update(List<Long> limited, Map<String, TellUseResponse> responses) {
-    responses.forEach(
-        (shard, response) -> {
-          Map<Long, NamespaceUse> uses = new ConcurrentHashMap<>();
-          for (int i = 0; i < limited.size(); i++) {
-            uses.put(limited.get(i), response.getUses(i));
-          }
-          reports.put(shard, uses);
-        });
-    for (long uid : limited) {
-      List<NamespaceUse> others = new ArrayList<>();
-      for (Map<Long, NamespaceUse> uses : reports.values()) {
-        others.add(uses.getOrDefault(uid, NamespaceUse.getDefaultInstance()));
+  private void follow(@Nullable NamespaceDefinition before, @Nullable NamespaceDefinition after) {
+    if (before != null) {
+      limited.remove(before.getUid());
+      if (after == null || after.getUid() != before.getUid()) {
+        peers.values().forEach(peer -> peer.uses.remove(before.getUid()));
       }
-      quotas.of(uid).setPeerUsage(others);
+    }
+    if (after != null && after.hasLimits()) {
+      limited.add(after.getUid());
+      share(after.getUid());
+    }
+  }
+
+  private void request(Member member) {
+    Peer peer = peers.get(member.getId());
+    if (peer != null && peer.request.isDone()) {
+      peer.request =
+          rpc.apply(member, TellUseRequest.newBuilder().setSince(peer.version).build())
+              .thenCompose(
+                  report -> report.hasVersion() ? completedFuture(report) : requestAll(member))
+              .thenAccept(report -> update(peer, report));
+    }
+  }
+
+  /** A shard before 0.5.0 reports only the namespaces that a request lists. */
+  private synchronized CompletableFuture<TellUseResponse> requestAll(Member member) {
+    TellUseRequest request = TellUseRequest.newBuilder().addAllNamespaceUids(limited).build();
+    return rpc.apply(member, request)
+        .thenApply(
+            listed -> {
+              TellUseResponse.Builder report = TellUseResponse.newBuilder();
+              for (int i = 0; i < listed.getUsesCount(); i++) {
+                report.putChanges(request.getNamespaceUids(i), listed.getUses(i));
+              }
+              return report.build();
+            });
+  }
+
+  private synchronized void update(Peer peer, TellUseResponse report) {
+    boolean restarted = report.getVersion().getProcess() != peer.version.getProcess();
+    if (restarted) {
+      peer.uses.clear();
+    }
+    peer.version = report.getVersion();
+    peer.uses.putAll(report.getChangesMap());
+    (restarted ? limited : report.getChangesMap().keySet()).forEach(this::share);
+  }
+
+  private void share(long uid) {
+    if (limited.contains(uid)) {
+      NamespaceUse none = NamespaceUse.getDefaultInstance();
+      quotas
+          .of(uid)
+          .setPeerUsage(
+              peers.values().stream().map(peer -> peer.uses.getOrDefault(uid, none)).toList());
     }
   }
 }
