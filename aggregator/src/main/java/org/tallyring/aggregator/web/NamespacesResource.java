@@ -41,11 +41,12 @@ final class NamespacesResource {
   @Get("/v1/namespaces")
   @PermissionOf("AdminService/ListNamespaces")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of());
+    Parameters parameters = new Parameters(context, List.of("names", "names_only"));
     Caller caller = RestAuthorizer.callerOf(context);
     List<String> granted = caller.grants().stream().map(Grant::namespace).toList();
     ListNamespacesRequest.Builder request = ListNamespacesRequest.newBuilder().setCursor(0);
-    if (!caller.knows(Grant.EVERYWHERE)) {
+    request.addAllNames(parameters.names("names")).setNamesOnly(parameters.flag("names_only"));
+    if (request.getNamesCount() == 0 && !caller.knows(Grant.EVERYWHERE)) {
       request.addAllNames(granted);
     }
     SortedMap<String, ObjectNode> found = new TreeMap<>();
@@ -66,7 +67,13 @@ final class NamespacesResource {
             page -> {
               page.getNamespacesList().stream()
                   .filter(each -> caller.knows(each.getName()))
-                  .forEach(each -> found.put(each.getName(), document(each)));
+                  .forEach(
+                      each ->
+                          found.put(
+                              each.getName(),
+                              request.getNamesOnly()
+                                  ? Json.object().put("name", each.getName())
+                                  : document(each)));
               return page.getNextCursor() == 0
                   ? CompletableFuture.completedFuture(null)
                   : readPages(request.setCursor(page.getNextCursor()), caller, found);

@@ -19,8 +19,8 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.internal.v1.BackedUpRange;
 import org.tallyring.proto.internal.v1.BackupManifest;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
+import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Task;
@@ -142,8 +142,7 @@ public final class BackupCommand extends AdminCommand {
 
   private List<NamespaceDefinition> namespaces() {
     List<NamespaceDefinition> namespaces =
-        callAdmin(stub -> stub.listNamespaces(ListNamespacesRequest.getDefaultInstance()))
-            .getNamespacesList();
+        NamespacePages.all(request -> callAdmin(stub -> stub.listNamespaces(request)));
     // Every cluster has the default namespace. The list omits those in which the caller has no
     // role.
     if (namespaces.stream()

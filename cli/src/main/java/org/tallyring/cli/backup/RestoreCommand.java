@@ -16,9 +16,9 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
-import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.storage.ObjectStore;
 import picocli.CommandLine.Command;
@@ -132,9 +132,7 @@ public final class RestoreCommand extends AdminCommand {
     int first = startAt == null ? 0 : names.indexOf(startAt);
     List<SavedNamespace> saved = verified.subList(first, verified.size());
     Map<String, NamespaceDefinition> existing =
-        callAdmin(stub -> stub.listNamespaces(ListNamespacesRequest.getDefaultInstance()))
-            .getNamespacesList()
-            .stream()
+        NamespacePages.all(request -> callAdmin(stub -> stub.listNamespaces(request))).stream()
             .collect(Collectors.toMap(NamespaceDefinition::getName, Function.identity()));
     checkConflicts(saved, existing);
     Listing listing = new Listing("restored", "namespace", "keys", "webhooks");

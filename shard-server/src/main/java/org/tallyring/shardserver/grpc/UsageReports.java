@@ -2,7 +2,6 @@ package org.tallyring.shardserver.grpc;
 
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -22,6 +21,7 @@ import org.tallyring.proto.v1.NamespaceUsage;
 import org.tallyring.proto.v1.ShardUsage;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
@@ -85,9 +85,9 @@ final class UsageReports {
 
   private List<NamespaceDefinition> selected(GetUsageRequest request) {
     Set<String> names = Set.copyOf(request.getNamespacesList());
-    Map<String, NamespaceDefinition> all = watch.view().namespaces();
+    NamespaceCatalog all = watch.view().namespaces();
     return names.isEmpty()
-        ? List.copyOf(all.values())
+        ? all.unsorted()
         : names.stream().flatMap(name -> Stream.ofNullable(all.get(name))).toList();
   }
 

@@ -2,6 +2,7 @@ package org.tallyring.systemtests.ui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 
+import com.microsoft.playwright.Locator;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,6 +39,7 @@ final class LandingPageIT {
 
       tab.assertRows("#ranking-rows tr", "bdi, .count", List.of("lamp|3"));
       assertDemoProgress(cluster);
+      assertSearchAmongManyNamespaces(cluster);
       tab.page().navigate("about:blank");
     }
   }
@@ -72,5 +74,20 @@ final class LandingPageIT {
               .formatted(Instant.now().minus(Duration.ofDays(days))));
     }
     cluster.api().post("/v1/namespaces/demo-users/events", events.toString());
+  }
+
+  private static void assertSearchAmongManyNamespaces(Standalone cluster) {
+    for (int i = 100; i < 200; i++) {
+      cluster.api().post("/v1/namespaces", "{\"name\":\"a-" + i + "\",\"metrics\":[\"views\"]}");
+    }
+    tab.open("http://" + cluster.address() + "/?namespace=a-199");
+    Locator search = tab.field("Find a namespace");
+    assertThat(search).hasValue("a-199");
+    search.fill("-15");
+    assertThat(tab.find("#namespace-matches option")).hasCount(10);
+
+    search.fill("shop");
+    search.press("Enter");
+    tab.assertRows("#ranking-rows tr", "bdi, .count", List.of("lamp|3"));
   }
 }

@@ -1,11 +1,15 @@
 // Namespace and metric definitions.
 
-import { ApiError, request } from "./http.js";
+import { ApiError, request, url } from "./http.js";
 
 /** `tally standalone --demo` creates this namespace, and fills it and `default`. */
 export const DEMO_USERS = "demo-users";
 
-export const fetchNamespaces = async (signal) => (await request("/v1/namespaces", { signal })).namespaces;
+export const fetchNames = async (signal) =>
+  (await request("/v1/namespaces?names_only=true", { signal })).namespaces.map(({ name }) => name);
+
+export const fetchNamespaces = async (names, signal) =>
+  (await request(url("/v1/namespaces", { names: names.join(",") }), { signal })).namespaces;
 
 /** The namespace of that name; without a name `default`, or else the first. */
 export function findNamespace(namespaces, name) {

@@ -6,8 +6,6 @@ import { probe, query } from "../api/query.js";
 import { addDays, dateAt } from "../format/times.js";
 import { comparisonsOf, periodOf, timeParameters } from "./period.js";
 
-const MAX_PROBED_NAMESPACES = 10;
-
 class View {
   /** The latest probe of the metric. */
   probed;
@@ -74,7 +72,7 @@ async function selectMetric(context, signal) {
 /** The first other namespace with counts, for a page whose URL names none. */
 export async function namespaceWithCounts({ state, namespaces, namespace: empty, ...context }, signal) {
   const candidates = state.namespace || state.metric ? [] : namespaces.filter((other) => other !== empty && other.metrics.length > 0);
-  for (const namespace of candidates.slice(0, MAX_PROBED_NAMESPACES)) {
+  for (const namespace of candidates) {
     if (!(await selectMetric({ ...context, state, namespaces, namespace }, signal)).isEmpty) {
       return namespace.name;
     }

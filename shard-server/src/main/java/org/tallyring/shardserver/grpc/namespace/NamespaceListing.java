@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.grpc.namespace;
 
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.ListNamespacesResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -18,12 +19,18 @@ public final class NamespaceListing {
 
   public static ListNamespacesResponse of(NamespaceCatalog catalog, ListNamespacesRequest request) {
     ListNamespacesResponse.Builder response = ListNamespacesResponse.newBuilder();
+    UnaryOperator<NamespaceDefinition> fields =
+        each ->
+            request.getNamesOnly()
+                ? NamespaceDefinition.newBuilder().setName(each.getName()).build()
+                : each;
     if (request.getNamesCount() > 0) {
       request.getNamesList().stream()
           .sorted()
           .distinct()
           .map(catalog::get)
           .filter(Objects::nonNull)
+          .map(fields)
           .forEach(response::addNamespaces);
     } else if (request.hasCursor()) {
       int bytes = 0;
@@ -34,12 +41,13 @@ public final class NamespaceListing {
           return response.setNextCursor(next).build();
         }
         for (NamespaceDefinition namespace : catalog.partition(next)) {
-          response.addNamespaces(namespace);
-          bytes += namespace.getSerializedSize();
+          NamespaceDefinition listed = fields.apply(namespace);
+          response.addNamespaces(listed);
+          bytes += listed.getSerializedSize();
         }
       }
     } else {
-      response.addAllNamespaces(catalog.values());
+      catalog.values().stream().map(fields).forEach(response::addNamespaces);
     }
     return response.build();
   }
