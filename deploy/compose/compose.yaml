@@ -70,6 +70,7 @@ x-shard: &shard
   TALLY_AUDIT_FILE: /var/lib/tallyring/audit.log
   TALLY_HISTORY_CACHE_DIR: /var/lib/tallyring/cache
   TALLY_CONTROLLER_EXPECTED_MEMBERS: 3
+  TALLY_METRICS_MAX_METRICS: 200
   TALLY_ZOOKEEPER_CONNECT: *zookeepers
 
 x-aggregator: &aggregator

@@ -24,4 +24,5 @@ constant, because a value that followed shard.replicas would restart all shards 
     "controller.expected-members" 1000
     "shutdown.drain-timeout" (printf "%vs" .Values.shard.drainSeconds)
     "metrics.host" "0.0.0.0"
+    "metrics.max-metrics" 200
     "metrics.port" 7300)) }}

@@ -444,6 +444,7 @@ final class UsageTest {
                 8080,
                 Duration.ofDays(7),
                 Set.of("http://localhost:3000"),
+                0,
                 false,
                 true));
     assertThat(shell.started.get(1))

@@ -176,7 +176,8 @@ public final class StandaloneCluster implements AutoCloseable {
         ShardServerSettings.DEFAULT_COPY_BYTES_PER_SECOND,
         /* failureTimeout= */ Duration.ZERO,
         settings.security(),
-        ServerLimits.DEFAULT);
+        ServerLimits.DEFAULT,
+        settings.maxExportedMetrics());
   }
 
   /** The shards share the cores, so together they have about one event loop per core. */

@@ -17,6 +17,7 @@ import org.tallyring.access.ServerSecurity;
  * @param journalRetention the minimum time for which journal data is retained after a snapshot
  *     covers it
  * @param sites the allowed CORS origins, such as {@code https://shop.example}
+ * @param maxExportedMetrics the cap on metrics with their own Prometheus series; 0 for none
  * @param security the TLS and authentication settings of all servers
  */
 public record StandaloneSettings(
@@ -26,6 +27,7 @@ public record StandaloneSettings(
     int port,
     Duration journalRetention,
     Set<String> sites,
+    int maxExportedMetrics,
     ServerSecurity security) {
 
   /** The shards' ports must fit between the aggregator's and ZooKeeper's. */
@@ -58,7 +60,7 @@ public record StandaloneSettings(
   /** Creates settings without TLS or authentication. */
   public StandaloneSettings(
       Path data, int shards, int ranges, int port, Duration journalRetention, Set<String> sites) {
-    this(data, shards, ranges, port, journalRetention, sites, ServerSecurity.NONE);
+    this(data, shards, ranges, port, journalRetention, sites, 0, ServerSecurity.NONE);
   }
 
   /** Creates settings without TLS, authentication or CORS origins. */

@@ -34,6 +34,7 @@ import org.tallyring.topology.range.RangeTable;
  * @param drainTimeout the time allowed for handing off ranges at shutdown; 0 skips the drain
  * @param metricsHost the listen address for {@code /metrics} and {@code /healthz}
  * @param metricsPort 0 disables these endpoints
+ * @param maxExportedMetrics the cap on metrics with their own Prometheus series; 0 for none
  * @param zookeeperLogin the ZooKeeper credentials; null to connect anonymously
  * @param storageTls the TLS files for connections to ZooKeeper and bookies; null for plaintext
  */
@@ -63,6 +64,7 @@ public record ShardConfig(
     Duration drainTimeout,
     String metricsHost,
     int metricsPort,
+    int maxExportedMetrics,
     SecurityConfig security,
     ServerLimits limits,
     @Nullable String zookeeperLogin,
@@ -119,6 +121,8 @@ public record ShardConfig(
   private static final Setting<String> METRICS_HOST = Setting.host("metrics.host", "127.0.0.1");
   private static final Setting<Integer> METRICS_PORT =
       Setting.integer("metrics.port", 0, 0, 65_535);
+  private static final Setting<Integer> MAX_METRICS =
+      Setting.integer("metrics.max-metrics", 0, 0, 1_000_000);
 
   static final List<Setting<?>> SETTINGS =
       SecurityConfig.with(
@@ -149,6 +153,7 @@ public record ShardConfig(
               DRAIN_TIMEOUT,
               METRICS_HOST,
               METRICS_PORT,
+              MAX_METRICS,
               SecurityConfig.AUDIT,
               LoginFile.SETTING,
               StorageTls.SHARD_ENABLED));
@@ -189,6 +194,7 @@ public record ShardConfig(
         settings.get(DRAIN_TIMEOUT),
         settings.get(METRICS_HOST),
         settings.get(METRICS_PORT),
+        settings.get(MAX_METRICS),
         SecurityConfig.of(settings, settings.get(SecurityConfig.AUDIT)),
         LimitsConfig.of(settings),
         LoginFile.of(settings),

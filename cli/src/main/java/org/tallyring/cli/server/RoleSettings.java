@@ -83,7 +83,8 @@ final class RoleSettings {
             config.copyBytesPerSecond(),
             config.failureTimeout(),
             security,
-            config.limits()));
+            config.limits(),
+            config.maxExportedMetrics()));
   }
 
   static AggregatorConfig of(

@@ -80,6 +80,7 @@ public final class ServerRoles implements Roles {
                   options.port(),
                   options.journalRetention(),
                   options.sites(),
+                  options.maxExportedMetrics(),
                   security));
       started.push(cluster);
       failure = cluster.failure();

@@ -87,6 +87,13 @@ public final class StandaloneCommand implements Callable<Integer> {
   private String sites = "";
 
   @Option(
+      names = "--metrics-max-metrics",
+      paramLabel = "N",
+      description =
+          "The number of metrics with their own Prometheus series, for example 200. Newer namespaces are summed. Default: 0 (no cap).")
+  private int maxExportedMetrics;
+
+  @Option(
       names = "--secure",
       description =
           "Use TLS and require tokens. Certificates and an admin token are created in"
@@ -109,6 +116,9 @@ public final class StandaloneCommand implements Callable<Integer> {
     if (port < 1 || port > MAX_PORT) {
       throw CliException.usage("--port", port, "1-" + MAX_PORT);
     }
+    if (maxExportedMetrics < 0) {
+      throw CliException.usage("--metrics-max-metrics", maxExportedMetrics, "0 or more");
+    }
     roles.standalone(
         new StandaloneOptions(
             usableData(),
@@ -117,6 +127,7 @@ public final class StandaloneCommand implements Callable<Integer> {
             port,
             DurationText.parse("--journal-retention", journalRetention),
             OriginText.parse("--sites", sites),
+            maxExportedMetrics,
             secure,
             demo));
     return ExitCode.DONE;

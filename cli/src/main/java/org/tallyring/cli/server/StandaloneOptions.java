@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     + 20}
  * @param journalRetention the minimum time to retain journal entries that snapshots cover
  * @param sites the allowed CORS origins
+ * @param maxExportedMetrics the cap on metrics with their own Prometheus series; 0 for none
  * @param secure whether to use TLS and require authentication
  * @param demo whether to generate demo traffic
  */
@@ -24,5 +25,6 @@ public record StandaloneOptions(
     int port,
     Duration journalRetention,
     Set<String> sites,
+    int maxExportedMetrics,
     boolean secure,
     boolean demo) {}

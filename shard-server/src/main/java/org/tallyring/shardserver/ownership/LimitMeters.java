@@ -1,24 +1,18 @@
 package org.tallyring.shardserver.ownership;
 
-import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.MultiGauge.Row;
-import io.micrometer.core.instrument.Tags;
-import java.util.Collection;
-import java.util.EnumMap;
+import static org.tallyring.shardserver.ownership.ExportedNamespaces.OTHER;
+
+import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.ownership.Scrape.Family;
+import org.tallyring.shardserver.quota.Quota;
 import org.tallyring.shardserver.quota.Quotas;
 
 /**
@@ -27,90 +21,60 @@ import org.tallyring.shardserver.quota.Quotas;
  */
 final class LimitMeters {
 
+  private record Limited(NamespaceDefinition namespace, Quota quota) {}
+
   private record LimitKey(String namespace, String limit) {}
 
-  private final MeterRegistry registry;
-  private final Tags shard;
-  private final Map<NamespaceLimit, MultiGauge> limits = new EnumMap<>(NamespaceLimit.class);
-  private final Map<NamespaceLimit, MultiGauge> uses = new EnumMap<>(NamespaceLimit.class);
-  private final Map<LimitKey, Counter> refused = new ConcurrentHashMap<>();
+  private static final Family REJECTED =
+      new Family(
+          "tallyring_limited_increments_total",
+          "Increments in batches rejected by a namespace limit");
 
-  LimitMeters(MeterRegistry registry, Tags shard) {
-    this.registry = registry;
-    this.shard = shard;
-    for (NamespaceLimit limit : NamespaceLimit.values()) {
-      String name = limit.text().replace('_', '.');
-      limits.put(limit, gauge(name, "Limit of a namespace on " + limit.unit()));
-      uses.put(
-          limit,
-          gauge(
-              name.substring("max.".length()),
-              "Usage on this shard of a namespace that has a limit on " + limit.unit()));
-    }
-  }
-
-  private MultiGauge gauge(String name, String description) {
-    return MultiGauge.builder("tallyring.namespace." + name)
-        .description(description)
-        .tags(shard)
-        .register(registry);
-  }
+  private final Map<LimitKey, Long> refused = new ConcurrentHashMap<>();
+  private volatile ExportedNamespaces exported = ExportedNamespaces.NONE;
+  private volatile List<Limited> limited = List.of();
 
   /** Counts a rejected batch if a limit caused the rejection. */
   void refused(String namespace, long increments, RecordStreamResponse response) {
     String limit = Errors.metadataOf(Errors.fromProto(response.getError())).get("limit");
     if (limit != null) {
-      refused
-          .computeIfAbsent(
-              new LimitKey(namespace.isEmpty() ? Namespaces.DEFAULT : namespace, limit),
-              this::counter)
-          .increment(increments);
+      String label = exported.label(namespace.isEmpty() ? Namespaces.DEFAULT : namespace);
+      refused.merge(new LimitKey(label, limit), increments, Long::sum);
     }
   }
 
-  private Counter counter(LimitKey key) {
-    return Counter.builder("tallyring.limited.increments")
-        .description("Increments in batches rejected by a namespace limit")
-        .tags(shard.and("namespace", key.namespace(), "limit", key.limit()))
-        .register(registry);
-  }
-
-  /** Updates the gauges, and removes the meters of deleted namespaces. */
-  void show(Collection<NamespaceDefinition> namespaces, Quotas quotas) {
-    Map<NamespaceDefinition, GetNamespaceUseResponse> used =
-        namespaces.stream()
+  void follow(ExportedNamespaces next, List<NamespaceDefinition> all, Quotas quotas) {
+    exported = next;
+    limited =
+        all.stream()
             .filter(NamespaceDefinition::hasLimits)
-            .collect(Collectors.toMap(each -> each, each -> quotas.of(each).used(each)));
-    for (NamespaceLimit limit : NamespaceLimit.values()) {
-      List<NamespaceDefinition> limited =
-          used.keySet().stream().filter(each -> limit.isSet(each.getLimits())).toList();
-      Objects.requireNonNull(limits.get(limit))
-          .register(
-              limited.stream()
-                  .<Row<?>>map(
-                      each ->
-                          Row.of(Tags.of("namespace", each.getName()), limit.of(each.getLimits())))
-                  .toList(),
-              true);
-      Objects.requireNonNull(uses.get(limit))
-          .register(
-              limited.stream()
-                  .<Row<?>>map(
-                      each ->
-                          Row.of(
-                              Tags.of("namespace", each.getName()),
-                              limit.useIn(Objects.requireNonNull(used.get(each)))))
-                  .toList(),
-              true);
-    }
-    Set<String> names =
-        namespaces.stream().map(NamespaceDefinition::getName).collect(Collectors.toSet());
+            .map(each -> new Limited(each, quotas.of(each)))
+            .toList();
+    refused.keySet().removeIf(key -> !next.exports(key.namespace));
+  }
+
+  void addTo(Scrape scrape) {
     refused.forEach(
-        (key, counter) -> {
-          if (!names.contains(key.namespace())) {
-            refused.remove(key);
-            registry.remove(counter);
+        (key, count) ->
+            scrape.add(
+                REJECTED, scrape.labels("namespace", key.namespace, "limit", key.limit), count));
+    for (NamespaceLimit limit : NamespaceLimit.values()) {
+      String name = "tallyring_namespace_" + limit.text();
+      Family maximum = new Family(name, "Limit of a namespace on " + limit.unit());
+      Family usage =
+          new Family(
+              name.replace("max_", ""),
+              "Usage on this shard of a namespace that has a limit on " + limit.unit());
+      for (Limited each : limited) {
+        if (limit.isSet(each.namespace.getLimits())) {
+          String label = exported.label(each.namespace.getName());
+          Labels labels = scrape.labels("namespace", label);
+          scrape.add(usage, labels, limit.useIn(each.quota.used(each.namespace)));
+          if (!label.equals(OTHER)) {
+            scrape.add(maximum, labels, limit.of(each.namespace.getLimits()));
           }
-        });
+        }
+      }
+    }
   }
 }

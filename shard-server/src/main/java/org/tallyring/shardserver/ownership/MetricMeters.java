@@ -1,110 +1,123 @@
 package org.tallyring.shardserver.ownership;
 
-import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.MultiGauge.Row;
-import io.micrometer.core.instrument.Tags;
+import static org.tallyring.shardserver.ownership.ExportedNamespaces.OTHER;
+
+import com.google.common.collect.Multimaps;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.MetricCounters;
 import org.tallyring.shardserver.engine.MetricSummary;
+import org.tallyring.shardserver.engine.NamespaceReport;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
+import org.tallyring.shardserver.ownership.Scrape.Family;
+import org.tallyring.shardserver.quota.Quotas;
 
 /**
  * Exports the activity and size of each metric on a shard. Deleted namespaces are omitted.
  * Thread-safe.
+ *
+ * <p>Series exist only during a scrape. Registered meters would fill the heap of a standalone with
+ * 10,000 namespaces.
  */
-final class MetricMeters {
+final class MetricMeters implements MultiCollector {
 
   /** A per-metric statistic. */
-  private record Statistic<T>(String name, String description, ToLongFunction<T> of) {}
+  private record Statistic<T>(Family family, ToLongFunction<T> of) {
+    Statistic(String name, String help, ToLongFunction<T> of) {
+      this(new Family(name, help), of);
+    }
+  }
 
   private static final List<Statistic<MetricCounters>> COUNTERS =
       List.of(
-          new Statistic<>("tallyring.metric.hits", "Increments applied", MetricCounters::hits),
           new Statistic<>(
-              "tallyring.metric.pruned.entries",
+              "tallyring_metric_hits_total", "Increments applied", MetricCounters::hits),
+          new Statistic<>(
+              "tallyring_metric_pruned_entries_total",
               "Hits expired from a sliding window, and keys evicted by heavy_hitters",
               MetricCounters::pruned),
           new Statistic<>(
-              "tallyring.late.increments",
+              "tallyring_late_increments_total",
               "Increments that arrived after their hour was final",
               MetricCounters::lateIncrements),
           new Statistic<>(
-              "tallyring.beyond.retention.increments",
+              "tallyring_beyond_retention_increments_total",
               "Increments older than the retention of at least one bucket size",
               MetricCounters::beyondRetention));
 
   private static final List<Statistic<MetricSummary>> GAUGES =
       List.of(
           new Statistic<>(
-              "tallyring.metric.keys",
+              "tallyring_metric_keys",
               "Keys with an all-time count",
               account -> account.stats().keys()),
           new Statistic<>(
-              "tallyring.metric.entries",
+              "tallyring_metric_entries",
               "Counts in buckets, and hits of a sliding window",
               account -> account.stats().entries()),
           new Statistic<>(
-              "tallyring.metric.bytes",
+              "tallyring_metric_bytes",
               "Estimated memory used by counts and hits, excluding keys",
               account -> account.stats().bytes()),
           new Statistic<>(
-              "tallyring.metric.disk.bytes",
+              "tallyring_metric_disk_bytes",
               "Size of the counts in history files, per replica",
               account -> account.stats().diskBytes()));
 
+  private static final Family KEYS =
+      new Family("tallyring_keys", "Distinct keys across all namespaces");
+  private static final Family STRATEGY =
+      new Family("tallyring_metric_strategy", "1 for the metric's current strategy");
+  private static final Family EVENT_IDS =
+      new Family(
+          "tallyring_event_ids_disk_bytes", "Size of the event ids in history files, per replica");
+  private static final Family WATERMARK =
+      new Family(
+          "tallyring_watermark_timestamp_seconds",
+          "The highest event time on this shard, as Unix time");
+
   private record MetricId(String namespace, String metric) {
-    static MetricId of(MetricSummary account) {
-      return new MetricId(account.namespace(), account.metric());
+    MetricId {
+      metric = namespace.equals(OTHER) ? OTHER : metric;
     }
 
-    Tags tags() {
-      return Tags.of("namespace", namespace, "metric", metric);
+    Labels labels(Scrape scrape) {
+      return scrape.labels("namespace", namespace, "metric", metric);
     }
   }
 
-  private final MeterRegistry registry;
-  private final Tags shard;
-  private final Map<MetricId, List<Counter>> counted = new ConcurrentHashMap<>();
-  private final Map<Statistic<MetricSummary>, MultiGauge> held = new LinkedHashMap<>();
-  private final MultiGauge strategies;
-  private final MultiGauge eventIds;
-  private final MultiGauge watermarks;
-  private volatile long keys;
+  private final String shardId;
+  private final LimitMeters limits;
+  private final Map<MetricId, AtomicLongArray> counted = new ConcurrentHashMap<>();
 
-  MetricMeters(MeterRegistry registry, Tags shard) {
-    this.registry = registry;
-    this.shard = shard;
-    for (Statistic<MetricSummary> statistic : GAUGES) {
-      held.put(statistic, multiGauge(statistic.name(), statistic.description()));
-    }
-    strategies = multiGauge("tallyring.metric.strategy", "1 for the metric's current strategy");
-    eventIds =
-        multiGauge(
-            "tallyring.event.ids.disk.bytes",
-            "Size of the event ids in history files, per replica");
-    watermarks =
-        multiGauge(
-            "tallyring.watermark.timestamp.seconds",
-            "The highest event time on this shard, as Unix time");
-    Gauge.builder("tallyring.keys", () -> keys)
-        .description("Distinct keys across all namespaces")
-        .tags(shard)
-        .register(registry);
+  /** The latest report of each served range, by namespace. */
+  private final Map<String, List<NamespaceReport>> reports = new ConcurrentHashMap<>();
+
+  private volatile ExportedNamespaces exported = ExportedNamespaces.NONE;
+
+  MetricMeters(String shardId, LimitMeters limits) {
+    this.shardId = shardId;
+    this.limits = limits;
   }
 
-  private MultiGauge multiGauge(String name, String description) {
-    return MultiGauge.builder(name).description(description).tags(shard).register(registry);
+  /** Selects the namespaces that have their own series, and removes the counters of others. */
+  void follow(List<NamespaceDefinition> oldestFirst, int maxMetrics, Quotas quotas) {
+    ExportedNamespaces next = ExportedNamespaces.of(oldestFirst, maxMetrics);
+    exported = next;
+    counted.keySet().removeIf(id -> !next.exports(id.namespace));
+    limits.follow(next, oldestFirst, quotas);
   }
 
   /**
@@ -113,82 +126,94 @@ final class MetricMeters {
    * @param before the previously reported tally; null if there is none
    */
   void grew(@Nullable MetricCounters before, MetricCounters now) {
-    List<Counter> counters =
+    AtomicLongArray counters =
         counted.computeIfAbsent(
-            new MetricId(now.namespace(), now.metric()),
-            id -> COUNTERS.stream().map(statistic -> counter(statistic, id)).toList());
-    for (int i = 0; i < counters.size(); i++) {
+            new MetricId(exported.label(now.namespace()), now.metric()),
+            id -> new AtomicLongArray(COUNTERS.size()));
+    for (int i = 0; i < counters.length(); i++) {
       ToLongFunction<MetricCounters> statistic = COUNTERS.get(i).of();
       long growth =
           statistic.applyAsLong(now) - (before == null ? 0 : statistic.applyAsLong(before));
       // A metric that was deleted and created again starts at 0.
-      counters.get(i).increment(growth < 0 ? statistic.applyAsLong(now) : growth);
+      counters.addAndGet(i, growth < 0 ? statistic.applyAsLong(now) : growth);
     }
-  }
-
-  private Counter counter(Statistic<MetricCounters> statistic, MetricId id) {
-    return Counter.builder(statistic.name())
-        .description(statistic.description())
-        .tags(shard.and(id.tags()))
-        .register(registry);
   }
 
   /**
-   * Updates the size gauges.
+   * Replaces a range's report of a namespace.
    *
-   * @param balances those of all serving ranges
-   * @param namespaces the existing namespaces; meters of others are removed
+   * @param before null for the first report
+   * @param after null if the namespace was deleted, or the range has left
    */
-  void hold(Collection<Balance> balances, Set<String> namespaces) {
-    List<MetricSummary> accounts =
-        balances.stream()
-            .flatMap(balance -> balance.metrics().stream())
-            .filter(account -> namespaces.contains(account.namespace()))
-            .toList();
-    keys = balances.stream().mapToLong(Balance::keys).sum();
-    held.forEach(
-        (statistic, gauge) -> {
-          Map<MetricId, Long> sums = new LinkedHashMap<>();
-          accounts.forEach(
-              account ->
-                  sums.merge(MetricId.of(account), statistic.of().applyAsLong(account), Long::sum));
-          gauge.register(
-              sums.entrySet().stream()
-                  .<Row<?>>map(sum -> Row.of(sum.getKey().tags(), sum.getValue()))
-                  .toList(),
-              true);
-        });
-    Map<String, Long> idBytes = new HashMap<>();
-    Map<String, Double> highest = new HashMap<>();
-    for (Balance balance : balances) {
-      balance.eventIdDiskBytes().forEach((name, bytes) -> idBytes.merge(name, bytes, Long::sum));
-      balance.watermarks().forEach((name, millis) -> highest.merge(name, millis / 1e3, Math::max));
-    }
-    show(eventIds, idBytes, namespaces);
-    show(watermarks, highest, namespaces);
-    strategies.register(
-        accounts.stream()
-            .map(account -> MetricId.of(account).tags().and("strategy", account.strategy()))
-            .distinct()
-            .<Row<?>>map(tags -> Row.of(tags, 1))
-            .toList(),
-        true);
-    counted.forEach(
-        (id, counters) -> {
-          if (!namespaces.contains(id.namespace())) {
-            counted.remove(id);
-            counters.forEach(registry::remove);
+  void held(@Nullable NamespaceReport before, @Nullable NamespaceReport after) {
+    reports.compute(
+        Objects.requireNonNull(after == null ? before : after).name(),
+        (name, present) -> {
+          List<NamespaceReport> next = new ArrayList<>(present == null ? List.of() : present);
+          next.remove(before);
+          if (after != null) {
+            next.add(after);
           }
+          return next.isEmpty() ? null : List.copyOf(next);
         });
   }
 
-  private static void show(
-      MultiGauge gauge, Map<String, ? extends Number> byNamespace, Set<String> namespaces) {
-    gauge.register(
-        byNamespace.entrySet().stream()
-            .filter(value -> namespaces.contains(value.getKey()))
-            .<Row<?>>map(value -> Row.of(Tags.of("namespace", value.getKey()), value.getValue()))
-            .toList(),
-        true);
+  /** Replaces all reports with the balances of the serving ranges. */
+  void hold(Collection<Balance> balances) {
+    Map<String, List<NamespaceReport>> next = new HashMap<>();
+    for (Balance balance : balances) {
+      long keys = balance.keys();
+      var byName = Multimaps.index(balance.metrics(), MetricSummary::namespace);
+      for (String name : byName.keySet()) {
+        next.computeIfAbsent(name, absent -> new ArrayList<>())
+            .add(
+                new NamespaceReport(
+                    name,
+                    keys,
+                    balance.watermarks().getOrDefault(name, Long.MIN_VALUE),
+                    balance.eventIdDiskBytes().getOrDefault(name, -1L),
+                    byName.get(name),
+                    List.of()));
+        keys = 0;
+      }
+    }
+    reports.putAll(next);
+    reports.keySet().retainAll(next.keySet());
+  }
+
+  @Override
+  public MetricSnapshots collect() {
+    Scrape scrape = new Scrape(shardId);
+    counted.forEach(
+        (id, counters) -> {
+          for (int i = 0; i < counters.length() && exported.exports(id.namespace); i++) {
+            scrape.add(COUNTERS.get(i).family, id.labels(scrape), counters.get(i));
+          }
+        });
+    scrape.add(KEYS, scrape.labels(), 0);
+    reports.values().forEach(ofRanges -> ofRanges.forEach(report -> add(report, scrape)));
+    limits.addTo(scrape);
+    return scrape.build();
+  }
+
+  private void add(NamespaceReport report, Scrape scrape) {
+    scrape.add(KEYS, scrape.labels(), report.keys());
+    String name = exported.label(report.name());
+    if (!exported.exports(name)) {
+      return;
+    }
+    if (report.eventIdDiskBytes() >= 0) {
+      scrape.add(EVENT_IDS, scrape.labels("namespace", name), report.eventIdDiskBytes());
+    }
+    if (report.watermarkMillis() != Long.MIN_VALUE) {
+      scrape.max(WATERMARK, scrape.labels("namespace", name), report.watermarkMillis() / 1e3);
+    }
+    for (MetricSummary summary : report.summaries()) {
+      Labels labels = new MetricId(name, summary.metric()).labels(scrape);
+      GAUGES.forEach(gauge -> scrape.add(gauge.family, labels, gauge.of.applyAsLong(summary)));
+      if (!name.equals(OTHER)) {
+        scrape.max(STRATEGY, labels.add("strategy", summary.strategy()), 1);
+      }
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -68,7 +69,7 @@ public final class ShardMeters {
   private final Timer storedSnapshots;
   private final Timer failedSnapshots;
   private final MetricMeters metrics;
-  private final LimitMeters limits;
+  private final LimitMeters limits = new LimitMeters();
 
   /** Registers the meters of a shard. */
   public ShardMeters(MeterRegistry registry, String shardId) {
@@ -115,8 +116,10 @@ public final class ShardMeters {
             .register(registry);
     storedSnapshots = snapshots("stored");
     failedSnapshots = snapshots("failed");
-    metrics = new MetricMeters(registry, shard);
-    limits = new LimitMeters(registry, shard);
+    metrics = new MetricMeters(shardId, limits);
+    if (registry instanceof PrometheusMeterRegistry prometheus) {
+      prometheus.getPrometheusRegistry().register(metrics);
+    }
   }
 
   private Counter counter(String name, String description, Tags tags) {
@@ -218,10 +221,6 @@ public final class ShardMeters {
 
   MetricMeters metrics() {
     return metrics;
-  }
-
-  LimitMeters limits() {
-    return limits;
   }
 
   Timer.Sample begin() {

@@ -6,6 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
 /**
@@ -17,13 +21,26 @@ public final class UsageSampler {
   /** The delay between rounds. */
   private static final long PAUSE_SECONDS = 10;
 
+  private static final Logger log = LoggerFactory.getLogger(UsageSampler.class);
+
+  /** Above this many metrics, a shard without a cap advises one. */
+  private static final int MANY_METRICS = 1_000;
+
   private final ShardRanges ranges;
   private final ShardMeters meters;
   private final ScheduledExecutorService scheduler;
+  private final int maxExportedMetrics;
+  private NamespaceCatalog catalog = NamespaceCatalog.EMPTY;
+  private boolean advised;
 
-  public UsageSampler(ShardRanges ranges, ShardMeters meters, ScheduledExecutorService scheduler) {
+  public UsageSampler(
+      ShardRanges ranges,
+      ShardMeters meters,
+      int maxExportedMetrics,
+      ScheduledExecutorService scheduler) {
     this.ranges = ranges;
     this.meters = meters;
+    this.maxExportedMetrics = maxExportedMetrics;
     this.scheduler = scheduler;
   }
 
@@ -32,7 +49,25 @@ public final class UsageSampler {
     scheduler.schedule(this::round, PAUSE_SECONDS, TimeUnit.SECONDS);
   }
 
+  private void follow(NamespaceCatalog next) {
+    if (next.changesSince(catalog).isEmpty()) {
+      return;
+    }
+    catalog = next;
+    List<NamespaceDefinition> all = next.oldestFirst();
+    meters.metrics().follow(all, maxExportedMetrics, ranges.quotas());
+    int metrics = all.stream().mapToInt(NamespaceDefinition::getMetricsCount).sum();
+    if (maxExportedMetrics == 0 && metrics > MANY_METRICS && !advised) {
+      advised = true;
+      log.warn(
+          "{} metrics each have their own Prometheus series. Cap them with the setting metrics.max-metrics = 200,"
+              + " or `tally standalone --metrics-max-metrics 200`",
+          metrics);
+    }
+  }
+
   private void round() {
+    follow(ranges.namespaces());
     List<CompletableFuture<@Nullable Balance>> samples = new ArrayList<>();
     ranges.all().forEach(range -> samples.add(range.account()));
     CompletableFuture.allOf(samples.toArray(CompletableFuture[]::new))
@@ -45,8 +80,7 @@ public final class UsageSampler {
                   balances.add(balance);
                 }
               }
-              meters.metrics().hold(balances, ranges.namespaces().keySet());
-              meters.limits().show(ranges.namespaces().values(), ranges.quotas());
+              meters.metrics().hold(balances);
               start();
             },
             scheduler);

@@ -136,7 +136,7 @@ public final class ShardServer implements AutoCloseable {
             () -> coordination.watch().view().readableFormat() >= StorageFormat.V4,
             settings.copyBytesPerSecond(),
             System::nanoTime);
-    this.usageSampler = new UsageSampler(ranges, meters, scheduler);
+    this.usageSampler = new UsageSampler(ranges, meters, settings.maxExportedMetrics(), scheduler);
     RangeListing listing =
         new RangeListing(settings.shardId(), coordination.watch(), ranges, peers);
     this.controller =

@@ -25,6 +25,7 @@ import org.tallyring.shardserver.ownership.RangeSettings;
  *     shards that share a process, which use neither heartbeats nor read leases
  * @param security TLS and authentication
  * @param limits limits on concurrent work
+ * @param maxExportedMetrics the cap on metrics with their own Prometheus series; 0 for none
  */
 public record ShardServerSettings(
     String cluster,
@@ -41,7 +42,8 @@ public record ShardServerSettings(
     long copyBytesPerSecond,
     Duration failureTimeout,
     ServerSecurity security,
-    ServerLimits limits) {
+    ServerLimits limits,
+    int maxExportedMetrics) {
 
   public static final long DEFAULT_COPY_BYTES_PER_SECOND = 16 << 20;
 
@@ -73,6 +75,7 @@ public record ShardServerSettings(
         DEFAULT_COPY_BYTES_PER_SECOND,
         Duration.ZERO,
         ServerSecurity.NONE,
-        ServerLimits.DEFAULT);
+        ServerLimits.DEFAULT,
+        0);
   }
 }

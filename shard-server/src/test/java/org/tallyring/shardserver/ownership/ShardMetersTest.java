@@ -8,9 +8,9 @@ import static org.tallyring.shardserver.ownership.RangeHarness.deltas;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Timer;
+import io.prometheus.metrics.model.snapshots.Label;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -25,7 +25,6 @@ final class ShardMetersTest {
 
   private static final int A = 1;
   private static final int B = 2;
-  private static final Set<String> NAMESPACES = Set.of("shop");
   private static final String[] CLICKS = {"namespace", "shop", "metric", "clicks"};
 
   private final RangeHarness harness = new RangeHarness();
@@ -34,16 +33,19 @@ final class ShardMetersTest {
     return harness.registry.get(name).tags("shard", "shard-1").tags(tags).counter().count();
   }
 
-  private double gauge(String name, String... tags) {
-    return harness.registry.get(name).tags("shard", "shard-1").tags(tags).gauge().value();
+  private double sampled(String name, String... tags) {
+    List<Double> values = Scraped.values(harness.meters, name, tags);
+    assertThat(values).hasSize(1);
+    return values.get(0);
   }
 
   /** One round. */
   private void look(OwnedRange range) {
+    harness.meters.metrics().follow(List.of(RangeHarness.NAMESPACE), 0, harness.quotas);
     CompletableFuture<@Nullable Balance> look = range.account();
     harness.loop.runAll();
     Balance balance = look.join();
-    harness.meters.metrics().hold(balance == null ? List.of() : List.of(balance), NAMESPACES);
+    harness.meters.metrics().hold(balance == null ? List.of() : List.of(balance));
   }
 
   private long answered(String outcome) {
@@ -114,21 +116,22 @@ final class ShardMetersTest {
     harness.settle();
     look(range);
 
-    assertThat(counter("tallyring.metric.hits", CLICKS)).isEqualTo(3);
-    assertThat(gauge("tallyring.metric.keys", CLICKS)).isEqualTo(2);
+    assertThat(sampled("tallyring.metric.hits", CLICKS)).isEqualTo(3);
+    assertThat(sampled("tallyring.metric.keys", CLICKS)).isEqualTo(2);
     // Minute, hour, day, month and all time of two keys.
-    assertThat(gauge("tallyring.metric.entries", CLICKS)).isEqualTo(10);
-    assertThat(gauge("tallyring.metric.bytes", CLICKS)).isPositive();
-    assertThat(counter("tallyring.metric.pruned.entries", CLICKS)).isZero();
-    assertThat(gauge("tallyring.keys")).isEqualTo(2);
+    assertThat(sampled("tallyring.metric.entries", CLICKS)).isEqualTo(10);
+    assertThat(sampled("tallyring.metric.bytes", CLICKS)).isPositive();
+    assertThat(sampled("tallyring.metric.pruned.entries", CLICKS)).isZero();
+    assertThat(sampled("tallyring.keys")).isEqualTo(2);
     assertThat(
-            harness
-                .registry
-                .get("tallyring.metric.strategy")
-                .tags(CLICKS)
-                .tag("strategy", "fixed_window")
-                .gauge()
-                .value())
+            sampled(
+                "tallyring.metric.strategy",
+                "namespace",
+                "shop",
+                "metric",
+                "clicks",
+                "strategy",
+                "fixed_window"))
         .isEqualTo(1);
   }
 
@@ -142,7 +145,7 @@ final class ShardMetersTest {
 
     assertThat(harness.takeAnswers()).containsExactlyInAnyOrder("1:APPLIED", "2:BAD_BATCH");
     assertThat(counter("tallyring.increments")).isEqualTo(6);
-    assertThat(counter("tallyring.metric.hits", CLICKS)).isEqualTo(6);
+    assertThat(sampled("tallyring.metric.hits", CLICKS)).isEqualTo(6);
     assertThat(refused("BAD_BATCH")).isEqualTo(2);
   }
 
@@ -157,8 +160,8 @@ final class ShardMetersTest {
     look(range);
 
     assertThat(harness.takeAnswers()).containsExactly("1:APPLIED", "2:APPLIED", "3:APPLIED");
-    assertThat(counter("tallyring.late.increments", CLICKS)).isEqualTo(2);
-    assertThat(counter("tallyring.beyond.retention.increments", CLICKS)).isEqualTo(1);
+    assertThat(sampled("tallyring.late.increments", CLICKS)).isEqualTo(2);
+    assertThat(sampled("tallyring.beyond.retention.increments", CLICKS)).isEqualTo(1);
   }
 
   private static RecordBatch at(long sequence, long millis) {
@@ -179,15 +182,15 @@ final class ShardMetersTest {
     harness.settle();
     first.term().release();
     harness.settle();
-    assertThat(counter("tallyring.metric.hits", CLICKS)).isEqualTo(3);
+    assertThat(sampled("tallyring.metric.hits", CLICKS)).isEqualTo(3);
 
     OwnedRange second = harness.open();
     harness.submit(second, A, batch(3, "z"));
     harness.settle();
     look(second);
 
-    assertThat(counter("tallyring.metric.hits", CLICKS)).isEqualTo(4);
-    assertThat(gauge("tallyring.metric.keys", CLICKS)).isEqualTo(3);
+    assertThat(sampled("tallyring.metric.hits", CLICKS)).isEqualTo(4);
+    assertThat(sampled("tallyring.metric.keys", CLICKS)).isEqualTo(3);
   }
 
   @Test
@@ -199,11 +202,13 @@ final class ShardMetersTest {
     range.deleteNamespace(RangeHarness.UID);
     harness.settle();
     look(range);
-    assertThat(counter("tallyring.metric.hits", CLICKS)).isEqualTo(1);
+    assertThat(sampled("tallyring.metric.hits", CLICKS)).isEqualTo(1);
 
-    harness.meters.metrics().hold(List.of(), Set.of());
-    assertThat(harness.registry.getMeters())
-        .extracting(meter -> meter.getId().getTag("namespace"))
+    harness.meters.metrics().follow(List.of(), 0, harness.quotas);
+    assertThat(
+            harness.meters.metrics().collect().stream()
+                .flatMap(family -> family.getDataPoints().stream())
+                .map(point -> point.getLabels().get("namespace")))
         .containsOnlyNulls();
   }
 
@@ -244,6 +249,15 @@ final class ShardMetersTest {
     harness.settle();
     look(range);
 
+    for (var family : harness.meters.metrics().collect()) {
+      assertThat(family.getMetadata().getName()).startsWith("tallyring_");
+      for (var point : family.getDataPoints()) {
+        assertThat(point.getLabels().stream())
+            .extracting(Label::getValue)
+            .contains("shard-1")
+            .isSubsetOf("shard-1", "shop", "clicks", "fixed_window");
+      }
+    }
     for (Meter meter : harness.registry.getMeters()) {
       assertThat(meter.getId().getName()).startsWith("tallyring.");
       assertThat(meter.getId().getTags())

@@ -356,7 +356,7 @@ final class ShardRangesTest {
   @Test
   void samplesTheUsageOfAllRangesPeriodically() throws InterruptedException {
     ShardRanges ranges = ranges(2, journals);
-    new UsageSampler(ranges, meters, scheduler).start();
+    new UsageSampler(ranges, meters, 0, scheduler).start();
     ranges.reconcile(view(List.of(ME, ME), RangeHarness.NAMESPACE));
     OwnedRange first = serving(ranges, 0);
     String key = keyOfRange(0, new RangeTable(2));
@@ -365,20 +365,20 @@ final class ShardRangesTest {
     ManualScheduler.Scheduled round = scheduler.take();
     assertThat(round.delayMillis()).isEqualTo(10_000);
     record(first, key);
-    assertThat(registry.find("tallyring.metric.hits").counter()).isNull();
+    assertThat(Scraped.values(meters, "tallyring.metric.hits")).isEmpty();
     round.task().run();
 
     ManualScheduler.Scheduled next = scheduler.take();
-    assertThat(registry.get("tallyring.metric.hits").counter().count()).isEqualTo(1);
-    assertThat(registry.get("tallyring.metric.keys").gauge().value()).isEqualTo(1);
+    assertThat(Scraped.values(meters, "tallyring.metric.hits")).containsExactly(1.0);
+    assertThat(Scraped.values(meters, "tallyring.metric.keys")).containsExactly(1.0);
     record(first, key);
     ranges.reconcile(view(List.of(OTHER, ME), RangeHarness.NAMESPACE));
     awaitState(first, RangeState.RELEASED);
     next.task().run();
 
     scheduler.take();
-    assertThat(registry.get("tallyring.metric.hits").counter().count()).isEqualTo(2);
-    assertThat(registry.find("tallyring.metric.keys").gauge()).isNull();
+    assertThat(Scraped.values(meters, "tallyring.metric.hits")).containsExactly(2.0);
+    assertThat(Scraped.values(meters, "tallyring.metric.keys")).isEmpty();
     assertThat(inState("serving")).isEqualTo(1);
   }
 
