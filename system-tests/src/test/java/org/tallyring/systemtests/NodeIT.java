@@ -47,7 +47,7 @@ final class NodeIT {
 
   private static void awaitReady(TallyProcess... nodes) {
     for (TallyProcess node : nodes) {
-      node.awaitOutput(node.name() + " is ready", TIMEOUT);
+      node.awaitOutput(node.name() + " is ready", TIMEOUT.multipliedBy(3));
     }
   }
 

@@ -23,13 +23,26 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
    */
   private record Noise(String logger, String text) {}
 
-  private static final String ELECTION_LOGGER =
-      "org.apache.zookeeper.server.quorum.QuorumCnxManager";
+  private static final String QUORUM = "org.apache.zookeeper.server.quorum.";
+  private static final String ELECTION_LOGGER = QUORUM + "QuorumCnxManager";
 
   private static final List<Noise> NOISE =
       List.of(
           // An ensemble's members are listed in our own file, so ZooKeeper has none to write to.
-          new Noise("org.apache.zookeeper.server.quorum.QuorumPeer", "configFilename is null"),
+          new Noise(QUORUM + "QuorumPeer", "configFilename is null"),
+          new Noise(QUORUM + "QuorumPeerConfig", "is relative"),
+          // The first proposal of each epoch.
+          new Noise(QUORUM + "Learner", "0000001 expected 0x"),
+          // Each accompanies a warning with the reason, or a shutdown.
+          new Noise(QUORUM + "QuorumPeer", "PeerState set to LOOKING"),
+          new Noise(QUORUM + "QuorumPeer", "main thread exited"),
+          new Noise(QUORUM + "LearnerHandler", "EOFException"),
+          new Noise(QUORUM + "LearnerHandler", "Socket closed"),
+          // Stopping a bookie interrupts its auto-recovery.
+          new Noise("org.apache.bookkeeper.replication", "Interrupted"),
+          // The bookies of a new cluster race to create its metadata, and have run no audit yet.
+          new Noise("org.apache.bookkeeper.discover", "Ledger root path already exists"),
+          new Noise("org.apache.bookkeeper.meta", "CtimeZnode is not yet available"),
           // Logged at both ends when an election connection closes, mostly with a stack trace.
           // QuorumPeer and Learner log the consequences, and an unreachable server is still logged.
           new Noise(ELECTION_LOGGER, "Connection broken for id"),
@@ -48,17 +61,20 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           // When a bookie stops, a second shutdown races the first, after the storage has closed.
           new Noise("org.apache.bookkeeper.bookie", "RejectedExecutionException"));
 
-  /** Prefixes of the loggers that report unreachable ZooKeeper servers and closed connections. */
+  /** Prefixes of the loggers that report unreachable servers and closed connections. */
   private static final List<String> CONNECTION_LOGGERS =
       List.of(
           ELECTION_LOGGER,
+          QUORUM + "Leader",
+          QUORUM + "Learner",
           "org.apache.zookeeper.ClientCnxn",
           "org.apache.zookeeper.server.NIOServerCnxn",
-          "org.apache.zookeeper.server.NettyServerCnxn");
+          "org.apache.zookeeper.server.NettyServerCnxn",
+          "org.tallyring.client.topology.TopologyFeed");
 
   private static volatile boolean votersMayBeAbsent;
 
-  /** Sets whether to drop ZooKeeper's connection warnings too, while a node starts or stops. */
+  /** Sets whether to drop connection warnings too, while a node starts or stops. */
   public static void expectAbsentVoters(boolean expected) {
     votersMayBeAbsent = expected;
   }

@@ -40,6 +40,18 @@ final class KnownNoiseTest {
         .isEqualTo(FilterReply.DENY);
   }
 
+  @Test
+  void anUnreachableVoterIsLoggedUnlessItIsExpected() {
+    Logger logger = new LoggerContext().getLogger("org.apache.zookeeper.ClientCnxn");
+    LoggingEvent event = new LoggingEvent("caller", logger, Level.WARN, "refused", null, null);
+    KnownNoise.expectAbsentVoters(true);
+    FilterReply whileStarting = new KnownNoise().decide(event);
+    KnownNoise.expectAbsentVoters(false);
+
+    assertThat(whileStarting).isEqualTo(FilterReply.DENY);
+    assertThat(new KnownNoise().decide(event)).isEqualTo(FilterReply.NEUTRAL);
+  }
+
   private static FilterReply decide(String name, String message, @Nullable Throwable failure) {
     Logger logger = new LoggerContext().getLogger(name);
     return new KnownNoise()

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal.transport;
 
 import com.google.common.collect.Sets;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,13 +35,14 @@ final class SlowBookieDetector {
   /** A shorter suspicion moves no idle ledgers. */
   static final long EVACUATION_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A shorter suspicion is normal while a new process connects and loads its classes. */
+  /** A shorter suspicion is normal while a process warms up. */
   static final long WARNING_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final LongSupplier nanoTime;
   private final Map<BookieId, Integer> stalledChecks = new HashMap<>();
   private final Map<BookieId, Long> suspectSince = new HashMap<>();
   private final Map<BookieId, Long> probedAt = new HashMap<>();
+  private final Set<BookieId> withWriteResult = new HashSet<>();
   private long zooKeeperProbedAt;
   private long windowStart;
   private int longestStall;
@@ -79,6 +81,7 @@ final class SlowBookieDetector {
 
   /** Records a response to a write, even to an abandoned one. */
   synchronized void responded(BookieId bookie) {
+    withWriteResult.add(bookie);
     suspectSince.remove(bookie);
     Integer stall = stalledChecks.remove(bookie);
     if (stall != null) {
@@ -89,6 +92,7 @@ final class SlowBookieDetector {
 
   /** Records a write that timed out or had no connection. */
   synchronized void unreachable(BookieId bookie) {
+    withWriteResult.add(bookie);
     stalledChecks.remove(bookie);
     suspectSince.putIfAbsent(bookie, nanoTime.getAsLong());
   }
@@ -115,9 +119,13 @@ final class SlowBookieDetector {
     return Set.copyOf(suspectSince.keySet());
   }
 
-  /** The suspects that an operator should know about. */
+  /**
+   * The suspects that an operator should know about. A first write includes connecting, so it
+   * counts only if it fails.
+   */
   synchronized Set<BookieId> lastingSuspects() {
-    return Set.copyOf(Sets.filter(suspects(), bookie -> isSuspectFor(bookie, WARNING_DELAY_NANOS)));
+    return Set.copyOf(
+        Sets.filter(withWriteResult, bookie -> isSuspectFor(bookie, WARNING_DELAY_NANOS)));
   }
 
   /** Drops the state of the bookies that can get no new replicas anyway. */
@@ -125,6 +133,7 @@ final class SlowBookieDetector {
     stalledChecks.keySet().retainAll(writable);
     suspectSince.keySet().retainAll(writable);
     probedAt.keySet().retainAll(writable);
+    withWriteResult.retainAll(writable);
   }
 
   /**

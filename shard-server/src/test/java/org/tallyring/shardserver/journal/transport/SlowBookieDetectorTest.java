@@ -44,13 +44,15 @@ final class SlowBookieDetectorTest {
 
   @Test
   void aSlowFirstResponseIsNotReportedButALastingStallIs() {
+    detector.responded(SLOW);
     checksUntilSuspect(SLOW);
     checksUntilSuspect(PEER);
     nanos.addAndGet(SlowBookieDetector.WARNING_DELAY_NANOS - 1);
     assertThat(detector.lastingSuspects()).isEmpty();
-    detector.responded(PEER);
     nanos.incrementAndGet();
     assertThat(detector.lastingSuspects()).containsExactly(SLOW);
+    detector.unreachable(PEER);
+    assertThat(detector.lastingSuspects()).containsExactlyInAnyOrder(SLOW, PEER);
   }
 
   @Test
