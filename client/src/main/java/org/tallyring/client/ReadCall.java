@@ -18,8 +18,9 @@ import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * One read, retried on one server after another until it succeeds, fails permanently or reaches its
- * deadline. Reads are idempotent, so an unknown outcome is retried too. State is confined to the
- * loop.
+ * deadline. Reads are idempotent, so an unknown outcome is retried too. An attempt at a stalled
+ * server stays open while the next one runs, so a false alarm costs no progress. State is confined
+ * to the loop.
  *
  * @param <A> the response type
  */
@@ -32,6 +33,7 @@ final class ReadCall<A> {
 
   private final ShardChannels channels;
   private final EventLoop loop;
+  private final StallDetector stalls;
   private final Backoff backoff;
   private final Supplier<List<String>> candidates;
   private final Attempt<A> attempt;
@@ -39,6 +41,7 @@ final class ReadCall<A> {
   private final long deadlineAt;
   private final CompletableFuture<A> result = new CompletableFuture<>();
   private final Set<String> withoutService = new HashSet<>();
+  private final Set<String> inFlight = new HashSet<>();
   private int attempts;
 
   /** The address and error that best explain why the call has no response yet. */
@@ -52,6 +55,7 @@ final class ReadCall<A> {
   ReadCall(
       ShardChannels channels,
       EventLoop loop,
+      StallDetector stalls,
       Backoff backoff,
       Supplier<List<String>> candidates,
       Duration deadline,
@@ -59,6 +63,7 @@ final class ReadCall<A> {
       Attempt<A> attempt) {
     this.channels = channels;
     this.loop = loop;
+    this.stalls = stalls;
     this.backoff = backoff;
     this.candidates = candidates;
     this.attempt = attempt;
@@ -95,7 +100,17 @@ final class ReadCall<A> {
       return;
     }
     List<String> addresses = candidates.get();
+    if (inFlight.containsAll(addresses)) {
+      return;
+    }
     String address = addresses.get(attempts++ % addresses.size());
+    // Only the first round skips stalled servers, because the others may be unable to serve.
+    if ((attempts <= addresses.size() && stalls.isStalled(address)) || !inFlight.add(address)) {
+      next();
+      return;
+    }
+    int number = attempts;
+    stalls.monitor(address, addresses, () -> !result.isDone() && attempts == number, this::next);
     Duration remaining = Duration.ofNanos(Math.max(1, deadlineAt - loop.nanoTime()));
     Duration timeout = remaining.compareTo(attemptTimeout) < 0 ? remaining : attemptTimeout;
     StreamObserver<A> observer =
@@ -123,6 +138,7 @@ final class ReadCall<A> {
   }
 
   private void failed(String address, List<String> addresses, Throwable failure) {
+    inFlight.remove(address);
     Status.Code code = Status.fromThrowable(failure).getCode();
     ErrorReason reason = Errors.reasonOf(Errors.toProto(failure));
     if (code == Status.Code.UNIMPLEMENTED) {
@@ -145,15 +161,15 @@ final class ReadCall<A> {
       lastError = address + ": " + ShardChannels.textOf(failure);
     }
     Duration delay = Errors.retryDelayOf(failure).orElseGet(backoff::next);
-    if (loop.nanoTime() + delay.toNanos() - deadlineAt >= 0) {
+    if (loop.nanoTime() + delay.toNanos() - deadlineAt < 0) {
+      loop.schedule(this::next, delay);
+    } else if (inFlight.isEmpty()) {
       result.completeExceptionally(
           TallyringException.definite(
               ErrorReason.ERROR_REASON_DEADLINE,
               "no response before the deadline; last error from " + lastError,
               failure));
-      return;
     }
-    loop.schedule(this::next, delay);
   }
 
   /** Whether a failed read may succeed later or on another server. */

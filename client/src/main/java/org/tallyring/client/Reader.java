@@ -41,7 +41,7 @@ final class Reader implements AutoCloseable {
     void ended(String request, boolean succeeded, long nanos);
   }
 
-  /** {@link #askAny} splits its timeout among at most this many servers, in case some hang. */
+  /** {@link #sendToAny} splits its timeout among at most this many servers, in case some hang. */
   private static final int MAX_TIMEOUT_SHARES = 4;
 
   /** Rows wait for a lookup of the namespace, so it is short. */
@@ -55,6 +55,7 @@ final class Reader implements AutoCloseable {
   private final TopologyFeed feed;
   private final ShardChannels channels;
   private final EventLoop loop;
+  private final StallDetector stalls;
   private final Executor callbacks;
   private final RandomGenerator random;
   private final Set<Runnable> cancellations = ConcurrentHashMap.newKeySet();
@@ -76,6 +77,7 @@ final class Reader implements AutoCloseable {
     this.loop = loop;
     this.callbacks = callbacks;
     this.random = random;
+    stalls = new StallDetector(channels, loop);
   }
 
   String namespace() {
@@ -168,6 +170,7 @@ final class Reader implements AutoCloseable {
     return new ReadCall<>(
         channels,
         loop,
+        stalls,
         new Backoff(FIRST_DELAY, MAX_DELAY, random),
         candidates,
         timeout,
@@ -216,6 +219,7 @@ final class Reader implements AutoCloseable {
             listener,
             channels,
             loop,
+            stalls,
             callbacks,
             new Backoff(FIRST_DELAY, MAX_DELAY, random));
     register(watch::close, watch.ended());

@@ -20,8 +20,9 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.error.Errors;
 
 /**
- * Subscribes to a stream of results, and resubscribes at the next server when it breaks. State is
- * confined to the client's loop, except for the newest result, which waits for the listener.
+ * Subscribes to a stream of results, and resubscribes at the next server when it breaks or its
+ * server stalls. State is confined to the client's loop, except for the newest result, which waits
+ * for the listener.
  *
  * @param <R> a message of the stream
  * @param <A> a result
@@ -42,6 +43,7 @@ final class Watch<R, A> {
   private final Consumer<A> listener;
   private final ShardChannels channels;
   private final EventLoop loop;
+  private final StallDetector stalls;
   private final Executor callbacks;
   private final Backoff backoff;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -56,6 +58,7 @@ final class Watch<R, A> {
       Consumer<A> listener,
       ShardChannels channels,
       EventLoop loop,
+      StallDetector stalls,
       Executor callbacks,
       Backoff backoff) {
     this.subscription = subscription;
@@ -63,6 +66,7 @@ final class Watch<R, A> {
     this.listener = listener;
     this.channels = channels;
     this.loop = loop;
+    this.stalls = stalls;
     this.callbacks = callbacks;
     this.backoff = backoff;
   }
@@ -97,6 +101,7 @@ final class Watch<R, A> {
     String address = servers.get(attempts++ % servers.size());
     CancellableContext context = Context.ROOT.withCancellation();
     call = context;
+    stalls.monitor(address, servers, () -> !ended.isDone() && !context.isCancelled(), this::cancel);
     try {
       context.run(
           () -> subscription.call().accept(channels.channel(address), new ResponseObserver()));
@@ -155,9 +160,9 @@ final class Watch<R, A> {
 
   private void failed(Throwable failure) {
     // A shard does not serve rankings, but another server may be an aggregator.
-    boolean tryNextServer =
-        Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
-            && ++unimplementedCount < servers.size();
+    boolean isShard = Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
+    unimplementedCount = isShard ? unimplementedCount + 1 : 0;
+    boolean tryNextServer = isShard && unimplementedCount < servers.size();
     if (!tryNextServer && !ReadCall.isTransient(failure)) {
       ended.completeExceptionally(
           TallyringException.definite(
