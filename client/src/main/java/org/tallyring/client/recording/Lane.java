@@ -4,12 +4,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
@@ -48,6 +51,9 @@ final class Lane {
   private final RecordingCounts counts;
   private final RetryTimer retries;
   private final Intake intake;
+
+  /** The batches between the intake and the loop. */
+  private final Queue<Batch> sealed = new ConcurrentLinkedQueue<>();
 
   private final NumberedBatches batches;
   private final LaneFailures failures;
@@ -93,7 +99,7 @@ final class Lane {
 
     this.counts = counts;
     retries = new RetryTimer(loop, random);
-    intake = new Intake(loop::nanoTime, batch -> loop.execute(() -> accept(batch)));
+    intake = new Intake(loop::nanoTime, this::enqueue);
     batches = new NumberedBatches(random, results::release);
     failures = new LaneFailures(rangeId, batches, results);
     owner = new OwnerResolver(rangeId, topology);
@@ -122,8 +128,14 @@ final class Lane {
     return unsettled;
   }
 
-  private void accept(Batch batch) {
-    if (failures.rejectIfStopped(batch)) {
+  private void enqueue(Batch batch) {
+    sealed.add(batch);
+    loop.execute(this::accept);
+  }
+
+  private void accept() {
+    Batch batch = sealed.poll();
+    if (batch == null || failures.rejectIfStopped(batch)) {
       return;
     }
     batches.add(batch);
@@ -291,6 +303,10 @@ final class Lane {
           await(null);
         } else {
           failures.abandonSession(rejection.message());
+          if (rejection.reason() == ErrorReason.ERROR_REASON_SEQUENCE_GAP
+              && head.columns.hasSourcePositions()) {
+            failures.stopSource(LaneFailures.restored());
+          }
           flow();
         }
       }
@@ -466,6 +482,15 @@ final class Lane {
   void expire(long startedBy, String limit) {
     failures.expire(startedBy, limit);
     publishLoad();
+  }
+
+  /** Closes the lane of a replaced cluster, and returns the batches that cannot have counted. */
+  List<Batch> retire() {
+    state = state.become(LaneState.CLOSED);
+    intake.close();
+    sealed.forEach(batches::add);
+    sealed.clear();
+    return failures.abandonCluster();
   }
 
   /** Fails the remaining batches. The lane then sends nothing and ignores responses. */

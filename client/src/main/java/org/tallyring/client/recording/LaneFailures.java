@@ -1,5 +1,6 @@
 package org.tallyring.client.recording;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.TallyringException;
 import org.tallyring.proto.v1.ErrorReason;
@@ -32,6 +33,13 @@ final class LaneFailures {
     this.results = results;
   }
 
+  /** Stops a source, whose later rows would make the ranges skip those that a restore has lost. */
+  static TallyringException restored() {
+    return TallyringException.definite(
+        ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
+        "the cluster was replaced or restored. Reread the source with a new recorder");
+  }
+
   /** Fails a new batch if the lane is closed or its source has failed, and returns whether so. */
   boolean rejectIfStopped(Batch batch) {
     if (stopped != null) {
@@ -44,9 +52,13 @@ final class LaneFailures {
   void fail(Batch batch, TallyringException cause) {
     results.fail(batch, cause);
     if (batch.columns.hasSourcePositions()) {
-      results.stopSource(cause);
-      stop(cause);
+      stopSource(cause);
     }
+  }
+
+  void stopSource(TallyringException cause) {
+    results.stopSource(cause);
+    stop(cause);
   }
 
   /**
@@ -102,6 +114,21 @@ final class LaneFailures {
               "the outcome is unknown, and the range can no longer deduplicate a retry: "
                   + reason));
     }
+  }
+
+  /**
+   * Fails the batches that a backup of a replaced cluster may hold, and removes and returns the
+   * rest.
+   */
+  List<Batch> abandonCluster() {
+    batches.sent().forEach(Batch::markAttemptLost);
+    for (Batch lost : batches.abandonSession(batch -> batch.inDoubt)) {
+      results.fail(
+          lost, TallyringException.inDoubt("the cluster was replaced before the response arrived"));
+    }
+    List<Batch> rest = List.copyOf(batches.unsent());
+    batches.clear();
+    return rest;
   }
 
   /** Fails the remaining batches and all further ones. */

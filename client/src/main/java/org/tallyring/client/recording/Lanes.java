@@ -1,11 +1,14 @@
 package org.tallyring.client.recording;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.channel.ShardChannels;
@@ -30,23 +33,29 @@ final class Lanes implements ShardStream.Listener {
   /** The estimated size of a batch without rows. An outage can queue many small batches. */
   static final int BATCH_BYTES = 512;
 
-  private final RangeTable ranges;
+  /** The lanes of one cluster, by range. */
+  private record Ring(RangeTable ranges, List<Lane> lanes) {}
+
   private final EventLoop loop;
   private final ByteBudget budget;
   private final Results results;
   private final ShardStreams streams;
   private final ThreadLocal<KeyHash> hash;
-  private final List<Lane> lanes = new ArrayList<>();
+  private final IntFunction<Lane> newLane;
   private final AtomicBoolean lingering = new AtomicBoolean();
   private final AtomicBoolean sealingAwaited = new AtomicBoolean();
 
-  /** The increments that needed no batch, except those from the backlog. */
+  /** The increments that no current intake has counted, except those from the backlog. */
   private final LongAdder unsent = new LongAdder();
 
+  private volatile Ring ring;
+  private volatile boolean fromSource;
+  private ClusterTopology topology;
+  private boolean intakesClosed;
   private int nextFirst;
 
   Lanes(
-      RangeTable ranges,
+      ClusterTopology topology,
       RecordingSettings settings,
       TopologyFeed feed,
       ShardChannels channels,
@@ -55,15 +64,19 @@ final class Lanes implements ShardStream.Listener {
       Results results,
       RecordingCounts counts,
       RandomGenerator random) {
-    this.ranges = ranges;
+    this.topology = topology;
     this.loop = loop;
     this.budget = budget;
     this.results = results;
     streams = new ShardStreams(feed, channels, loop, this);
     hash = ThreadLocal.withInitial(() -> new KeyHash(settings.namespace()));
-    for (int range = 0; range < ranges.rangeCount(); range++) {
-      lanes.add(new Lane(range, settings, loop, streams, results, feed::current, counts, random));
-    }
+    newLane =
+        range -> new Lane(range, settings, loop, streams, results, feed::current, counts, random);
+    ring = newRing(topology.rangeTable());
+  }
+
+  private Ring newRing(RangeTable ranges) {
+    return new Ring(ranges, IntStream.range(0, ranges.rangeCount()).mapToObj(newLane).toList());
   }
 
   /** Adds a row whose bytes are acquired; see {@link Intake#append}. */
@@ -73,16 +86,20 @@ final class Lanes implements ShardStream.Listener {
       @Nullable SourceLocation location,
       @Nullable CompletableFuture<RecordResult> future,
       long recordedAt) {
+    if (location != null && !fromSource) {
+      fromSource = true;
+    }
     long keyHash = hash.get().hash(row.key());
-    int range = ranges.rangeOf(keyHash);
+    Ring current = ring;
+    int range = current.ranges.rangeOf(keyHash);
     boolean isEmpty = row.kind() == Row.Kind.SKIPPED;
-    if (isEmpty || (location != null && location.isCountedIn(range, row))) {
+    if (isEmpty || (location != null && location.isCountedIn(range, current.lanes.size(), row))) {
       unsent.add(recordedAt == Intake.NOW ? 1 : 0);
       budget.release(bytes);
       results.skip(isEmpty ? RecordResult.APPLIED : RecordResult.DUPLICATE, future);
       return;
     }
-    Lane lane = lanes.get(range);
+    Lane lane = current.lanes.get(range);
     switch (lane.intake().append(row, keyHash, bytes, location, future, recordedAt)) {
       case FIRST -> armLinger();
       case FIRST_AWAITED -> awaited(lane);
@@ -104,7 +121,7 @@ final class Lanes implements ShardStream.Listener {
 
   /** Called when the futures of all acknowledged batches are completed. */
   void delivered() {
-    if (lanes.stream().anyMatch(lane -> lane.intake().isAwaited())) {
+    if (ring.lanes.stream().anyMatch(lane -> lane.intake().isAwaited())) {
       sealAwaitedSoon();
     }
   }
@@ -123,7 +140,7 @@ final class Lanes implements ShardStream.Listener {
   /** Callers that are being woken are about to record again, and can share the next batch. */
   private void sealAwaited() {
     if (!results.isDelivering()) {
-      lanes.forEach(Lane::sealIfAwaited);
+      ring.lanes.forEach(Lane::sealIfAwaited);
     }
   }
 
@@ -144,7 +161,7 @@ final class Lanes implements ShardStream.Listener {
     long now = loop.nanoTime();
     long tooOld = now - RecordingSettings.TIME_PRECISION.minus(RecordingSettings.LINGER).toNanos();
     boolean anyOpen = false;
-    for (Lane lane : lanes) {
+    for (Lane lane : ring.lanes) {
       if (!lane.isBackedUp()) {
         lane.intake().sealIfStartedBy(lane.isIdle() ? now : now - lane.lingerNanos());
       } else if (lane.intake().sealUntimedIfStartedBy(tooOld, BATCH_BYTES)) {
@@ -159,7 +176,7 @@ final class Lanes implements ShardStream.Listener {
 
   /** Seals all open batches without lingering. */
   void seal() {
-    lanes.forEach(lane -> lane.intake().seal());
+    ring.lanes.forEach(lane -> lane.intake().seal());
   }
 
   /** Seals all open batches, and completes when every row added so far has an outcome. */
@@ -168,7 +185,7 @@ final class Lanes implements ShardStream.Listener {
     // The sealed batches reach their lanes first, because they use the same queue.
     return CompletableFuture.supplyAsync(
             () ->
-                lanes.stream()
+                ring.lanes.stream()
                     .flatMap(lane -> lane.unsettled().stream())
                     .map(batch -> batch.settled)
                     .toArray(CompletableFuture<?>[]::new),
@@ -178,47 +195,90 @@ final class Lanes implements ShardStream.Listener {
 
   /** The number of increments added so far, except those from the backlog. */
   long increments() {
-    return unsent.sum() + lanes.stream().mapToLong(lane -> lane.intake().increments()).sum();
+    return unsent.sum() + ring.lanes.stream().mapToLong(lane -> lane.intake().increments()).sum();
   }
 
   int connections() {
     return streams.connections();
   }
 
-  void topologyChanged(ClusterTopology topology) {
-    lanes.forEach(lane -> lane.topologyChanged(topology));
+  void topologyChanged(ClusterTopology next) {
+    ClusterTopology previous = topology;
+    topology = next;
+    if (next.isBehind(previous)) {
+      results.stopSource(LaneFailures.restored());
+      if (fromSource || next.replaces(previous)) {
+        replaceRing(newRing(next.rangeTable()));
+      }
+    }
+    ring.lanes.forEach(lane -> lane.topologyChanged(next));
+  }
+
+  /** Moves the rows that cannot have counted to new lanes, before callers can add later rows. */
+  private synchronized void replaceRing(Ring next) {
+    streams.close();
+    List<Batch> moved = new ArrayList<>();
+    ring.lanes.forEach(lane -> moved.addAll(lane.retire()));
+    moved.sort(Comparator.comparingLong(batch -> batch.startedAt));
+    moved.forEach(batch -> move(batch, next));
+    ring.lanes.forEach(lane -> unsent.add(lane.intake().increments()));
+    if (intakesClosed || fromSource) {
+      next.lanes.forEach(lane -> lane.intake().close());
+    }
+    ring = next;
+    var unused = flush().thenRun(() -> moved.forEach(batch -> batch.settled.complete(null)));
+  }
+
+  private void move(Batch batch, Ring next) {
+    if (batch.columns.hasSourcePositions()) {
+      results.fail(batch, LaneFailures.restored());
+      return;
+    }
+    List<Row> rows = batch.columns.toRows();
+    for (int i = 0; i < rows.size(); i++) {
+      Row row = rows.get(i);
+      long keyHash = hash.get().hash(row.key());
+      Intake intake = next.lanes.get(next.ranges.rangeOf(keyHash)).intake();
+      var future = batch.futures == null || i >= batch.futures.length ? null : batch.futures[i];
+      for (int left = batch.columns.increments(i); left > 0; left--) {
+        var result = intake.append(row, keyHash, row.bytes(), null, future, batch.startedAt);
+        budget.charge(result == Intake.AppendResult.REPEATED ? 0 : row.bytes());
+      }
+    }
+    results.release(batch);
   }
 
   /** See {@link LaneFailures#expire}. */
   void expire(long startedBy, String limit) {
-    lanes.forEach(lane -> lane.expire(startedBy, limit));
+    ring.lanes.forEach(lane -> lane.expire(startedBy, limit));
   }
 
   /** Checks the timeouts of the lanes, and returns whether the topology may be stale. */
   boolean tick() {
     boolean topologyMayBeStale = false;
-    for (Lane lane : lanes) {
+    for (Lane lane : ring.lanes) {
       topologyMayBeStale |= lane.tick();
     }
     return topologyMayBeStale;
   }
 
   /** Rejects further rows. */
-  void closeIntakes() {
-    lanes.forEach(lane -> lane.intake().close());
+  synchronized void closeIntakes() {
+    intakesClosed = true;
+    ring.lanes.forEach(lane -> lane.intake().close());
   }
 
   /** Fails the remaining batches, and closes the streams. */
   void close() {
-    lanes.forEach(Lane::close);
+    ring.lanes.forEach(Lane::close);
     streams.close();
   }
 
   @Override
   public void onResponse(ShardStream stream, RecordStreamResponse response) {
     int range = response.getRangeId();
-    if (range >= 0 && range < lanes.size()) {
-      lanes.get(range).onResponse(stream, response);
+    if (range >= 0 && range < ring.lanes.size()) {
+      ring.lanes.get(range).onResponse(stream, response);
     }
   }
 
@@ -231,13 +291,13 @@ final class Lanes implements ShardStream.Listener {
   public void ready(ShardStream stream) {
     // Rotate the first lane, so that the lowest ranges cannot monopolize a slow stream.
     int first = nextFirst++;
-    for (int i = 0; i < lanes.size(); i++) {
-      lanes.get(Math.floorMod(first + i, lanes.size())).ready(stream);
+    for (int i = 0; i < ring.lanes.size(); i++) {
+      ring.lanes.get(Math.floorMod(first + i, ring.lanes.size())).ready(stream);
     }
   }
 
   @Override
   public void lost(ShardStream stream, @Nullable Throwable failure) {
-    lanes.forEach(lane -> lane.lost(stream));
+    ring.lanes.forEach(lane -> lane.lost(stream));
   }
 }

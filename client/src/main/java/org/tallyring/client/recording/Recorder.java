@@ -18,7 +18,6 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.topology.range.RangeTable;
 
 /**
  * Records the increments of one namespace. A row acquires its share of the {@link ByteBudget}, and
@@ -37,7 +36,7 @@ public final class Recorder implements AutoCloseable {
   private final RecordingCounts counts = new RecordingCounts();
   private final Results results;
   private final Backlog backlog;
-  private final Function<RangeTable, Lanes> newLanes;
+  private final Function<ClusterTopology, Lanes> newLanes;
   private final Consumer<ClusterTopology> listener = this::topologyChanged;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -73,8 +72,7 @@ public final class Recorder implements AutoCloseable {
             catalog::refreshInBackground);
     backlog = new Backlog(catalog, results, loop, () -> lanes);
     newLanes =
-        ranges ->
-            new Lanes(ranges, settings, feed, channels, loop, budget, results, counts, random);
+        first -> new Lanes(first, settings, feed, channels, loop, budget, results, counts, random);
     feed.addListener(listener);
     loop.schedule(this::tick, settings.tick());
   }
@@ -165,12 +163,16 @@ public final class Recorder implements AutoCloseable {
       countRejected(ErrorReason.ERROR_REASON_OVERLOADED);
       return false;
     }
-    try {
-      if (open == null || resolved == null) {
-        backlog.add(row, bytes, location, future);
-      } else {
+    if (open != null && resolved != null) {
+      try {
         open.append(resolved, bytes, location, future, Intake.NOW);
+        return true;
+      } catch (IllegalStateException laneClosed) {
+        // The backlog passes the row to the lane's replacement, unless the recorder is closed.
       }
+    }
+    try {
+      backlog.add(row, bytes, location, future);
     } catch (IllegalStateException closed) {
       budget.release(bytes);
       throw closed;
@@ -304,10 +306,13 @@ public final class Recorder implements AutoCloseable {
 
   private void topologyChanged(ClusterTopology topology) {
     Lanes open = lanes;
+    if (ended.isDone()) {
+      return;
+    }
     if (open != null) {
       open.topologyChanged(topology);
-    } else if (!ended.isDone()) {
-      lanes = newLanes.apply(topology.rangeTable());
+    } else {
+      lanes = newLanes.apply(topology);
       backlog.start();
     }
   }

@@ -55,6 +55,7 @@ final class ShardStream
 
   private volatile @Nullable ClientCallStreamObserver<EncodedStreamRequest> call;
   private boolean ended;
+  private boolean verified;
 
   ShardStream(String address, EventLoop loop, Listener listener) {
     this.address = address;
@@ -66,10 +67,18 @@ final class ShardStream
     return address;
   }
 
-  /** Whether the stream is connected and flow control allows sending. */
+  /** Allows sending, once the shard is known to belong to the expected cluster. */
+  void markVerified() {
+    verified = true;
+    if (isReady()) {
+      listener.ready(this);
+    }
+  }
+
+  /** Whether the stream is connected and verified, and flow control allows sending. */
   boolean isReady() {
     ClientCallStreamObserver<EncodedStreamRequest> open = call;
-    return !ended && open != null && open.isReady();
+    return verified && !ended && open != null && open.isReady();
   }
 
   /** Whether no batch is in flight. */

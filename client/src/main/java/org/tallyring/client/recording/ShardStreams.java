@@ -2,18 +2,25 @@ package org.tallyring.client.recording;
 
 import io.grpc.CallOptions;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
 import org.tallyring.proto.recording.EncodedStream;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /** The open streams, one per shard. Confined to the loop. */
 final class ShardStreams implements ShardStream.Listener {
@@ -69,10 +76,47 @@ final class ShardStreams implements ShardStream.Listener {
                       EncodedStream.METHOD,
                       CallOptions.DEFAULT.withOnReadyThreshold(READY_BELOW_BYTES)),
               stream);
+      verify(stream);
     } catch (IllegalArgumentException | IllegalStateException failure) {
       stream.onError(failure);
     }
     return stream;
+  }
+
+  /**
+   * Checks the shard's cluster, because a stream can reach a new one before the feed does. A
+   * restored cluster has the counts but not the sessions, so it could count a retry twice.
+   */
+  private void verify(ShardStream stream) {
+    TopologyServiceGrpc.newStub(channels.channel(stream.address()))
+        .getTopology(
+            GetTopologyRequest.getDefaultInstance(),
+            new StreamObserver<>() {
+              @Override
+              public void onNext(GetTopologyResponse response) {
+                loop.execute(() -> admit(stream, response.getTopology()));
+              }
+
+              @Override
+              public void onError(Throwable failure) {
+                loop.execute(() -> stream.abort(ShardChannels.textOf(failure)));
+              }
+
+              @Override
+              public void onCompleted() {}
+            });
+  }
+
+  private void admit(ShardStream stream, Topology ofShard) {
+    ClusterTopology known = Objects.requireNonNull(feed.current());
+    // A shard that merely lags knows the epoch of at least the ranges that it serves.
+    if (known.isOtherCluster(ofShard)
+        || ofShard.getRangesList().stream()
+            .allMatch(range -> range.getEpoch() < known.range(range.getRangeId()).getEpoch())) {
+      stream.abort("the shard belongs to another cluster, or to an older copy");
+    } else {
+      stream.markVerified();
+    }
   }
 
   /** The number of connected streams. May be called from any thread. */

@@ -10,9 +10,10 @@ package org.tallyring.client.recording;
 record SourceLocation(SourceSection part, long position, int ordinal) {
 
   /** Whether the range is known to have counted every amount of the increment already. */
-  boolean isCountedIn(int range, Row row) {
+  boolean isCountedIn(int range, int rangeCount, Row row) {
     Row next = row.next();
-    return part.isCounted(range, row.metric(), position)
-        && (next == null || isCountedIn(range, next));
+    return part.rangeCount() == rangeCount
+        && part.isCounted(range, row.metric(), position)
+        && (next == null || isCountedIn(range, rangeCount, next));
   }
 }

@@ -78,9 +78,13 @@ public final class SourceSection {
     return identity;
   }
 
+  int rangeCount() {
+    return highest.length;
+  }
+
   /** Whether a row can be skipped: if it is counted, or during an undo, if it is not. */
   boolean isCounted(int range, String metric, long position) {
-    boolean counted = range < highest.length && position <= positions(metric)[range];
+    boolean counted = position <= positions(metric)[range];
     return counted != identity.getUndo();
   }
 

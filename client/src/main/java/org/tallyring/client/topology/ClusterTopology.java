@@ -115,10 +115,13 @@ public final class ClusterTopology {
     return message.getOutOfTouch();
   }
 
-  /** Whether any range has a lower epoch than in another snapshot of the same ring. */
-  boolean isBehind(ClusterTopology other) {
-    return message.getRangesList().stream()
-        .anyMatch(range -> range.getEpoch() < other.range(range.getRangeId()).getEpoch());
+  /**
+   * Whether another snapshot cannot precede this one: it has a higher epoch, or another cluster.
+   */
+  public boolean isBehind(ClusterTopology other) {
+    return isOtherCluster(other.message)
+        || message.getRangesList().stream()
+            .anyMatch(range -> range.getEpoch() < other.range(range.getRangeId()).getEpoch());
   }
 
   /**
@@ -138,24 +141,20 @@ public final class ClusterTopology {
         .anyMatch(range -> range.getOwner().equals(shard.getId()));
   }
 
+  /** Whether a topology has another range count or cluster id. Shards before 0.5.0 report no id. */
+  public boolean isOtherCluster(Topology other) {
+    return message.getRangeCount() != other.getRangeCount()
+        || (bothHaveIds(other) && !message.getClusterId().equals(other.getClusterId()));
+  }
+
   /**
-   * Checks that both snapshots have the same cluster and ranges, so that keys map to the same
-   * ranges.
-   *
-   * @throws IllegalArgumentException if they differ
+   * Whether this is a new cluster, which lacks the producer sessions of the previous snapshot's.
    */
-  void requireSameRing(ClusterTopology known) {
-    if (!cluster().equals(known.cluster()) || !rangeTable.equals(known.rangeTable)) {
-      throw new IllegalArgumentException(
-          "cluster: "
-              + cluster()
-              + " of "
-              + rangeTable.rangeCount()
-              + " ranges (expected: "
-              + known.cluster()
-              + " of "
-              + known.rangeTable.rangeCount()
-              + ")");
-    }
+  public boolean replaces(ClusterTopology previous) {
+    return bothHaveIds(previous.message) ? isOtherCluster(previous.message) : isBehind(previous);
+  }
+
+  private boolean bothHaveIds(Topology other) {
+    return !message.getClusterId().isEmpty() && !other.getClusterId().isEmpty();
   }
 }

@@ -34,7 +34,8 @@ import org.tallyring.proto.v1.Topology;
  * grow, so a snapshot with a lower epoch is ignored. Between equal epochs, the feed follows one
  * subscription, the source, so that a lagging server cannot undo a change. Another subscription
  * becomes the source if it is the first to report a higher epoch or a shard's departure, or if the
- * source ends or loses its connection to ZooKeeper.
+ * source ends or loses its connection to ZooKeeper. A new cluster of the same name is adopted once
+ * no subscription reports the current one.
  *
  * <p>Thread-safe. All events are handled on the loop; listeners are called there and must not
  * block.
@@ -48,6 +49,11 @@ public final class TopologyFeed implements AutoCloseable {
 
   /** Long, because a client may be able to reach only the aggregators. */
   private static final Duration MAX_BACKUP_DELAY = Duration.ofSeconds(30);
+
+  /**
+   * Without a first snapshot by then, the next seed is tried too, because this one may be paused.
+   */
+  private static final Duration NEXT_SEED_AFTER = Duration.ofMillis(1_500);
 
   private static final int WATCHED_SHARDS = 2;
 
@@ -226,6 +232,13 @@ public final class TopologyFeed implements AutoCloseable {
     }
     List<String> candidates = List.copyOf(seedsAndShards());
     main = open(candidates.get(Math.floorMod(nextCandidate++, candidates.size())));
+    loop.schedule(
+        () -> {
+          if (current == null && !waiting && subscriptions.size() < seeds.size()) {
+            subscribe();
+          }
+        },
+        NEXT_SEED_AFTER);
   }
 
   private Subscription open(String address) {
@@ -269,10 +282,14 @@ public final class TopologyFeed implements AutoCloseable {
   private void offer(Subscription from, boolean reportsDeparture) {
     ClusterTopology offered = from.latest;
     ClusterTopology known = current;
-    if (offered == null || (known != null && offered.isBehind(known))) {
+    if (offered == null) {
       return;
     }
-    if (known == null
+    if (known != null && offered.isOtherCluster(known.message())) {
+      acceptIfRecreated(from);
+    } else if (known != null && offered.isBehind(known)) {
+      loop.schedule(() -> acceptIfRecreated(from), RECREATED_AFTER);
+    } else if (known == null
         || source == null
         || source == from
         || known.isBehind(offered)
@@ -289,7 +306,7 @@ public final class TopologyFeed implements AutoCloseable {
     }
   }
 
-  /** Accepts lower epochs if no server has the current ones any more. */
+  /** Accepts lower epochs or another cluster if no server has the current topology any more. */
   private void acceptIfRecreated(Subscription from) {
     ClusterTopology offered = from.latest;
     ClusterTopology known = current;
@@ -376,8 +393,9 @@ public final class TopologyFeed implements AutoCloseable {
       ClusterTopology topology;
       try {
         topology = ClusterTopology.of(message);
-        if (known != null) {
-          topology.requireSameRing(known);
+        if (known != null && !topology.cluster().equals(known.cluster())) {
+          throw new IllegalArgumentException(
+              "cluster: " + topology.cluster() + " (expected: " + known.cluster() + ")");
         }
       } catch (IllegalArgumentException unusable) {
         logger.error(
@@ -395,9 +413,6 @@ public final class TopologyFeed implements AutoCloseable {
       ClusterTopology previous = from.latest;
       from.latest = topology;
       (from == main ? backoff : backupBackoff).reset();
-      if (known != null && topology.isBehind(known)) {
-        loop.schedule(() -> acceptIfRecreated(from), RECREATED_AFTER);
-      }
       offer(
           from,
           known != null

@@ -8,6 +8,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,6 +38,7 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
 
 /**
  * Fake shards over in-process gRPC. Like journals, the ranges' ledgers live outside the shards, so
@@ -65,10 +67,15 @@ public final class FakeCluster implements AutoCloseable {
   private volatile boolean oneProcess;
 
   private final String prefix = "fake-" + UUID.randomUUID();
-  private final int rangeCount;
-  private final String[] owners;
-  private final long[] epochs;
-  private final boolean[] serving;
+  private String clusterId = "first";
+  private int rangeCount;
+  private String[] owners;
+  private long[] epochs;
+  private boolean[] serving;
+
+  /** The number of restores. A batch in transit does not survive one. */
+  volatile int restores;
+
   private final @Nullable Server[] servers;
   private final Set<Integer> paused = new HashSet<>();
   private final Set<Integer> dropped = new HashSet<>();
@@ -79,22 +86,49 @@ public final class FakeCluster implements AutoCloseable {
 
   /** Creates a stopped cluster whose ranges are assigned round-robin. */
   public FakeCluster(int rangeCount, int shards, EventLoop loop) {
-    this.rangeCount = rangeCount;
     this.loop = loop;
-    owners = new String[rangeCount];
-    epochs = new long[rangeCount];
-    serving = new boolean[rangeCount];
-    Arrays.fill(serving, true);
     servers = new Server[shards];
-    for (int range = 0; range < rangeCount; range++) {
-      owners[range] = id(range % shards);
-      epochs[range] = 1;
-      ledgers.add(new FakeLedger());
-    }
+    createRanges(rangeCount);
     for (int shard = 0; shard < shards; shard++) {
       watchers.add(new LinkedHashSet<>());
       streams.add(new LinkedHashSet<>());
     }
+  }
+
+  private void createRanges(int count) {
+    rangeCount = count;
+    owners = new String[count];
+    epochs = new long[count];
+    serving = new boolean[count];
+    Arrays.fill(serving, true);
+    ledgers.clear();
+    for (int range = 0; range < count; range++) {
+      owners[range] = id(range % servers.length);
+      epochs[range] = 1;
+      ledgers.add(new FakeLedger());
+    }
+  }
+
+  /**
+   * Becomes a new cluster at the same addresses, with the rows and event ids of namespace "shop".
+   */
+  public synchronized void restore(String newId, int ranges) {
+    for (int shard = 0; shard < servers.length; shard++) {
+      cut(shard);
+      watchers.get(shard).forEach(watcher -> watcher.onError(Status.UNAVAILABLE.asException()));
+      watchers.get(shard).clear();
+    }
+    List<FakeLedger> backup = List.copyOf(ledgers);
+    clusterId = newId;
+    restores++;
+    createRanges(ranges);
+    backup.forEach(ledger -> ledger.copyTo(key -> ledger(rangeOf(key))));
+  }
+
+  /** The range of a key in the namespace "shop". */
+  public int rangeOf(String key) {
+    return new RangeTable(rangeCount)
+        .rangeOf(new KeyHash("shop").hash(key.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Starts all shards. */
@@ -320,6 +354,7 @@ public final class FakeCluster implements AutoCloseable {
     Topology.Builder topology =
         Topology.newBuilder()
             .setCluster("fake")
+            .setClusterId(clusterId)
             .setRangeCount(rangeCount)
             .setHashName(KeyHash.NAME)
             .setOutOfTouch(outOfTouch)

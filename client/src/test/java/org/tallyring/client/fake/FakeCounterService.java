@@ -51,6 +51,7 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
     cluster.opened(shard, responses);
     call.setOnCancelHandler(() -> cluster.ended(shard, responses));
     return new StreamObserver<>() {
+      private final int restores = cluster.restores;
       private long earliest = cluster.loop.nanoTime();
 
       @Override
@@ -61,7 +62,12 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
         // The batches of a stream are processed in order, regardless of their delays.
         earliest = Math.max(earliest, cluster.loop.nanoTime() + cluster.delays.get().toNanos());
         cluster.loop.schedule(
-            () -> handle(request, responses), Duration.ofNanos(earliest - cluster.loop.nanoTime()));
+            () -> {
+              if (restores == cluster.restores) {
+                handle(request, responses);
+              }
+            },
+            Duration.ofNanos(earliest - cluster.loop.nanoTime()));
       }
 
       @Override

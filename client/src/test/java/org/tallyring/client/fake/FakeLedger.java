@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.SourcePart;
@@ -156,6 +157,17 @@ public final class FakeLedger {
       offset += length;
     }
     return events;
+  }
+
+  /** Copies the rows and event ids to the ledgers of their keys. */
+  void copyTo(Function<String, FakeLedger> byKey) {
+    rows.forEach(row -> byKey.apply(row.key).rows.add(row));
+    events.forEach((event, row) -> byKey.apply(event.key).events.put(event, row));
+  }
+
+  /** Makes each session expect its last batch again, as an older copy of the range would. */
+  public void rewindSessions() {
+    sessions.replaceAll((session, last) -> last - 1);
   }
 
   /** Expires all sessions. */

@@ -47,10 +47,17 @@ final class ExactlyOnceTest {
     runAll(true);
   }
 
+  @Test
+  void aRestoreCausesNoDoubleCountOrSilentLoss() {
+    for (long seed = Seed.get(); seed < Seed.get() + RUNS; seed++) {
+      new Run(seed, true, true).check();
+    }
+  }
+
   private static void runAll(boolean expireSessions) {
     long first = Seed.get();
     for (long seed = first; seed < first + RUNS; seed++) {
-      new Run(seed, expireSessions).check();
+      new Run(seed, expireSessions, false).check();
     }
   }
 
@@ -59,6 +66,7 @@ final class ExactlyOnceTest {
 
     private final long seed;
     private final boolean expireSessions;
+    private final boolean restores;
     private final Random random;
     private final Map<Long, CompletableFuture<RecordResult>> results = new HashMap<>();
     private final Map<Long, CompletableFuture<RecordResult>> retries = new HashMap<>();
@@ -67,7 +75,8 @@ final class ExactlyOnceTest {
     /** The number of identical fire-and-forget increments per key. */
     private final Map<String, Integer> fireAndForget = new HashMap<>();
 
-    Run(long seed, boolean expireSessions) {
+    Run(long seed, boolean expireSessions, boolean restores) {
+      this.restores = restores;
       this.seed = seed;
       this.expireSessions = expireSessions;
       random = new Random(seed);
@@ -94,6 +103,13 @@ final class ExactlyOnceTest {
         harness.advance(Duration.ofMinutes(5));
         verify(harness.cluster.rows());
         verifyFireAndForget(harness);
+        assertThat(harness.recorder.bytesInFlight()).isZero();
+        assertThat(harness.recorder.waiting()).isZero();
+        for (int range = 0; range < harness.cluster.rangeCount(); range++) {
+          for (FakeLedger.Row row : harness.cluster.ledger(range).rows()) {
+            assertThat(harness.cluster.rangeOf(row.key())).isEqualTo(range);
+          }
+        }
       }
     }
 
@@ -151,6 +167,9 @@ final class ExactlyOnceTest {
     }
 
     private void injectClusterFaults(RecorderHarness harness) {
+      if (restores && random.nextInt(100) == 0) {
+        harness.cluster.restore("id-" + random.nextLong(), 1 << random.nextInt(5));
+      }
       if (random.nextInt(60) == 0) {
         int range = random.nextInt(harness.cluster.rangeCount());
         if (random.nextBoolean()) {

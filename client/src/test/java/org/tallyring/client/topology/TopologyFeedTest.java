@@ -205,6 +205,32 @@ final class TopologyFeedTest {
   }
 
   @Test
+  void adoptsAnotherClusterOnlyWhenNoServerReportsTheCurrentOne() {
+    watchShards();
+    Topology other = cluster.message().toBuilder().setClusterId("other").build();
+    cluster.publish(0, other);
+    loop.advance(Duration.ofMinutes(1));
+    assertThat(latest()).isEqualTo(cluster.message());
+
+    publishAtBackup(other);
+
+    assertThat(latest()).isEqualTo(other);
+  }
+
+  @Test
+  void aPausedSeedDelaysTheFirstSnapshotOnlyBriefly() {
+    cluster.pause(0);
+    for (int first = 0; first < 2; first++) {
+      List<String> seeds = List.of(cluster.address(first), cluster.address(1 - first));
+      try (TopologyFeed other = new TopologyFeed(seeds, channels, loop, new Random(1))) {
+        other.start();
+        loop.advance(Duration.ofSeconds(2));
+        assertThat(other.first()).isCompleted();
+      }
+    }
+  }
+
+  @Test
   void reportsAZooKeeperOutageOnlyWhileEveryWatchedShardDoes() {
     watchShards();
     Topology connected = cluster.message();
