@@ -36,6 +36,8 @@ export class Batch {
   inFlight: { cancellation: AbortController; sent: boolean } | undefined;
   /** Assigned for the first attempt. */
   identity: RequestIdentity | undefined;
+  /** The only cluster that can deduplicate a retry; absent while nothing can have counted. */
+  cluster: string | undefined;
   attempts = 0;
   hasValues = false;
   /** The time from which its age is measured. */
@@ -71,7 +73,7 @@ export class Batch {
   }
 
   /** Sets the results that an attempt has made final. */
-  update({ status, document, error, retryable, sent }: Attempt): void {
+  update({ status, document, error, retryable, sent, cluster }: Attempt): void {
     const { applied, duplicate = 0, in_doubt = 0 } = document;
     const rows = new Map(Array.isArray(document.rows) ? document.rows.map((row) => [row.index, row]) : []);
     if (error && rows.size === 0) {
@@ -102,6 +104,8 @@ export class Batch {
     }
     if (!retryable) {
       this.fail(error?.reason ?? "INTERNAL", error?.message ?? "the response has no final outcome");
+    } else if (this.entries.some((entry) => entry.result ?? entry.inDoubt)) {
+      this.cluster ??= cluster;
     }
   }
 

@@ -275,12 +275,14 @@ export class Client {
         cancellation.signal.throwIfAborted();
       }
       for (let failures = 1; !this.#closed; failures++) {
-        const { document, error, retryable, retryAfter } = await this.#transport.send(request, cancellation.signal);
+        const attempt = await this.#transport.send(request, cancellation.signal);
+        const { document, error, retryable, retryAfter } = attempt;
+        request.cluster ??= attempt.sent ? attempt.cluster : undefined;
         if (!error) {
           return document as T;
         }
         if (!retryable) {
-          throw error;
+          throw error.reason === "SESSION_EXPIRED" ? new TallyringError(error.reason, error.message, isWrite) : error;
         }
         lastError = error;
         await sleep(Math.max(retryAfter, backoff(failures)), undefined, { signal: cancellation.signal });

@@ -190,7 +190,7 @@ export class Recorder implements ExitHook {
     const firstAge = (batch.firstAge ??= age);
     const path = `${this.#settings.path}/events?partial=true&sequence=${sequence}&age_ms=${age}`;
     const request = { path, body: batch.body(), requestId, onSent: () => (inFlight.sent = true) };
-    const attempt = await this.#transport.send(request, signal);
+    const attempt = await this.#transport.send({ ...request, cluster: batch.cluster }, signal);
     this.#inFlight--;
     batch.inFlight = undefined;
     this.#wake(0);

@@ -9,6 +9,9 @@ import type { ClientOptions } from "./options.js";
 
 const CONNECT_TIMEOUT = 3_000;
 const ATTEMPT_TIMEOUT = 10_000;
+const PROBE: Request = { path: "/livez" };
+const PROBE_AFTER = 500;
+const PROBE_TIMEOUT = 1_000;
 /** Below the server's idle timeout, so that no request is sent on a connection that is closing. */
 const IDLE_TIMEOUT = 5_000;
 
@@ -17,6 +20,8 @@ export interface Request {
   /** A request with a body is a POST. */
   body?: string | undefined;
   requestId?: string;
+  /** The id of the only cluster that may accept the write. */
+  cluster?: string | undefined;
   /** Called once there is a connection, after which the request can reach the server. */
   onSent?: () => void;
 }
@@ -46,6 +51,8 @@ export interface Attempt {
   sent: boolean;
   /** The header `tallyring-gauges`. */
   gauges?: string | undefined;
+  /** The id of the cluster that the attempt reached, as far as it is known. */
+  cluster?: string | undefined;
 }
 
 /** Returns the jittered delay after a number of consecutive failures, in milliseconds. */
@@ -60,6 +67,9 @@ export class Transport {
   readonly #agents = new Map<string, http.Agent>();
   /** The IP address of each server that last accepted a connection but did not respond. */
   readonly #failed = new Map<URL, string>();
+  readonly #probes = new Map<URL, Promise<boolean>>();
+  #lastStall: { server: URL; time: number } | undefined;
+  #cluster: string | undefined;
   #current = 0;
 
   constructor(options: ClientOptions) {
@@ -90,6 +100,9 @@ export class Transport {
     );
     if (attempt.retryable && this.#current === index) {
       this.#current = (index + 1) % this.#servers.length;
+      if (attempt.status !== 0 && this.#servers[this.#current] === this.#stalled()) {
+        this.#current = (index + 2) % this.#servers.length;
+      }
     }
     return attempt;
   }
@@ -100,7 +113,44 @@ export class Transport {
     }
   }
 
-  #attempt(server: URL, { path, body, requestId, onSent }: Request, signal: AbortSignal): Promise<Attempt> {
+  /** The server that has just been left. No other is, so a retry gets its full timeout. */
+  #stalled(): URL | undefined {
+    const stall = this.#lastStall;
+    return stall && performance.now() - stall.time < ATTEMPT_TIMEOUT ? stall.server : undefined;
+  }
+
+  /** Moves to a server that responds to a probe, if this one does not. */
+  async #leave(server: URL): Promise<boolean> {
+    const responds = async (probed: URL): Promise<boolean> => {
+      const probe = this.#attempt(probed, PROBE, AbortSignal.timeout(PROBE_TIMEOUT));
+      return Boolean((await probe.catch(() => undefined))?.status);
+    };
+    if ((this.#stalled() ?? server) === server && !(await responds(server))) {
+      for (const [index, other] of this.#servers.entries()) {
+        if (other !== server && (await responds(other))) {
+          this.#current = index;
+          this.#lastStall = { server, time: performance.now() };
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Ends a request if its server stalls. Concurrent requests share the probes. */
+  #monitor(server: URL, request: http.ClientRequest): void {
+    const timer = setInterval(() => {
+      const probe = this.#probes.get(server) ?? this.#leave(server).finally(() => this.#probes.delete(server));
+      this.#probes.set(server, probe);
+      void probe.then((left) => left && request.destroy(new Error("the server has stalled")));
+    }, PROBE_AFTER).unref();
+    request.once("close", () => {
+      clearInterval(timer);
+    });
+  }
+
+  #attempt(server: URL, { path, body, requestId, cluster, onSent }: Request, signal: AbortSignal): Promise<Attempt> {
+    const known = this.#cluster;
     return new Promise((resolve) => {
       const tls = server.protocol === "https:";
       const { tokenFile } = this.#credentials;
@@ -112,11 +162,15 @@ export class Transport {
           ...(token && { authorization: `Bearer ${token.trim()}` }),
           ...(body && { "content-type": "application/json" }),
           ...(requestId && { "tallyring-request-id": requestId }),
+          ...(cluster && { "tallyring-cluster-id": cluster }),
         },
         agent: this.#agent(server.protocol),
         lookup: lookupAfter(this.#failed.get(server)),
         signal,
       });
+      if (this.#servers.length > 1 && path !== PROBE.path) {
+        this.#monitor(server, request);
+      }
       let sent = false;
       let address: string | undefined;
       const fail = (cause: NodeJS.ErrnoException): void => {
@@ -126,7 +180,7 @@ export class Transport {
         }
         // The error for a host with several addresses has a code, but no message.
         const problem = cause.message || String(cause.code);
-        resolve(unavailable(`no response from ${server.host}: ${problem}`, sent, cause));
+        resolve({ ...unavailable(`no response from ${server.host}: ${problem}`, sent, cause), cluster: known });
       };
       const failAfter = (delay: number): NodeJS.Timeout =>
         setTimeout(() => request.destroy(new Error(`timeout after ${delay} ms`)), delay).unref();
@@ -155,7 +209,9 @@ export class Transport {
         response.on("error", fail);
         response.on("end", () => {
           clearTimeout(timer);
-          resolve(interpret(server, response, text));
+          const id = response.headers["tallyring-cluster-id"];
+          this.#cluster = id ? String(id) : this.#cluster;
+          resolve({ ...interpret(server, response, text), cluster: this.#cluster });
         });
       });
       request.end(body);

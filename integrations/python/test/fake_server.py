@@ -47,6 +47,11 @@ class Handler(BaseHTTPRequestHandler):
     disable_nagle_algorithm = True
 
     def respond(self):
+        if self.path == "/livez":
+            self.server.probed.release()
+            self.server.resumed.wait(TIMEOUT if self.server.frozen else 0)
+            self.send_error(404)
+            return
         content = self.rfile.read(int(self.headers.get("content-length", 0)))
         url = urlsplit(self.path)
         body = json.loads(content, parse_float=Decimal) if content else None
@@ -89,6 +94,8 @@ class FakeServer(ThreadingHTTPServer):
         self.requests = []
         self.sockets = []
         self.received = threading.Semaphore(0)
+        self.probed = threading.Semaphore(0)
+        self.frozen = False
         self.resumed = threading.Event()
         self.resumed.set()
         threading.Thread(target=self.serve_forever, args=(0.005,), daemon=True).start()

@@ -50,6 +50,8 @@ class Batch:
 
     def __init__(self, created: float, reporter: Reporter) -> None:
         self.request_id: RequestId | None = None
+        # The only cluster that can deduplicate a retry; empty while nothing can have counted.
+        self.cluster = ""
         self.created = created
         self.due = created
         # The time from which its age is measured.
@@ -89,6 +91,8 @@ class Batch:
     def apply(self, response: Response) -> bool:
         """Settles what a response decides. Returns whether it had an outcome for each event."""
         self.in_flight = False
+        if not _changed_nothing(response):
+            self.cluster = self.cluster or response.cluster
         rows = self._rows(response.document)
         if rows is None:
             if not _changed_nothing(response):

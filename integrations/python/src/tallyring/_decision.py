@@ -13,6 +13,7 @@ from ._model import Increment, TallyringError, encode_document, encode_increment
 from ._queries import Number
 
 Period = Literal["minute", "hour", "day", "week", "month", "all"]
+_IN_DOUBT = ("DEADLINE", "INTERNAL", "BAD_RESPONSE", "SESSION_EXPIRED")
 
 
 @dataclass(frozen=True)
@@ -49,7 +50,7 @@ class Decision:
         try:
             yield route, fields[:-1].encode() + b"," + self._event[1:]
         except TallyringError as error:
-            error.in_doubt = error.reason in ("DEADLINE", "INTERNAL", "BAD_RESPONSE")
+            error.in_doubt = error.reason in _IN_DOUBT
             raise
         finally:
             ids.release(request_id)

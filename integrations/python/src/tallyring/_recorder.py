@@ -223,7 +223,7 @@ class Recorder:
 
     def _send(self, batch: Batch) -> None:
         deadline = batch.created + self.settings.deadline
-        connection = self._transport.connect(deadline)
+        connection = self._transport.connect(deadline, batch.cluster)
         if isinstance(connection, Response):
             with self._lock:
                 self._conclude(batch, connection, has_rows=False)

@@ -11,7 +11,9 @@ import ssl
 import weakref
 from collections import deque
 from collections.abc import MutableMapping, Sequence
+from contextlib import closing, nullcontext
 from decimal import Decimal
+from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
 from time import monotonic, sleep
@@ -19,6 +21,7 @@ from typing import Any, NamedTuple, Union
 from urllib.parse import urlsplit
 
 from ._model import TallyringError
+from ._stalls import StallDetector
 
 File = Union[str, "os.PathLike[str]"]
 Address = tuple[Any, ...]
@@ -26,6 +29,7 @@ Address = tuple[Any, ...]
 _CONNECT_TIMEOUT = 3.0
 # Detects a silent connection. An aggregator gives up on a request after the same time.
 _ATTEMPT_TIMEOUT = 10.0
+_PROBE_TIMEOUT = 1.0
 _MAX_RETRY_AFTER = 60.0
 # Does not consume numbers from a generator that the application has seeded.
 _random = random.SystemRandom()
@@ -70,6 +74,8 @@ class Response(NamedTuple):
     document: dict[str, Any]
     retry_after: float = 0.0
     gauges: str = ""
+    # The id of the cluster that the attempt reached, as far as it is known.
+    cluster: str = ""
 
     @property
     def retryable(self) -> bool:
@@ -107,17 +113,22 @@ class Transport:
         self._failed: dict[Server, Address] = {}
         self._tls: ssl.SSLContext | None = None
         self._closed = False
+        self._cluster = ""
+        self._stalls = {each: StallDetector(partial(self._leave, each)) for each in servers}
+        self._last_stall: tuple[Server | None, float] = None, 0.0
 
     def call(self, method: str, path: str, body: bytes | None, timeout: float) -> dict[str, Any]:
         """Sends an idempotent request, and retries it until the timeout."""
         deadline = monotonic() + timeout
         failures = 0
+        cluster = ""
         while True:
-            connection = self.connect(deadline)
+            connection = self.connect(deadline, cluster)
             if isinstance(connection, Response):
                 response = connection
             else:
                 response = self.exchange(connection, method, path, body, deadline)
+                cluster = cluster or response.cluster
             if 200 <= response.status < 300 and response.document:
                 return response.document
             error = response.error()
@@ -131,11 +142,13 @@ class Transport:
                 )
             sleep(delay)
 
-    def connect(self, deadline: float) -> Connection | Response:
-        """Borrows a connection, or returns the failure. It sends no request."""
+    def connect(self, deadline: float, cluster: str = "") -> Connection | Response:
+        """Borrows a connection, or returns the failure. Only `cluster` will accept its write."""
         server = self._servers[self._current]
+        if len(self._servers) > 1 and self._stalled() is None:
+            deadline = min(deadline, monotonic() + _CONNECT_TIMEOUT / 2)
         try:
-            headers = self._headers()
+            headers = self._headers() | ({"tallyring-cluster-id": cluster} if cluster else {})
             tls = self._tls_context() if server.tls else None
         except (OSError, ValueError) as cause:
             return self._failure(server, "BAD_CREDENTIALS", "cannot load credentials for", cause)
@@ -144,6 +157,8 @@ class Transport:
         except ssl.SSLCertVerificationError as cause:
             return self._failure(server, "BAD_CREDENTIALS", "cannot verify", cause)
         except (OSError, HTTPException, ValueError) as cause:
+            if isinstance(cause, (socket.timeout, TimeoutError)):
+                self._last_stall = server, monotonic()
             return self._failure(server, "UNAVAILABLE", "cannot connect to", cause)
         return Connection(server, http, headers)
 
@@ -154,24 +169,27 @@ class Transport:
         server, http, headers = connection
         sock = http.sock
         deadline = min(deadline, monotonic() + _ATTEMPT_TIMEOUT)
+        cluster = self._cluster
         try:
-            sock.settimeout(_remaining(deadline))
-            http.request(method, path, body, headers)
-            sock.settimeout(_remaining(deadline))
-            with http.getresponse() as reply:
-                content = bytearray()
-                while not reply.isclosed() and reply.length != 0:
-                    sock.settimeout(_remaining(deadline))
-                    chunk = reply.read1(1 << 20)
-                    if not chunk and reply.length:
-                        raise HTTPException("the response is truncated")
-                    content += chunk
+            with self._stalls[server].monitor(sock) if len(self._servers) > 1 else nullcontext():
+                sock.settimeout(_remaining(deadline))
+                http.request(method, path, body, headers)
+                sock.settimeout(_remaining(deadline))
+                with http.getresponse() as reply:
+                    content = bytearray()
+                    while not reply.isclosed() and reply.length != 0:
+                        sock.settimeout(_remaining(deadline))
+                        chunk = reply.read1(1 << 20)
+                        if not chunk and reply.length:
+                            raise HTTPException("the response is truncated")
+                        content += chunk
         except (OSError, HTTPException) as cause:
             http.close()
             self._failed[server] = self._sockets[sock]
             # They may be as silent, and each would cost another attempt.
             self._close_idle(server)
-            return self._failure(server, "UNAVAILABLE", "no response from", cause)
+            failure = self._failure(server, "UNAVAILABLE", "no response from", cause)
+            return failure._replace(cluster=cluster)
         if http.sock is not None:
             self._idle[server].append(http)
         if self._closed:
@@ -179,9 +197,11 @@ class Transport:
         delay = reply.getheader("retry-after", "")
         retry_after = min(float(delay), _MAX_RETRY_AFTER) if delay.isdecimal() else 0
         gauges = reply.getheader("tallyring-gauges", "")
-        response = Response(reply.status, _parse(content), retry_after, gauges)
+        self._cluster = cluster = reply.getheader("tallyring-cluster-id") or self._cluster
+        response = Response(reply.status, _parse(content), retry_after, gauges, cluster)
         if response.retryable:
             self._rotate(server)
+            self._rotate(self._stalled())
         return response
 
     def close(self) -> None:
@@ -196,6 +216,30 @@ class Transport:
             # HTTPConnection.close would wait for a buffer lock that a parent's thread held.
             if sock.fileno() >= 0:
                 os.close(sock.detach())
+
+    def _stalled(self) -> Server | None:
+        """The server that has just been left. No other is, so a retry gets its full timeout."""
+        server, time = self._last_stall
+        return server if monotonic() - time < _ATTEMPT_TIMEOUT else None
+
+    def _leave(self, server: Server) -> bool:
+        """Moves to a server that responds to a probe, if this one does not."""
+        if self._stalled() in (None, server) and not self._responds(server):
+            for index, other in enumerate(self._servers):
+                if other != server and self._responds(other):
+                    self._current, self._last_stall = index, (server, monotonic())
+                    return True
+        return False
+
+    def _responds(self, server: Server) -> bool:
+        try:
+            tls = self._tls_context() if server.tls else None
+            with closing(self._open(server, tls, monotonic() + _PROBE_TIMEOUT)) as http:
+                http.request("GET", "/livez")
+                http.getresponse().read()
+        except (OSError, HTTPException, ValueError):
+            return False
+        return True
 
     def _close_idle(self, server: Server) -> None:
         while http := self._reuse(server):
@@ -268,7 +312,7 @@ class Transport:
         message = f"{action} {server.host}:{server.port}: {cause}"
         return Response(0, {"reason": reason, "message": message})
 
-    def _rotate(self, failed: Server) -> None:
+    def _rotate(self, failed: Server | None) -> None:
         current = self._current
         if self._servers[current] == failed:
             self._current = (current + 1) % len(self._servers)

@@ -9,6 +9,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Path;
 import com.linecorp.armeria.server.annotation.Post;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -22,6 +23,7 @@ import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
+import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
@@ -44,16 +46,21 @@ final class EventsResource {
               Stream.of("partial", "age_ms", "sequence", "returning", "numbers"))
           .toList();
 
+  private static final String CLUSTER_HEADER = "tallyring-cluster-id";
+
+  private final Cluster cluster;
   private final ShardCalls calls;
   private final NamespaceDirectory namespaces;
   private final Authenticator authenticator;
   private final MeterRegistry registry;
 
   EventsResource(
+      Cluster cluster,
       ShardCalls calls,
       NamespaceDirectory namespaces,
       Authenticator authenticator,
       MeterRegistry registry) {
+    this.cluster = cluster;
     this.calls = calls;
     this.namespaces = namespaces;
     this.authenticator = authenticator;
@@ -73,12 +80,25 @@ final class EventsResource {
       AggregatedHttpRequest body) {
     Parameters fields = new Parameters(context, PARAMETERS);
     try {
+      checkCluster(context);
       EventsBody events = EventsBody.of(body);
       return ForeignEvents.isForeign(fields, events)
           ? recordMapped(context, fields, namespace, events, /* allSegment= */ false)
           : record(context, fields, namespace, EventsDocument.read(events), /* segment= */ false);
     } catch (StatusRuntimeException rejection) {
       return RecordedEvents.nothing(context, rejection);
+    }
+  }
+
+  /** A restored cluster has the counts but not the request ids, so it could count a retry twice. */
+  private void checkCluster(ServiceRequestContext context) {
+    String id = cluster.topology().topology().getClusterId();
+    context.addAdditionalResponseHeader(CLUSTER_HEADER, id);
+    if (!id.isEmpty() && !context.request().headers().get(CLUSTER_HEADER, id).equals(id)) {
+      throw Errors.of(
+          Status.Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_SESSION_EXPIRED,
+          "the cluster was replaced, and cannot deduplicate this retry. Resend only events with ids");
     }
   }
 

@@ -52,7 +52,7 @@ public final class RestServices {
         List.of(
             new QueryResource(queries),
             new TopKStreamResource(queries, watches, lifetime),
-            new EventsResource(calls, namespaces, authenticator, registry),
+            new EventsResource(cluster, calls, namespaces, authenticator, registry),
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(admin),
             new MetricsResource(admin),

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { accept, connect, disconnect, fakeServer, hang, respond } from "./fake-server.mjs";
+
+const CLUSTER = "tallyring-cluster-id";
+const withoutProbes = (server) => server.requests.filter(({ target }) => target !== "/livez");
+
+test("a write leaves a frozen server, and does not return", async (t) => {
+  const frozen = await fakeServer(t, [hang]);
+  const other = await fakeServer(t, [accept, respond(503, {}), accept]);
+  const { client, failures } = connect(t, { address: [frozen.address, other.address] });
+  client.record("clicks", "a");
+  await client.flush();
+  const [first, ...later] = withoutProbes(frozen);
+  assert.deepEqual(
+    withoutProbes(other).map(({ identity }) => identity),
+    [first.identity, first.identity],
+  );
+  assert.deepEqual([later, failures], [[], []]);
+});
+
+for (const [condition, probe] of Object.entries({ "its server responds": accept, "all servers stall": hang })) {
+  test(`a slow query stays if ${condition}`, async (t) => {
+    const finish = () => void slow.requests[0].socket.end('HTTP/1.1 200 OK\r\n\r\n{"total":7}');
+    const slow = await fakeServer(t, [hang, probe, finish]);
+    const other = await fakeServer(t, [probe]);
+    const { client } = connect(t, { address: [slow.address, other.address] });
+    assert.deepEqual(await client.total("clicks"), { total: 7 });
+    assert.deepEqual(withoutProbes(other), []);
+  });
+}
+
+test("only a retry that may have counted names its cluster", async (t) => {
+  const reject = (status, id) => respond(status, { applied: 0, reason: "SESSION_EXPIRED" }, { [CLUSTER]: id });
+  const server = await fakeServer(t, [reject(429, "a"), disconnect, reject(400, "b"), disconnect, reject(400, "c")]);
+  const { client, failures } = connect(t, server);
+  client.record("clicks", "k");
+  await client.flush();
+  await assert.rejects(client.recordAndCount("clicks", "k"), { inDoubt: true });
+  assert.deepEqual(failures, [["k", "SESSION_EXPIRED", true]]);
+  assert.deepEqual(
+    server.requests.map(({ headers }) => headers[CLUSTER]),
+    [undefined, undefined, "a", undefined, "b"],
+  );
+});

@@ -1,0 +1,66 @@
+"""Tests frozen aggregators and replaced clusters."""
+
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+from fake_server import LOSE_RESPONSE, TIMEOUT, ClientTestCase, FakeServer
+from tallyring import TallyringError
+
+CLUSTER = "tallyring-cluster-id"
+
+
+@mock.patch("tallyring._transport._ATTEMPT_TIMEOUT", 10 * TIMEOUT)
+class FailoverTest(ClientTestCase):
+    def pair(self, frozen):
+        """Returns a client whose first server holds its requests."""
+        self.other = FakeServer()
+        self.addCleanup(self.other.stop)
+        self.server.frozen = frozen
+        self.server.resumed.clear()
+        with mock.patch("tallyring._transport._random.randrange", return_value=0):
+            return self.client([self.server.address, self.other.address])
+
+    def test_a_write_leaves_a_frozen_server_and_does_not_return(self):
+        client = self.pair(frozen=True)
+        self.other.script.append((503, {}))
+        client.record("clicks", "a")
+        self.flush(client)
+        [first] = self.server.requests
+        self.assertEqual([each.identity for each in self.other.requests], [first.identity] * 2)
+        self.assertEqual(self.failures, [])
+
+    @mock.patch("tallyring._transport._PROBE_TIMEOUT", TIMEOUT)
+    def test_a_slow_query_stays_on_its_server(self):
+        self.assert_stays(self.pair(frozen=False))
+
+    @mock.patch("tallyring._transport._PROBE_TIMEOUT", 0.2)
+    def test_a_query_stays_if_all_servers_stall(self):
+        client = self.pair(frozen=True)
+        self.other.frozen = True
+        self.other.resumed.clear()
+        self.assert_stays(client)
+
+    def assert_stays(self, client):
+        self.server.default = (200, {"total": 7})
+        with ThreadPoolExecutor(1) as threads:
+            total = threads.submit(client.total, "clicks", timeout=TIMEOUT)
+            for _ in range(2):
+                self.assertTrue(self.server.probed.acquire(timeout=TIMEOUT))
+            self.server.resumed.set()
+        self.assertEqual(total.result(), {"total": 7})
+        self.assertEqual((len(self.server.requests), self.other.requests), (1, []))
+
+    def test_only_a_retry_that_may_have_counted_names_its_cluster(self):
+        nothing = {"applied": 0, "duplicate": 0, "reason": "SESSION_EXPIRED"}
+        self.server.script += [(429, nothing, (CLUSTER, "a"))]
+        for cluster in "bc":
+            self.server.script += [LOSE_RESPONSE, (400, nothing, (CLUSTER, cluster))]
+        client = self.client()
+        client.record("clicks", "k")
+        self.flush(client)
+        with self.assertRaises(TallyringError) as raised:
+            client.record_and_count("clicks", "k")
+        self.assertTrue(raised.exception.in_doubt)
+        self.assertEqual(self.failures, [("k", "SESSION_EXPIRED", True)])
+        named = [request.headers.get(CLUSTER) for request in self.server.requests]
+        self.assertEqual(named, [None, None, "a", None, "b"])
