@@ -160,6 +160,12 @@ public final class ClusterScans {
         parts.add(response);
         for (RangeVersion range : response.getRangesList()) {
           int id = range.getRangeId();
+          if (id >= minEpochs.length) {
+            throw Errors.of(
+                Status.Code.UNAVAILABLE,
+                ErrorReason.ERROR_REASON_NOT_READY,
+                "the cluster was replaced by one with more ranges. Retry the query");
+          }
           consistent &=
               !included.get(id) && (request.getPinned() || range.getEpoch() >= minEpochs[id]);
           minEpochs[id] = Math.max(minEpochs[id], range.getEpoch());

@@ -13,6 +13,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.RangePublication.Metric;
 import org.tallyring.aggregator.merge.RangePart;
+import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CollectedRange;
 import org.tallyring.proto.internal.v1.RangeVersion;
@@ -80,6 +81,12 @@ public final class CollectedRankings {
   }
 
   synchronized void observe(TopologySnapshot newer) {
+    if (topology.isKnown()
+        && ClusterTopology.of(newer.topology()).isBehind(ClusterTopology.of(topology.topology()))) {
+      // The cluster was replaced, and the old epochs would shadow its publications.
+      ranges.clear();
+      ownershipChanges++;
+    }
     if (!ownership(newer).equals(ownership(topology))
         || !newer.addresses().keySet().equals(topology.addresses().keySet())) {
       ownershipChanges++;

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -89,6 +90,24 @@ final class CollectorTest {
     assertThat(top(2)).containsExactly("key-19=1081", "key-0=100");
     assertThat(collected.coverage().asOfMillis())
         .isEqualTo(NOW.plus(Collector.PERIOD).toEpochMilli());
+  }
+
+  @Test
+  void dropsThePublicationsOfAReplacedCluster() {
+    shards.move(shards.rangeOf("key-0"), "shard-1");
+    collector.start();
+    FakeShards restored = new FakeShards(clock, RANGES / 2, "shard-1");
+    restored.count(ALL, "key-0", 7);
+
+    collected.observe(TopologySnapshot.of(restored.topology()));
+    collected.accept(
+        "shard-1",
+        List.of(),
+        Set.of(),
+        restored.collect("shard-1", CollectTopKRequest.getDefaultInstance()));
+
+    assertThat(collected.coverage()).isEqualTo(new Coverage(2, 2, 0, NOW.toEpochMilli()));
+    assertThat(top(1)).containsExactly("key-0=7");
   }
 
   @Test

@@ -250,6 +250,7 @@ public final class FakeShards {
     Topology.Builder topology =
         Topology.newBuilder()
             .setCluster("test")
+            .setClusterId("test-id")
             .setRangeCount(table.rangeCount())
             .setHashName(KeyHash.NAME)
             .setController("shard-1");

@@ -347,6 +347,22 @@ final class RestTest {
   }
 
   @Test
+  void rejectsARetryThatNamesAnotherCluster() throws Exception {
+    String path = "/v1/namespaces/default/events";
+    String event = "{\"key\":\"p\",\"metric\":\"clicks\"}";
+    String header = "tallyring-cluster-id";
+    int before = running.shards.recorded().size();
+
+    HttpResponse<String> rejected = running.post(path, event, header, "replaced");
+
+    assertThat(rejected.statusCode()).isEqualTo(400);
+    assertThat(rejected.body()).contains("SESSION_EXPIRED");
+    assertThat(rejected.headers().firstValue(header)).contains("test-id");
+    assertThat(running.shards.recorded()).hasSize(before);
+    assertThat(running.post(path, event, header, "test-id").statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void acceptsUuidHexAndStringEventIds() throws Exception {
     int before = running.shards.recorded().size();
     HttpResponse<String> response =
