@@ -316,6 +316,11 @@ public final class ShardServer implements AutoCloseable {
     if (outages.check(view)) {
       if (outages.unwritable().isEmpty()) {
         log.info("{}: all its ranges are writable again", settings.shardId());
+      } else if (!registration.hasJoined() && health() == ShardHealth.NOT_SERVING) {
+        log.info(
+            "{}: {} ranges are still recovering or moving",
+            settings.shardId(),
+            outages.unwritable().size());
       } else {
         log.warn(
             "{}: cannot write to {} ranges; check the bookies, the heap, and whether writes"
