@@ -70,7 +70,8 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           "org.apache.zookeeper.ClientCnxn",
           "org.apache.zookeeper.server.NIOServerCnxn",
           "org.apache.zookeeper.server.NettyServerCnxn",
-          "org.tallyring.client.topology.TopologyFeed");
+          "org.tallyring.client.topology.TopologyFeed",
+          "org.tallyring.proto.channel.ConnectTimeout");
 
   private static volatile boolean votersMayBeAbsent;
 
