@@ -149,7 +149,7 @@ public final class CutHarness implements Callable<Integer> {
         apply(batch(zipf), applies);
       }
       started = threads.getCurrentThreadCpuTime();
-      engine.stats().summaries();
+      engine.stats().report(1);
       accounts.recordValue(threads.getCurrentThreadCpuTime() - started);
       bytes = finished.get();
       writtenMillis = (System.nanoTime() - writeStarted) / 1_000_000;
@@ -169,7 +169,7 @@ public final class CutHarness implements Callable<Integer> {
   /** Keeps class loading out of the measurement. */
   private void warmUp() {
     engine.snapshots().capture(CHUNK_BYTES).write();
-    engine.stats().summaries();
+    engine.stats().report(1);
     fills.reset();
   }
 

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.admission;
 
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
@@ -37,6 +38,7 @@ public final class Admission {
   private final MinimumCheck minimums;
   private final KeyLimitCheck keyLimit;
   private final List<Check> checks;
+  private final Supplier<List<Long>> changed;
   private final BatchColumns columns = new BatchColumns();
 
   public Admission(
@@ -49,6 +51,7 @@ public final class Admission {
     this.engine = engine;
     this.pipeline = pipeline;
     this.clock = clock;
+    changed = engine.stats().watch();
     DryRun dryRun = engine.dryRun();
     RateCheck rate = new RateCheck(quotas);
     definitions = new PendingDefinitions(engine.reads());
@@ -170,6 +173,16 @@ public final class Admission {
     }
   }
 
+  /** Updates the key quotas after deletions, expiry and restores, which pass no check. */
+  public void reportKeys() {
+    for (long uid : changed.get()) {
+      NamespaceDefinition namespace = engine.reads().definition(uid);
+      if (namespace != null) {
+        keyLimit.reportKeys(namespace);
+      }
+    }
+  }
+
   private void define(NamespaceDefinition namespace) {
     if (definitions.isNewer(namespace)) {
       var unused =
@@ -184,6 +197,8 @@ public final class Admission {
   public void queued(JournalEntry control) {
     if (control.hasNamespaceDefined()) {
       definitions.queued(control.getNamespaceDefined().getDefinition());
+    } else if (control.hasNamespaceDeleted()) {
+      definitions.deleted(control.getNamespaceDeleted().getNamespaceUid());
     }
     minimums.controlQueued();
   }

@@ -66,7 +66,7 @@ final class MemoryCheck implements Check {
   public @Nullable Verdict check(Candidate batch) {
     long uid = batch.namespace.getUid();
     if (isOverdrawn(batch)) {
-      reservation.measureChanged(engine, batch.nowMillis);
+      reservation.measure(engine, batch.nowMillis);
       charges.clear();
       charged = 0;
       inFlight.forEach(this::charge);

@@ -43,6 +43,10 @@ final class PendingDefinitions {
     }
   }
 
+  void deleted(long namespaceUid) {
+    queued.remove(namespaceUid);
+  }
+
   /** Whether the range holds anything of a namespace, or is about to. */
   boolean concerns(long namespaceUid) {
     return revision(namespaceUid) != EngineReads.UNDEFINED || engine.restoredUpTo(namespaceUid) > 0;

@@ -61,6 +61,9 @@ public final class StateMemory {
   /** Percent of the limit from which ranges flush and expire early. */
   private static final int PRESSURE_PERCENT = 90;
 
+  /** Percent of the limit from which small namespaces are packed before they are idle. */
+  private static final int UNPACKED_PERCENT = 60;
+
   /** The divisor for a part of the reserve that is too small to endanger the process. */
   private static final int NEGLIGIBLE_DIVISOR = 8;
 
@@ -246,6 +249,12 @@ public final class StateMemory {
   /** By how much one range may grow before it is measured again. */
   public long allowance() {
     return perRange(Math.max(limitBytes - usedBytes, reserveBytes / NEGLIGIBLE_DIVISOR));
+  }
+
+  /** By how much the unpacked namespaces of one range may grow; negative if they should shrink. */
+  long spareBytes(boolean standby) {
+    int percent = standby ? UNPACKED_PERCENT / 2 : UNPACKED_PERCENT;
+    return perRange(limitBytes / 100 * percent - usedBytes - standbyBytes);
   }
 
   /** One range's equal share. */

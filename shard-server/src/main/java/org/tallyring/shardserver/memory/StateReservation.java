@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.memory;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.NamespaceSize;
@@ -33,8 +33,8 @@ public final class StateReservation {
   private final String shardId;
   private final int rangeId;
   private final Map<Long, NamespaceSize> accounts = new HashMap<>();
-  private final Set<Long> changed = new TreeSet<>();
-  private StateSize accountsSum = StateSize.NONE;
+
+  private Supplier<List<Long>> resized = List::of;
 
   /** Null until the range is served, so that a hand-off does not charge a namespace twice. */
   private @Nullable Quotas quotas;
@@ -86,34 +86,19 @@ public final class StateReservation {
   /** Starts charging the namespaces for their state. */
   public synchronized void serve(RangeEngine engine, Quotas ofShard, long nowMillis) {
     quotas = ofShard;
-    accounts.clear();
-    accountsSum = StateSize.NONE;
+    resized = engine.stats().watch();
     measure(engine, nowMillis);
   }
 
   /** Measures after an applied entry, if that is due, and returns whether it was. */
   public synchronized boolean applied(RangeEngine engine, JournalEntry entry, long nowMillis) {
-    switch (entry.getContentCase()) {
-      case BATCHES ->
-          entry
-              .getBatches()
-              .getBatchesList()
-              .forEach(batch -> changed.add(batch.getNamespaceUid()));
-      case BATCH_REJECTED -> changed.add(entry.getBatchRejected().getNamespaceUid());
-      case KEYS_DELETED -> changed.add(entry.getKeysDeleted().getNamespaceUid());
-      case NAMESPACE_DELETED -> changed.add(entry.getNamespaceDeleted().getNamespaceUid());
-      case NAMESPACE_DEFINED -> {
-        changed.add(entry.getNamespaceDefined().getDefinition().getUid());
-        changed.add(entry.getNamespaceDefined().getDefinition().getReplacesUid());
-      }
-      default -> {}
-    }
+
     boolean due =
         !(entry.hasBatches() || entry.hasBatchRejected())
             || replayedBytes * MAX_EXPANSION > memory.allowance()
             || Elapsed.atLeast(MEASURE_EVERY_MILLIS, measuredAtMillis, nowMillis);
     if (due) {
-      measureChanged(engine, nowMillis);
+      measure(engine, nowMillis);
     }
     return due;
   }
@@ -142,23 +127,21 @@ public final class StateReservation {
     }
   }
 
-  /** Measures all namespaces. Flushes and expiry also shrink those without entries. */
+  /** Packs idle namespaces, and measures those that have changed since they were last measured. */
   public synchronized void measure(RangeEngine engine, long nowMillis) {
-    changed.addAll(accounts.keySet());
-    changed.addAll(engine.stats().namespaceUids());
-    measureChanged(engine, nowMillis);
-  }
-
-  /** Measures the namespaces that have had entries since they were last measured. */
-  public synchronized void measureChanged(RangeEngine engine, long nowMillis) {
     if (ended) {
       return;
     }
     measuredAtMillis = nowMillis;
     replayedBytes = 0;
-    changed.forEach(uid -> update(engine, uid));
-    changed.clear();
-    StateSize size = accountsSum.plus(engine.stats().sharedSize());
+    engine.pack(memory.spareBytes(standby), nowMillis);
+
+    Quotas charged = quotas;
+    if (charged != null) {
+      resized.get().forEach(uid -> update(engine, charged, uid));
+    }
+
+    StateSize size = engine.stats().size();
     heldBytes = size.bytes();
     peakBytes = Math.max(peakBytes, heldBytes);
     if (standby) {
@@ -169,20 +152,19 @@ public final class StateReservation {
     }
   }
 
-  private void update(RangeEngine engine, long uid) {
+  private void update(RangeEngine engine, Quotas charged, long uid) {
     NamespaceSize after = engine.stats().size(uid);
     NamespaceSize before = accounts.getOrDefault(uid, NamespaceSize.NONE);
     accounts.put(uid, after);
     accounts.remove(uid, NamespaceSize.NONE);
-    accountsSum = accountsSum.minus(before.counts()).plus(after.counts());
-    if (quotas != null && !after.equals(before)) {
+    if (!after.equals(before)) {
       memory.namespaces.add(
           uid,
           after.name().isEmpty() ? before.name() : after.name(),
           after.bytes() - before.bytes());
     }
-    if (quotas != null && before.quotaBytes() + after.quotaBytes() > 0) {
-      quotas.of(uid).holdMemory(engine, after.quotaBytes());
+    if (before.quotaBytes() + after.quotaBytes() > 0) {
+      charged.of(uid).holdMemory(engine, after.quotaBytes());
     }
   }
 

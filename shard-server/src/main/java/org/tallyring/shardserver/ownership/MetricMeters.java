@@ -2,13 +2,10 @@ package org.tallyring.shardserver.ownership;
 
 import static org.tallyring.shardserver.ownership.ExportedNamespaces.OTHER;
 
-import com.google.common.collect.Multimaps;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,10 +14,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.MetricCounters;
-import org.tallyring.shardserver.engine.MetricSummary;
-import org.tallyring.shardserver.engine.NamespaceReport;
-import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
+import org.tallyring.shardserver.engine.state.MetricCounters;
+import org.tallyring.shardserver.engine.state.MetricSummary;
+import org.tallyring.shardserver.engine.state.NamespaceReport;
 import org.tallyring.shardserver.ownership.Scrape.Family;
 import org.tallyring.shardserver.quota.Quotas;
 
@@ -156,29 +152,6 @@ final class MetricMeters implements MultiCollector {
           }
           return next.isEmpty() ? null : List.copyOf(next);
         });
-  }
-
-  /** Replaces all reports with the balances of the serving ranges. */
-  void hold(Collection<Balance> balances) {
-    Map<String, List<NamespaceReport>> next = new HashMap<>();
-    for (Balance balance : balances) {
-      long keys = balance.keys();
-      var byName = Multimaps.index(balance.metrics(), MetricSummary::namespace);
-      for (String name : byName.keySet()) {
-        next.computeIfAbsent(name, absent -> new ArrayList<>())
-            .add(
-                new NamespaceReport(
-                    name,
-                    keys,
-                    balance.watermarks().getOrDefault(name, Long.MIN_VALUE),
-                    balance.eventIdDiskBytes().getOrDefault(name, -1L),
-                    byName.get(name),
-                    List.of()));
-        keys = 0;
-      }
-    }
-    reports.putAll(next);
-    reports.keySet().retainAll(next.keySet());
   }
 
   @Override

@@ -334,9 +334,13 @@ public final class OwnedRange implements EventSource {
                 .build());
   }
 
-  /** Updates the counters and returns the metrics' sizes; null if the range is not serving. */
-  CompletableFuture<RangeAccounts.@Nullable Balance> account() {
-    return queryServed(ServedRange::balance);
+  /** Updates the shard's meters, if the range is serving. */
+  CompletableFuture<?> account() {
+    return queryServed(
+        open -> {
+          open.sample();
+          return true;
+        });
   }
 
   /** The namespaces that the range holds, uid and name; null when it does not serve. */

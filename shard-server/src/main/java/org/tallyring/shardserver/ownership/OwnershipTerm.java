@@ -330,6 +330,7 @@ final class OwnershipTerm {
             memory.publishedBytes() / Math.max(1, table.rangeCount()),
             lease));
     reservation.serve(engine, quotas, clock.millis());
+    intake.reportKeys();
     state = state.to(RangeState.SERVING);
     notifier.signal();
     eventListeners.attend(engine);
@@ -377,6 +378,7 @@ final class OwnershipTerm {
           ServedRange open = serving();
           if (open != null) {
             open.journal().cleanUp();
+            open.intake().reportKeys();
             reservation.measure(open.engine(), clock.millis());
             if (memory.isUnderPressure()
                 || clock.millis() - open.engine().journalTimeMillis() >= IDLE_MILLIS) {
@@ -427,7 +429,7 @@ final class OwnershipTerm {
             (closed, failure) -> {
               boolean closedCleanly = state == RangeState.HANDING_OFF && failure == null;
               if (state == RangeState.HANDING_OFF) {
-                open.countAccounts();
+                open.accounts().raiseCounters();
                 state = state.to(RangeState.RELEASED);
               }
               releaseResources();
@@ -465,7 +467,7 @@ final class OwnershipTerm {
       log.info("range {}: lost in state {} ({})", rangeId, state, getRootCause(cause).toString());
       if (open != null) {
         // Report the counters before the engine is dropped.
-        open.countAccounts();
+        open.accounts().raiseCounters();
       }
     } else {
       log.error("range {}: lost in state {} after an unexpected error", rangeId, state, cause);
@@ -491,6 +493,7 @@ final class OwnershipTerm {
     ServedRange open = served;
     if (open != null) {
       quotas.release(open.engine());
+      open.accounts().close();
     }
   }
 

@@ -1,14 +1,18 @@
 package org.tallyring.shardserver.ownership;
 
+import com.google.common.collect.Maps;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.tallyring.shardserver.engine.MetricCounters;
-import org.tallyring.shardserver.engine.MetricSummary;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.state.MetricCounters;
+import org.tallyring.shardserver.engine.state.NamespaceReport;
 
 /**
- * Reports the activity of a range's metrics to the shard's meters at each sample.
+ * Reports the activity and size of a range's metrics to the shard's meters at each sample.
  *
  * <p>A range's totals include earlier owners and processes, so exporting them would make monotonic
  * counters jump and fall as ranges move. Each term reports only its own growth.
@@ -17,53 +21,52 @@ import org.tallyring.shardserver.engine.RangeEngine;
  */
 final class RangeAccounts {
 
-  /**
-   * The size of a range.
-   *
-   * @param metrics all metrics ever counted in it
-   * @param keys distinct keys, over all namespaces
-   * @param watermarks in epoch milliseconds, by namespace
-   */
-  record Balance(
-      List<MetricSummary> metrics,
-      long keys,
-      Map<String, Long> eventIdDiskBytes,
-      Map<String, Long> watermarks) {}
-
-  private record Counted(long namespaceUid, String metric) {
-    static Counted of(MetricCounters tally) {
-      return new Counted(tally.namespaceUid(), tally.metric());
-    }
-  }
-
   private final RangeEngine engine;
-  private final ShardMeters meters;
-  private Map<Counted, MetricCounters> last = new HashMap<>();
+  private final MetricMeters meters;
+  private final Supplier<List<Long>> changed;
+  private final Map<Long, NamespaceReport> last = new HashMap<>();
 
   /** Uses the engine's current totals as the baseline. */
   RangeAccounts(RangeEngine engine, ShardMeters meters) {
     this.engine = engine;
-    this.meters = meters;
-    engine.stats().counters().forEach(tally -> last.put(Counted.of(tally), tally));
+    this.meters = meters.metrics();
+    this.changed = engine.stats().watch();
+    engine
+        .reads()
+        .namespaces()
+        .keySet()
+        .forEach(uid -> replace(uid, engine.stats().briefReport(uid)));
   }
 
-  /** Adds the growth since the last call to the counters. */
+  /** Adds the growth since the last sample to the counters. Cheap enough for a hand-off. */
   void raiseCounters() {
-    Map<Counted, MetricCounters> next = new HashMap<>();
-    for (MetricCounters tally : engine.stats().counters()) {
-      meters.metrics().grew(last.get(Counted.of(tally)), tally);
-      next.put(Counted.of(tally), tally);
-    }
-    last = next;
+    changed.get().forEach(uid -> update(uid, engine.stats().briefReport(uid)));
   }
 
-  /** Updates the counters and measures the range. Slow, see {@link RangeEngine#accounts}. */
-  Balance balance() {
-    raiseCounters();
-    return new Balance(
-        engine.stats().summaries(),
-        engine.stats().keys(),
-        engine.history().eventIdDiskBytes(),
-        engine.stats().watermarks());
+  /** Updates the counters and sizes of the namespaces that have changed. */
+  void sample() {
+    changed.get().forEach(uid -> update(uid, engine.stats().report(uid)));
+  }
+
+  /** Removes the range from the sizes. */
+  void close() {
+    List.copyOf(last.keySet()).forEach(uid -> replace(uid, null));
+  }
+
+  private void update(long uid, @Nullable NamespaceReport now) {
+    NamespaceReport before = replace(uid, now);
+    if (now != null) {
+      Map<String, MetricCounters> earlier =
+          before == null ? Map.of() : Maps.uniqueIndex(before.counters(), MetricCounters::metric);
+      now.counters().forEach(each -> meters.grew(earlier.get(each.metric()), each));
+    }
+  }
+
+  private @Nullable NamespaceReport replace(long uid, @Nullable NamespaceReport now) {
+    NamespaceReport before = now == null ? last.remove(uid) : last.put(uid, now);
+    if (!Objects.equals(before, now)) {
+      meters.held(before, now);
+    }
+    return before;
   }
 }

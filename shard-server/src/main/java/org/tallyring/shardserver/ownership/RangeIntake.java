@@ -144,6 +144,11 @@ final class RangeIntake implements WritePipeline {
     }
   }
 
+  /** See {@link Admission#reportKeys}. */
+  void reportKeys() {
+    admission.reportKeys();
+  }
+
   /** Completes when nothing is queued or in flight, or the journal is lost. */
   CompletableFuture<Void> drained() {
     CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -265,6 +270,7 @@ final class RangeIntake implements WritePipeline {
             BatchResponses.duplicate(
                 engine.dryRun().results(retry.sessionId(), retry.batch().sequence())));
       } else if (pending instanceof PendingWrite.Control control) {
+        reportKeys();
         control.applied().complete(null);
       }
     }

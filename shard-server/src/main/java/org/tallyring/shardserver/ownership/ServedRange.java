@@ -55,16 +55,14 @@ final class ServedRange {
     applied = position;
   }
 
-  /** Adds the growth since the last call to the shard's counters. */
-  void countAccounts() {
-    accounts.raiseCounters();
+  RangeAccounts accounts() {
+    return accounts;
   }
 
   /** Updates the counters and measures the range. */
-  RangeAccounts.Balance balance() {
-    RangeAccounts.Balance balance = accounts.balance();
+  void sample() {
+    accounts.sample();
     usage.measure(engine.stats().increments(), engine.stats().size().bytes(), clock.millis());
-    return balance;
   }
 
   /** The range's status, without its id, owner and state. */

@@ -34,7 +34,8 @@ import org.tallyring.topology.window.Elapsed;
  *
  * <p>Finally, a snapshot is due after many duplicates of flushed event ids. They do not grow the
  * head, but a replay on another shard would read a block from a bookie for each. The same goes for
- * a state that has shrunk, if its replay would no longer fit in the heap.
+ * writes to many packed namespaces, and for a state that has shrunk, if its replay would no longer
+ * fit in the heap.
  */
 final class SnapshotSchedule {
 
@@ -73,8 +74,8 @@ final class SnapshotSchedule {
   /** Whether a frozen head is still on the heap, because its flush has not ended or has failed. */
   private boolean unflushed;
 
-  /** The number of event ids found in runs at the last capture. */
-  private long runHits;
+  /** The {@link #replayWork} at the last capture. */
+  private long capturedWork;
 
   private boolean appliedSinceCapture;
   private boolean replayIsSlow;
@@ -129,6 +130,8 @@ final class SnapshotSchedule {
   /** Called when the range starts serving. */
   void serve(ServedRange range) {
     erasure.serve(range);
+    // A new snapshot would not save the packing during a restore.
+    capturedWork = range.engine().stats().packedBytes();
   }
 
   /** Parts that share one stored entry count as one, because they cost one read. */
@@ -151,11 +154,17 @@ final class SnapshotSchedule {
     erasure.advance(range, clock.millis());
     replayIsSlow =
         appliedSinceCapture
-            && (range.engine().history().eventIdRunHits() - runHits) * REPLAY_BYTES_PER_RUN_HIT
+            && replayWork(range.engine()) - capturedWork
                 >= Math.max(snapshotBytes, MIN_REPLAY_READ_BYTES);
     if (mustQueue(range)) {
       takeIfDue(range);
     }
+  }
+
+  /** The cumulative bytes that a replay would read from history files, or pack. */
+  private static long replayWork(RangeEngine engine) {
+    return engine.history().eventIdRunHits() * REPLAY_BYTES_PER_RUN_HIT
+        + engine.stats().packedBytes();
   }
 
   /**
@@ -264,7 +273,7 @@ final class SnapshotSchedule {
     boolean erases = erasure.needsSnapshot(range);
     boolean erasurePending = erasure.isPendingAfterSnapshot(range);
     entries = 0;
-    runHits = range.engine().history().eventIdRunHits();
+    capturedWork = replayWork(range.engine());
     appliedSinceCapture = false;
     replayIsSlow = false;
     begunAtMillis = clock.millis();

@@ -1,16 +1,13 @@
 package org.tallyring.shardserver.ownership;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
-import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
 /**
  * Periodically samples the usage of this shard's ranges, each on its own loop. Meters report the
@@ -68,21 +65,8 @@ public final class UsageSampler {
 
   private void round() {
     follow(ranges.namespaces());
-    List<CompletableFuture<@Nullable Balance>> samples = new ArrayList<>();
-    ranges.all().forEach(range -> samples.add(range.account()));
-    CompletableFuture.allOf(samples.toArray(CompletableFuture[]::new))
-        .whenCompleteAsync(
-            (all, failure) -> {
-              List<Balance> balances = new ArrayList<>();
-              for (CompletableFuture<@Nullable Balance> sample : samples) {
-                Balance balance = sample.isCompletedExceptionally() ? null : sample.join();
-                if (balance != null) {
-                  balances.add(balance);
-                }
-              }
-              meters.metrics().hold(balances);
-              start();
-            },
-            scheduler);
+    CompletableFuture.allOf(
+            ranges.all().stream().map(OwnedRange::account).toArray(CompletableFuture[]::new))
+        .whenCompleteAsync((all, failure) -> start(), scheduler);
   }
 }

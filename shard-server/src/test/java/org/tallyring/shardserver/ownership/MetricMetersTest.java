@@ -8,10 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.MetricCounters;
-import org.tallyring.shardserver.engine.MetricSummary;
-import org.tallyring.shardserver.engine.NamespaceReport;
+import org.tallyring.shardserver.engine.state.MetricCounters;
 import org.tallyring.shardserver.engine.state.MetricStats;
+import org.tallyring.shardserver.engine.state.MetricSummary;
+import org.tallyring.shardserver.engine.state.NamespaceReport;
 import org.tallyring.shardserver.quota.Quotas;
 
 final class MetricMetersTest {

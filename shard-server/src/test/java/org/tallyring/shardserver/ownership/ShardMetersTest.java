@@ -11,14 +11,11 @@ import io.micrometer.core.instrument.Timer;
 import io.prometheus.metrics.model.snapshots.Label;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
-import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
 /** Tests that the meters match the recorded increments. */
 final class ShardMetersTest {
@@ -42,10 +39,8 @@ final class ShardMetersTest {
   /** One round. */
   private void look(OwnedRange range) {
     harness.meters.metrics().follow(List.of(RangeHarness.NAMESPACE), 0, harness.quotas);
-    CompletableFuture<@Nullable Balance> look = range.account();
+    var unused = range.account();
     harness.loop.runAll();
-    Balance balance = look.join();
-    harness.meters.metrics().hold(balance == null ? List.of() : List.of(balance));
   }
 
   private long answered(String outcome) {

@@ -6,9 +6,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.NamespaceCounts;
 
 /**
  * Builds journal entries that only advance journal time. Event ids, sessions and final rejections
@@ -17,25 +15,27 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
  */
 final class ClockEntries {
 
+  /** Bounds the size of an entry, and the pause for applying it. */
+  private static final int MAX_BATCHES = 256;
+
   private ClockEntries() {}
 
   /**
-   * Returns an entry with an empty batch for each namespace that has event ids. Returns null if
-   * none has, and no session or rejection is due to expire.
+   * Returns an entry with an empty batch for each namespace that has event ids to expire. Returns
+   * null if none has, and no session or rejection is due to expire.
    */
   static @Nullable JournalEntry entry(EngineState state, long nowMillis) {
     AcceptedBatches.Builder batches = AcceptedBatches.newBuilder();
-    for (NamespaceCounts namespace : state.namespaces.values()) {
-      EventIds ids = namespace.eventIds();
-      if (ids != null && !ids.isEmpty()) {
-        batches.addBatches(emptyBatch(namespace.uid(), namespace.name(), nowMillis));
-      }
-    }
+    state
+        .namespaces
+        .dueForExpiry(nowMillis)
+        .limit(MAX_BATCHES)
+        .forEach(each -> batches.addBatches(emptyBatch(each.uid(), each.name(), nowMillis)));
     if (batches.getBatchesCount() == 0 && state.sessions.needsSweep(nowMillis)) {
       // Any batch sweeps all sessions, even one of a deleted namespace.
       Stream.concat(
               state.deletedNamespaceUids.stream().map(uid -> emptyBatch(uid, "", nowMillis)),
-              state.namespaces.values().stream()
+              state.namespaces.all().stream()
                   .map(each -> emptyBatch(each.uid(), each.name(), nowMillis)))
           .findFirst()
           .ifPresent(batches::addBatches);

@@ -55,7 +55,7 @@ public final class EngineHistory {
     state.history.upgrade(format);
   }
 
-  /** The heap that {@link #freeze} and a checkpoint would free. Visits every bucket. */
+  /** The heap that {@link #freeze} and a checkpoint would free. */
   public long headBytes() {
     return state.head.bytes();
   }
@@ -89,18 +89,6 @@ public final class EngineHistory {
     return HistoryDiscards.storedParts(state);
   }
 
-  /** By namespace, the size of its event ids in history files. */
-  public Map<String, Long> eventIdDiskBytes() {
-    Map<String, Long> bytes = new HashMap<>();
-    for (NamespaceCounts namespace : state.namespaces.values()) {
-      EventIds ids = namespace.eventIds();
-      if (ids != null) {
-        bytes.merge(namespace.name(), ids.diskBytes(), Long::sum);
-      }
-    }
-    return bytes;
-  }
-
   /**
    * Loads the event id filters, which lookups otherwise do on first use. Blocks.
    *
@@ -112,15 +100,13 @@ public final class EngineHistory {
     return mapped;
   }
 
-  /** See {@link EventIds#runHits}. Visits every namespace. */
+  /** See {@link EventIds#runHits}. */
   public long eventIdRunHits() {
-    return eventIds().mapToLong(EventIds::runHits).sum();
+    return state.namespaces.total().runHits();
   }
 
   private Stream<EventIds> eventIds() {
-    return state.namespaces.values().stream()
-        .map(NamespaceCounts::eventIds)
-        .filter(Objects::nonNull);
+    return state.unpacked().stream().map(NamespaceCounts::eventIds).filter(Objects::nonNull);
   }
 
   /** See {@link History#attempt}. */

@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.SourceReset;
@@ -19,6 +20,7 @@ import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.query.RankingPublisher;
 import org.tallyring.shardserver.engine.query.ScanReads;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
@@ -72,9 +74,9 @@ public final class EngineReads {
 
   /** The newest definitions of all namespaces that have one. */
   public List<NamespaceDefinition> definitions() {
-    return state.namespaces.values().stream()
-        .filter(namespace -> namespace.definitionRevision() != UNDEFINED)
-        .map(NamespaceCounts::definition)
+    return state.namespaces.all().stream()
+        .map(HeldNamespace::definition)
+        .filter(Objects::nonNull)
         .toList();
   }
 
@@ -150,16 +152,14 @@ public final class EngineReads {
   /** The names of the namespaces that have state in this range, by uid. */
   public Map<Long, String> namespaces() {
     Map<Long, String> names = new HashMap<>();
-    state.namespaces.values().forEach(each -> names.put(each.uid(), each.name()));
+    state.namespaces.all().forEach(each -> names.put(each.uid(), each.name()));
     return names;
   }
 
   /** The newest definition of a namespace in the journal, or null. */
   public @Nullable NamespaceDefinition definition(long namespaceUid) {
-    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null || namespace.definitionRevision() == UNDEFINED
-        ? null
-        : namespace.definition();
+    HeldNamespace held = state.namespaces.find(namespaceUid);
+    return held == null ? null : held.definition();
   }
 
   /**
@@ -167,8 +167,8 @@ public final class EngineReads {
    * definition takes effect exactly at its journal position.
    */
   public long definitionRevision(long namespaceUid) {
-    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null ? UNDEFINED : namespace.definitionRevision();
+    NamespaceDefinition definition = definition(namespaceUid);
+    return definition == null ? UNDEFINED : definition.getRevision();
   }
 
   public ScanReads scans() {
@@ -211,7 +211,7 @@ public final class EngineReads {
 
   /** Returns the events that a subscriber has not seen yet. */
   public EventPage events(EventQuery query) {
-    return EventScales.add(state.events.read(query), state.namespaces.values());
+    return EventScales.add(state.events.read(query), state.namespaces);
   }
 
   /** Increases with every event, including sampled hits. */

@@ -76,6 +76,8 @@ public final class EngineSnapshots {
    */
   public @Nullable CapturedSnapshot captureWithReferences(long namespaceUid, int maxChunkBytes) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null ? null : new Checkpoint(state, namespace, maxChunkBytes).cut();
+    return namespace == null
+        ? null
+        : new Checkpoint(state, namespace, maxChunkBytes, /* withHead= */ true).cut();
   }
 }

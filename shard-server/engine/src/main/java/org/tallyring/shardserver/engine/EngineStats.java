@@ -1,18 +1,19 @@
 package org.tallyring.shardserver.engine;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.function.ToLongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.MetricStats;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.NamespaceReport;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
 
 /** The sizes and lifetime counters of a range's applied state. Confined to the range's writer. */
@@ -28,8 +29,12 @@ public final class EngineStats {
 
   /** The number of distinct keys in a namespace. */
   public long keys(long namespaceUid) {
-    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null ? 0 : namespace.keys().keyCount();
+    HeldNamespace held = state.namespaces.find(namespaceUid);
+    if (held == null) {
+      return 0;
+    }
+    NamespaceCounts counts = held.counts();
+    return counts == null ? held.report().keys() : counts.keys().keyCount();
   }
 
   /** The statistics of a metric. Slow: visits every bucket. */
@@ -38,50 +43,52 @@ public final class EngineStats {
     MetricCounts counts = namespace == null ? null : namespace.metric(metric);
     return namespace == null || counts == null
         ? new MetricStats(0, 0, 0, 0, 0, 0)
-        : metric(namespace, counts);
+        : namespace.stats(counts);
   }
 
-  private static MetricStats metric(NamespaceCounts namespace, MetricCounts metric) {
-    LabelledCounts labelled = namespace.labelled(metric.name());
-    return labelled == null
-        ? metric.stats()
-        : metric.stats().plusBytes(labelled.size().bytes(), labelled.counts().diskBytes());
+  /** The statistics of a namespace; null if the range holds none. Slow after a change. */
+  public @Nullable NamespaceReport report(long uid) {
+    HeldNamespace held = state.namespaces.find(uid);
+    return held == null ? null : held.report();
   }
 
-  /** The statistics of every metric counted in this range. Slow, like {@link #metric}. */
-  public List<MetricSummary> summaries() {
-    List<MetricSummary> summaries = new ArrayList<>();
-    for (NamespaceCounts namespace : state.namespaces.values()) {
-      for (MetricCounts metric : namespace.metrics()) {
-        summaries.add(
-            new MetricSummary(
-                namespace.name(),
-                metric.name(),
-                metric.strategy().name(),
-                metric(namespace, metric)));
-      }
-    }
-    return summaries;
+  /** See {@link HeldNamespace#briefReport}. */
+  public @Nullable NamespaceReport briefReport(long uid) {
+    HeldNamespace held = state.namespaces.find(uid);
+    return held == null ? null : held.briefReport();
   }
 
   /** The heap and disk of all namespaces. Slow, like {@link #metric}. */
   public List<StateUsage> usage() {
-    return state.namespaces.keySet().stream().flatMap(uid -> usage(uid).stream()).toList();
+    return state.namespaces.all().stream().flatMap(each -> usage(each.uid()).stream()).toList();
   }
 
-  /** The heap and disk of a namespace by metric and kind, without empty kinds. Slow. */
+  /**
+   * The heap and disk of a namespace by metric and kind, without empty kinds. A packed one has only
+   * keys and requests. Slow.
+   */
   public List<StateUsage> usage(long uid) {
-    NamespaceCounts namespace = state.namespaces.get(uid);
+    HeldNamespace held = state.namespaces.find(uid);
     List<StateUsage> usage = new ArrayList<>();
-    if (namespace == null) {
+    if (held == null) {
       return usage;
     }
-    String name = namespace.name();
-    usage.add(new StateUsage(uid, name, "", StateKind.KEYS, namespace.keyBytes(), 0));
+    NamespaceCounts namespace = held.counts();
+    long keyBytes = held.bytes() + (namespace == null ? 0 : namespace.keyBytes());
+    usage.add(new StateUsage(uid, held.name(), "", StateKind.KEYS, keyBytes, 0));
+    usage.add(new StateUsage(uid, held.name(), "", StateKind.REQUESTS, requestBytes(uid), 0));
+    if (namespace != null) {
+      addUsage(uid, held.name(), namespace, usage);
+    }
+    usage.removeIf(each -> each.heapBytes() == 0 && each.diskBytes() == 0);
+    return usage;
+  }
+
+  private static void addUsage(
+      long uid, String name, NamespaceCounts namespace, List<StateUsage> usage) {
     usage.add(
         new StateUsage(uid, name, "", StateKind.SOURCE_POSITIONS, namespace.sources().bytes(), 0));
     usage.add(new StateUsage(uid, name, "", StateKind.RULES, namespace.thresholds().bytes(), 0));
-    usage.add(new StateUsage(uid, name, "", StateKind.REQUESTS, requestBytes(uid), 0));
     EventIds ids = namespace.eventIds();
     if (ids != null) {
       usage.add(new StateUsage(uid, name, "", StateKind.EVENT_IDS, ids.bytes(), ids.diskBytes()));
@@ -102,8 +109,6 @@ public final class EngineStats {
                 labelled.counts().diskBytes()));
       }
     }
-    usage.removeIf(each -> each.heapBytes() == 0 && each.diskBytes() == 0);
-    return usage;
   }
 
   private static StateKind kindOf(MetricCounts metric) {
@@ -115,76 +120,36 @@ public final class EngineStats {
         : StateKind.SKETCHES;
   }
 
-  /** The watermark of each namespace that has one, in epoch milliseconds, by name. */
-  public Map<String, Long> watermarks() {
-    Map<String, Long> watermarks = new HashMap<>();
-    for (NamespaceCounts namespace : state.namespaces.values()) {
-      if (namespace.watermarkMillis() != Long.MIN_VALUE) {
-        watermarks.merge(namespace.name(), namespace.watermarkMillis(), Math::max);
-      }
-    }
-    return watermarks;
-  }
-
-  /** The lifetime counters of every metric counted in this range. */
-  public List<MetricCounters> counters() {
-    List<MetricCounters> counters = new ArrayList<>();
-    for (NamespaceCounts namespace : state.namespaces.values()) {
-      for (MetricCounts metric : namespace.metrics()) {
-        counters.add(
-            new MetricCounters(
-                namespace.uid(),
-                namespace.name(),
-                metric.name(),
-                metric.hits(),
-                metric.prunedEver(),
-                metric.lateIncrements(),
-                metric.beyondRetention()));
-      }
-    }
-    return counters;
-  }
-
   /** How many increments of all current metrics arrived after their hour was final. */
   public long lateIncrements() {
-    return sumOverMetrics(MetricCounts::lateIncrements);
+    return state.namespaces.total().lateIncrements();
   }
 
   /** How many increments of all current metrics were too old for at least one bucket. */
   public long beyondRetention() {
-    return sumOverMetrics(MetricCounts::beyondRetention);
-  }
-
-  private long sumOverMetrics(ToLongFunction<MetricCounts> counter) {
-    return state.namespaces.values().stream()
-        .flatMap(namespace -> namespace.metrics().stream())
-        .mapToLong(counter)
-        .sum();
+    return state.namespaces.total().beyondRetention();
   }
 
   /**
-   * Estimates the memory used by the state. Visits every page of every bucket, which takes 0.1 ms
-   * for 20 MB.
+   * Estimates the memory used by the state. Visits the pages of changed namespaces, which takes 0.1
+   * ms for 20 MB.
    */
   public StateSize size() {
-    StateSize size = sharedSize();
-    for (NamespaceCounts namespace : state.namespaces.values()) {
-      size = size.plus(namespace.size());
-    }
-    return size;
+    return sharedSize().plus(state.namespaces.total().size());
   }
 
   /** The size of one namespace. */
   public NamespaceSize size(long uid) {
-    NamespaceCounts namespace = state.namespaces.get(uid);
+    HeldNamespace namespace = state.namespaces.find(uid);
     long requests = requestBytes(uid);
     if (namespace == null) {
       return new NamespaceSize("", StateSize.NONE, requests, requests);
     }
-    StateSize counts = namespace.size();
+    StateSize counts = state.namespaces.size(namespace);
+    NamespaceDefinition definition = namespace.definition();
     long quotaBytes =
-        namespace.definition().getLimits().hasMaxMemory()
-            ? counts.bytes() + requests - state.head.flushableBytes(namespace)
+        definition != null && definition.getLimits().hasMaxMemory()
+            ? state.namespaces.quotaBytes(namespace) + requests
             : 0;
     return new NamespaceSize(namespace.name(), counts, requests, quotaBytes);
   }
@@ -193,12 +158,23 @@ public final class EngineStats {
     return state.sessions.bytes(uid) + state.rejections.bytes(uid);
   }
 
-  public Set<Long> namespaceUids() {
-    return Set.copyOf(state.namespaces.keySet());
+  /** Returns a source of the uids that have changed since its last call; at first, of all. */
+  public Supplier<List<Long>> watch() {
+    return state.namespaces.watch();
+  }
+
+  /** The bytes of namespaces that were ever packed. */
+  public long packedBytes() {
+    return state.namespaces.packedBytes();
+  }
+
+  /** Counts accesses to namespaces, as a measure of work that does not depend on the host. */
+  public long namespaceVisits() {
+    return state.namespaces.visits();
   }
 
   /** The size of all but the {@linkplain NamespaceSize#counts counts} of the served namespaces. */
-  public StateSize sharedSize() {
+  private StateSize sharedSize() {
     StateSize size =
         new StateSize(
             state.sessions.bytes()
@@ -214,11 +190,7 @@ public final class EngineStats {
 
   /** The number of distinct keys, summed over all namespaces. */
   public long keys() {
-    long keys = 0;
-    for (NamespaceCounts namespace : state.namespaces.values()) {
-      keys += namespace.keys().keyCount();
-    }
-    return keys;
+    return state.namespaces.total().keys();
   }
 
   /** How many increments were ever applied. */

@@ -1,17 +1,18 @@
 package org.tallyring.shardserver.engine;
 
-import java.util.Collection;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.Event;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.event.EventPage;
-import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
+import org.tallyring.shardserver.engine.state.RangeNamespaces;
 
 /** Adds the scale of their metric to events that have amounts, when they are read. */
 final class EventScales {
 
   private EventScales() {}
 
-  static EventPage add(EventPage page, Collection<NamespaceCounts> namespaces) {
+  static EventPage add(EventPage page, RangeNamespaces namespaces) {
     return new EventPage(
         page.events().stream().map(event -> add(event, namespaces)).toList(),
         page.missed(),
@@ -21,13 +22,13 @@ final class EventScales {
         page.more());
   }
 
-  private static Event add(Event event, Collection<NamespaceCounts> namespaces) {
+  private static Event add(Event event, RangeNamespaces namespaces) {
     if (event.hasHitRecorded() || event.hasThresholdExceeded()) {
-      for (NamespaceCounts namespace : namespaces) {
-        if (namespace.name().equals(event.getNamespace())) {
-          int scale = Namespaces.scale(namespace.definition(), event.getMetric());
-          return scale == 0 ? event : event.toBuilder().setScale(scale).build();
-        }
+      HeldNamespace namespace = namespaces.named(event.getNamespace());
+      NamespaceDefinition definition = namespace == null ? null : namespace.definition();
+      if (definition != null) {
+        int scale = Namespaces.scale(definition, event.getMetric());
+        return scale == 0 ? event : event.toBuilder().setScale(scale).build();
       }
     }
     return event;

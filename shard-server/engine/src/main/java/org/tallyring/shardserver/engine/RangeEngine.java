@@ -18,10 +18,12 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.engine.snapshot.NamespaceCodec;
 import org.tallyring.shardserver.engine.snapshot.NamespaceMerge;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
 import org.tallyring.shardserver.engine.state.BatchApplier;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.KeyRemoval;
 import org.tallyring.shardserver.engine.state.KeySelection;
@@ -47,6 +49,9 @@ public final class RangeEngine {
 
   private static final int[] NO_ROWS = {};
 
+  /** Only a batch that was in flight during its namespace's deletion needs the uid. */
+  private static final int MAX_DELETED_UIDS = 4_096;
+
   private final EngineState state;
   private final EngineHistory history;
   private final EngineReads reads;
@@ -68,11 +73,8 @@ public final class RangeEngine {
    */
   private long batches;
 
-  /** No window becomes final before this journal time. Recomputed after a restore. */
-  private long nextSealMillis = Long.MIN_VALUE;
-
   public RangeEngine(int rangeId, HistoryFiles files) {
-    this(new EngineState(rangeId, files));
+    this(new EngineState(rangeId, files, new NamespaceCodec()));
   }
 
   /** Creates an empty engine that is never flushed. */
@@ -147,7 +149,7 @@ public final class RangeEngine {
       case NAMESPACE_DELETED -> {
         long uid = entry.getNamespaceDeleted().getNamespaceUid();
         state.restores.drop(uid);
-        NamespaceCounts deleted = state.namespaces.remove(uid);
+        HeldNamespace deleted = state.namespaces.remove(uid);
         markDeleted(uid);
         if (deleted != null && state.history.isAtLeast(StorageFormat.V4)) {
           eraseEvents(deleted.name());
@@ -155,7 +157,7 @@ public final class RangeEngine {
       }
       case NAMESPACE_DEFINED -> define(entry.getNamespaceDefined().getDefinition());
       case NAMESPACE_RESTORED -> {
-        if (!state.namespaces.containsKey(entry.getNamespaceRestored().getNamespaceUid())) {
+        if (state.namespaces.find(entry.getNamespaceRestored().getNamespaceUid()) == null) {
           long added =
               state.restores.apply(
                   entry.getNamespaceRestored(),
@@ -185,12 +187,15 @@ public final class RangeEngine {
     if (state.history.isAtLeast(StorageFormat.V5)) {
       state.sessions.removeRequests(uid);
       state.rejections.removeRequests(uid);
+      while (state.deletedNamespaceUids.size() > MAX_DELETED_UIDS) {
+        state.deletedNamespaceUids.remove(state.deletedNamespaceUids.iterator().next());
+      }
     }
   }
 
   /** Events name their namespace, so those of a successor with the same name must stay. */
   private void eraseEvents(String namespace) {
-    if (state.namespaces.values().stream().noneMatch(other -> other.name().equals(namespace))) {
+    if (state.namespaces.named(namespace) == null) {
       state.events.removeThresholdEvents(namespace, metric -> true, key -> true);
     }
   }
@@ -199,14 +204,12 @@ public final class RangeEngine {
     long uid = definition.getUid();
     if (!state.deletedNamespaceUids.contains(uid)) {
       activateNamespace(state.restores.finish(definition), definition);
-      NamespaceCounts namespace =
-          state.namespaces.computeIfAbsent(
-              uid, absent -> new NamespaceCounts(absent, definition.getName(), state.history));
+      NamespaceCounts namespace = state.namespaces.forWriting(uid, definition.getName());
       int expiryDay = KeyRemoval.expiryDay(namespace);
       if (namespace.define(definition, state.ttlStartMillis(), state.events)) {
         state.events.metricsUpdated(namespace.name(), definition.getRevision());
         removal.expire(namespace, expiryDay);
-        nextSealMillis = Long.MIN_VALUE;
+        state.namespaces.rescheduleSealing(uid);
       }
     }
   }
@@ -215,13 +218,13 @@ public final class RangeEngine {
     state.journalTimeMillis = Math.max(state.journalTimeMillis, acceptedAtMillis);
     state.events.journalTime(state.journalTimeMillis);
     state.rejections.expire(state.journalTimeMillis);
-    logSealed();
+    state.namespaces.logSealed();
   }
 
   private void delete(KeysDeleted entry) {
     advanceTime(entry.getAcceptedAtMillis());
     lastDeleted = KeyMatches.NONE;
-    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    NamespaceCounts namespace = state.namespaces.forWriting(entry.getNamespaceUid());
     if (namespace != null) {
       KeySelection keys = KeySelection.of(namespace, entry);
       lastDeleted = KeyMatches.of(namespace, keys);
@@ -240,7 +243,7 @@ public final class RangeEngine {
   }
 
   private void reset(SourceReset entry) {
-    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    NamespaceCounts namespace = state.namespaces.forWriting(entry.getNamespaceUid());
     if (namespace != null) {
       namespace.sources().resetUndone(new SourcePositions.Part(entry.getSource(), entry.getPart()));
     }
@@ -254,7 +257,7 @@ public final class RangeEngine {
       NamespaceRestores.@Nullable Restore restored, NamespaceDefinition definition) {
     if (restored != null) {
       NamespaceCounts counts = restored.counts();
-      state.namespaces.put(counts.uid(), counts);
+      state.namespaces.put(counts);
       state.events.snapshotRestored(counts.name(), restored.snapshot(), counts.keys().size());
     }
     long replaced = definition.getReplacesUid();
@@ -283,14 +286,8 @@ public final class RangeEngine {
       results.add(null);
       return;
     }
-    NamespaceCounts namespace =
-        state.namespaces.computeIfAbsent(
-            uid,
-            absent -> {
-              nextSealMillis = Long.MIN_VALUE;
-              return new NamespaceCounts(absent, columns.namespace(), state.history);
-            });
-    logSealed();
+    NamespaceCounts namespace = state.namespaces.forWriting(uid, columns.namespace());
+    state.namespaces.logSealed();
     batches++;
     skipped.clear();
     int expiryDay = KeyRemoval.expiryDay(namespace);
@@ -371,15 +368,9 @@ public final class RangeEngine {
     return results.get(batch);
   }
 
-  /** Logs an event for each window that became final, in all namespaces. */
-  private void logSealed() {
-    if (state.journalTimeMillis >= nextSealMillis) {
-      nextSealMillis = Long.MAX_VALUE;
-      for (NamespaceCounts namespace : state.namespaces.values()) {
-        nextSealMillis =
-            Math.min(nextSealMillis, namespace.logSealed(state.journalTimeMillis, state.events));
-      }
-    }
+  /** Frees heap without changing any result; see {@code RangeNamespaces.pack}. */
+  public void pack(long spareBytes, long nowMillis) {
+    state.namespaces.pack(spareBytes, nowMillis);
   }
 
   /** Sets the fraction of increments that are sampled as hit events. Initially 0. */

@@ -118,6 +118,9 @@ class AllOperationsModelTest {
     Run(long seed) {
       random = new Random(seed);
       cluster = new ModelCluster(1 << random.nextInt(2), StorageFormat.LATEST, seed);
+      if (seed % 3 == 0) {
+        cluster.addNeighbours();
+      }
       METRICS.forEach(name -> definition.addMetricsBuilder().setName(name));
       metric("users").setDistinct(Distinct.getDefaultInstance());
       if (random.nextBoolean()) {

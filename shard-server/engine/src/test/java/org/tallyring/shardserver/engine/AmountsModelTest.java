@@ -80,6 +80,9 @@ class AmountsModelTest {
     Run(long seed) {
       random = new Random(seed);
       cluster = new ModelCluster(1 << random.nextInt(2), StorageFormat.LATEST, seed);
+      if (seed % 3 == 0) {
+        cluster.addNeighbours();
+      }
       KeptValue kept = KeptValue.getDefaultInstance();
       definition.addMetricsBuilder().setName("max").setMax(kept);
       definition.addMetricsBuilder().setName("min").setMin(kept).addLabels("country");

@@ -29,6 +29,7 @@ final class FlushingEngine {
   private final int rangeId;
   private final Random random;
   private long lastFile;
+  private long packedAtMillis;
   private @Nullable Checkpoint open;
   private @Nullable List<byte[]> written;
   private final List<JournalEntry> sinceCut = new ArrayList<>();
@@ -54,6 +55,7 @@ final class FlushingEngine {
 
   /** Takes the next step of a checkpoint, so that entries and queries fall between all steps. */
   void step() {
+    pack();
     if (open == null) {
       cut(random.nextInt(4) > 0);
     } else if (written == null) {
@@ -61,6 +63,12 @@ final class FlushingEngine {
     } else {
       end(open, written, random.nextInt(3) == 0);
     }
+  }
+
+  /** Packs the small namespaces as if they had been idle. */
+  void pack() {
+    packedAtMillis += 3_600_000;
+    engine.pack(0, packedAtMillis);
   }
 
   /** Moves the whole head to files. */

@@ -251,6 +251,18 @@ final class HeapAccountTest {
     assertAccounted(StateKind.KEYS);
   }
 
+  @Test
+  void packedNamespaces() {
+    for (int uid = 1; uid <= 5_000; uid++) {
+      apply(IdleNamespacesTest.filled(uid).entry());
+    }
+    range.pack();
+    range.pack();
+
+    assertThat(range.engine.stats().size().bytes() / 5_000).isLessThan(2_200);
+    assertAccounted(StateKind.KEYS);
+  }
+
   private void send(int rows, ObjIntConsumer<Batches> row) {
     apply(Batches.definition(namespace.addMetrics(metric)));
     for (int from = 0; from < rows; from += BATCH_ROWS) {

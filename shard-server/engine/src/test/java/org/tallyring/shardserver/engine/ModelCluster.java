@@ -14,6 +14,7 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
+import org.tallyring.shardserver.engine.state.RangeNamespaces;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -37,6 +38,19 @@ final class ModelCluster {
     for (int range = 0; range < ranges; range++) {
       owners.add(new FlushingEngine(range, seed + range));
       replicas.add(new RangeEngine(range));
+    }
+  }
+
+  /**
+   * Adds empty namespaces, so that owners pack the namespace while it is small, and do not flush
+   * it.
+   */
+  void addNeighbours() {
+    for (int i = 0; i < RangeNamespaces.FEW; i++) {
+      applyEverywhere(
+          Batches.definition(
+              NamespaceDefinition.newBuilder().setUid(1_000 + i).setName("neighbour" + i)),
+          0);
     }
   }
 

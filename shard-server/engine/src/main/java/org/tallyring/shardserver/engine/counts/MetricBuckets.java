@@ -284,6 +284,10 @@ public final class MetricBuckets {
         .sum();
   }
 
+  public boolean hasLayers() {
+    return sorted().stream().anyMatch(bucket -> !bucket.exact().layers().isEmpty());
+  }
+
   /** The references of the layers that are in history files. */
   public Stream<LayerReference> storedLayers() {
     return sorted().stream()

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.deduplication;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.LongConsumer;
 
 /** Sums heap sizes by namespace uid. */
 final class NamespaceBytes {
@@ -9,8 +10,12 @@ final class NamespaceBytes {
   private final Map<Long, Long> byNamespace = new HashMap<>();
   private long total;
 
+  /** Receives the uid of each sum that changes. */
+  LongConsumer onChange = uid -> {};
+
   void add(long namespaceUid, long bytes) {
     total += bytes;
+    onChange.accept(namespaceUid);
     if (byNamespace.merge(namespaceUid, bytes, Long::sum) == 0) {
       byNamespace.remove(namespaceUid);
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.BatchRejected;
 
@@ -101,6 +102,11 @@ public final class RejectionTable {
   /** The approximate heap size. */
   public long bytes() {
     return bytes.total();
+  }
+
+  /** Sets the listener for the uids whose {@link #bytes(long)} change. */
+  public void onResize(LongConsumer listener) {
+    bytes.onChange = listener;
   }
 
   /** The part of {@link #bytes()} that belongs to a namespace. */

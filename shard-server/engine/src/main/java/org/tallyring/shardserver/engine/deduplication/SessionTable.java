@@ -3,6 +3,7 @@ package org.tallyring.shardserver.engine.deduplication;
 import com.google.protobuf.ByteString;
 import java.util.NavigableMap;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RowResults;
 
@@ -186,6 +187,11 @@ public final class SessionTable {
   /** The estimated heap usage, including deleted sessions that have not been purged yet. */
   public long bytes() {
     return sessions.bytes.total();
+  }
+
+  /** Sets the listener for the uids whose {@link #bytes(long)} change. */
+  public void onResize(LongConsumer listener) {
+    sessions.bytes.onChange = listener;
   }
 
   /** The part of {@link #bytes()} whose sessions last wrote to a namespace. */

@@ -18,7 +18,7 @@ final class KeySlab {
   private static final int LENGTH_BYTES = 2;
 
   // The first chunk grows to its full size by doubling, so that a small namespace costs little.
-  private static final int FIRST_CHUNK_BYTES = 512;
+  private static final int FIRST_CHUNK_BYTES = 32;
 
   private byte[][] chunks;
   private int last;

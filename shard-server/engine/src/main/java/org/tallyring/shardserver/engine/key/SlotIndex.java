@@ -16,7 +16,7 @@ import java.util.Arrays;
  */
 public final class SlotIndex {
 
-  private static final int INITIAL_CAPACITY = 64;
+  private static final int INITIAL_CAPACITY = 16;
 
   /** The capacity at which a full segment splits instead of growing. */
   static final int MAX_SEGMENT_CAPACITY = 1 << 13;

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.query;
 
+import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -53,7 +54,7 @@ public final class RankingPublisher {
   /** Ranks the largest namespaces, whose first publication would otherwise be slow. */
   public void prepare(long nowMillis, int k) {
     List<NamespaceCounts> largest =
-        state.namespaces.values().stream()
+        state.unpacked().stream()
             .sorted(Comparator.comparingInt(namespace -> -namespace.keys().size()))
             .limit(MAX_EAGER_NAMESPACES)
             .toList();
@@ -76,7 +77,9 @@ public final class RankingPublisher {
     Set<PublishedRankings.LateCorrections> late = new LinkedHashSet<>();
     Set<RankingKey> selected = floors.selected();
     Collection<RankingKey> keys =
-        selected == null ? rankingsOf(state.namespaces.values()) : selected;
+        selected == null
+            ? rankingsOf(Iterables.transform(state.namespaces.all(), state.namespaces::peek))
+            : selected;
     int shares = Math.max(1, keys.size());
     // A new share rebuilds every ranking, so it must not follow each change of the selection.
     long maxBytesEach =

@@ -55,7 +55,13 @@ public final class CapturedSnapshot {
   /** Like {@link #write()}, but holds only one chunk in memory at a time. */
   public void write(Consumer<byte[]> consumer) {
     ChunkWriter chunks = new ChunkWriter(maxChunkBytes, consumer);
-    forEachPiece(chunks::write);
+    for (Consumer<Consumer<SnapshotPiece>> writer : parts.writers) {
+      if (writer instanceof PackedPieces packed) {
+        packed.copyTo(chunks);
+      } else {
+        writer.accept(chunks::write);
+      }
+    }
     chunks.end();
   }
 

@@ -55,10 +55,7 @@ public final class Checkpoint {
       state
           .buckets()
           .forEach(buckets -> buckets.sorted().forEach(bucket -> bucket.exact().unshareLayers()));
-      state
-          .namespaces
-          .values()
-          .forEach(each -> applied.put(each.deletedKeys(), each.deletedKeys().count()));
+      state.unpacked().forEach(each -> applied.put(each.deletedKeys(), each.deletedKeys().count()));
       HistoryFiles stored = state.history.files();
       parts.later(
           pieces -> {
@@ -70,9 +67,10 @@ public final class Checkpoint {
   }
 
   /** Cuts one namespace of a state, and writes no file. */
-  public Checkpoint(EngineState state, NamespaceCounts namespace, int maxChunkBytes) {
+  public Checkpoint(
+      EngineState state, NamespaceCounts namespace, int maxChunkBytes, boolean withHead) {
     this.state = state;
-    cut = SnapshotWriter.cut(state, namespace, maxChunkBytes, parts, this);
+    cut = SnapshotWriter.cut(state, namespace, maxChunkBytes, parts, this, withHead);
   }
 
   boolean writesCompactSketches() {
@@ -101,6 +99,7 @@ public final class Checkpoint {
 
   /** Replaces the frozen heads with the files that were written, which frees their heap. */
   public void install() {
+    state.namespaces.invalidateLarge();
     state.buckets().forEach(buckets -> buckets.install(layers));
     eventIds.forEach(FrozenEventIds::install);
     if (!skippedFiles()) {

@@ -41,6 +41,15 @@ final class ChunkWriter {
     }
   }
 
+  /** Adds length-delimited pieces; false if the current chunk has no room for all of them. */
+  boolean tryCopy(byte[] pieces, int from) {
+    boolean fits = pieces.length - from <= maxChunkBytes - chunk.size();
+    if (fits) {
+      chunk.write(pieces, from, pieces.length - from);
+    }
+    return fits;
+  }
+
   /** Emits the last chunk. */
   void end() {
     endChunk();

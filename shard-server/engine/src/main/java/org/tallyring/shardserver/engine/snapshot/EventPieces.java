@@ -14,6 +14,7 @@ import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.shardserver.engine.key.FreezableTree;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.RuleEvaluator;
 import org.tallyring.shardserver.engine.state.SpanEvaluator;
@@ -50,10 +51,15 @@ final class EventPieces {
     long dropped = state.events.droppedThresholdNumber();
     List<Event> events = List.copyOf(state.events.thresholdEvents());
     steps.add(pieces -> pieces.addThresholds(lastNumber, dropped, events));
-    for (NamespaceCounts namespace : state.namespaces.values()) {
-      long uid = namespace.uid();
-      long sealedUntil = namespace.sealing().untilMillis();
+    for (HeldNamespace held : state.namespaces.all()) {
+      long uid = held.uid();
+      long sealedUntil = held.sealing().untilMillis();
       steps.add(pieces -> pieces.addSealing(uid, sealedUntil));
+      NamespaceCounts namespace = held.counts();
+      if (namespace == null) {
+        // A namespace with threshold state is never packed.
+        continue;
+      }
       namespace
           .thresholds()
           .windows()
@@ -171,7 +177,7 @@ final class EventPieces {
       state.events.restoreThreshold(event);
     }
     for (SnapshotSealing sealing : piece.getSealingsList()) {
-      namespace(state, sealing.getNamespaceUid()).sealing().restore(sealing.getSealedUntilMillis());
+      held(state, sealing.getNamespaceUid()).sealing().restore(sealing.getSealedUntilMillis());
     }
     for (SnapshotFired fired : piece.getFiredList()) {
       NamespaceCounts namespace = namespace(state, fired.getNamespaceUid());
@@ -208,7 +214,11 @@ final class EventPieces {
   }
 
   private static NamespaceCounts namespace(EngineState state, long uid) {
-    NamespaceCounts namespace = state.namespaces.get(uid);
+    return state.namespaces.forWriting(uid, held(state, uid).name());
+  }
+
+  private static HeldNamespace held(EngineState state, long uid) {
+    HeldNamespace namespace = state.namespaces.find(uid);
     if (namespace == null) {
       throw new IllegalArgumentException("the snapshot has events of an unknown namespace");
     }

@@ -1,7 +1,8 @@
 package org.tallyring.shardserver.engine.snapshot;
 
 import com.google.protobuf.ByteString;
-import java.io.ByteArrayInputStream;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.ExtensionRegistryLite;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
@@ -17,13 +18,18 @@ final class SnapshotPieces {
    * @throws IllegalArgumentException if the bytes are malformed
    */
   static void read(byte[] bytes, Consumer<SnapshotPiece> consumer) {
-    ByteArrayInputStream in = new ByteArrayInputStream(bytes);
+    read(bytes, 0, Integer.MAX_VALUE, consumer);
+  }
+
+  /** As above for at most {@code limit} pieces, and returns the offset after them. */
+  static int read(byte[] bytes, int from, int limit, Consumer<SnapshotPiece> consumer) {
+    CodedInputStream in = CodedInputStream.newInstance(bytes, from, bytes.length - from);
     try {
-      SnapshotPiece piece = SnapshotPiece.parseDelimitedFrom(in);
-      while (piece != null) {
-        consumer.accept(piece);
-        piece = SnapshotPiece.parseDelimitedFrom(in);
+      for (int i = 0; i < limit && !in.isAtEnd(); i++) {
+        consumer.accept(
+            in.readMessage(SnapshotPiece.parser(), ExtensionRegistryLite.getEmptyRegistry()));
       }
+      return from + in.getTotalBytesRead();
     } catch (IOException e) {
       throw new IllegalArgumentException("the snapshot is damaged: " + e.getMessage(), e);
     }

@@ -44,8 +44,8 @@ public final class SnapshotReader {
   private boolean headRead;
   private @Nullable NamespaceCounts namespace;
 
-  private SnapshotReader(int rangeId, HistoryFiles files) {
-    state = new EngineState(rangeId, files);
+  private SnapshotReader(EngineState state) {
+    this.state = state;
   }
 
   /**
@@ -54,10 +54,26 @@ public final class SnapshotReader {
    * @throws IllegalArgumentException if it is malformed, or belongs to another range or layout
    */
   public static EngineState read(int rangeId, List<byte[]> chunks, HistoryFiles files) {
-    SnapshotReader reader = new SnapshotReader(rangeId, files);
+    SnapshotReader reader =
+        new SnapshotReader(new EngineState(rangeId, files, new NamespaceCodec()));
     forEachPiece(chunks, reader::read);
     require(reader.headRead, "the snapshot has no header");
     return reader.state;
+  }
+
+  /** Restores a packed namespace, without adding it to the state. */
+  static NamespaceCounts unpack(EngineState state, PackedPieces packed) {
+    SnapshotReader reader = new SnapshotReader(state);
+    reader.headRead = true;
+    packed.accept(
+        piece -> {
+          if (piece.hasNamespace()) {
+            reader.namespace = reader.readNamespace(piece.getNamespace());
+          } else {
+            reader.read(piece);
+          }
+        });
+    return reader.currentNamespace();
   }
 
   /** Whether two snapshots are byte-identical, as those of equal states and chunk sizes are. */
@@ -88,7 +104,7 @@ public final class SnapshotReader {
               piece.getResults().getSequence(),
               piece.getResults().getResults());
       case REJECTION -> state.rejections.add(piece.getRejection());
-      case NAMESPACE -> namespace = readNamespace(piece.getNamespace());
+      case NAMESPACE -> addNamespace(piece.getNamespace());
       case KEYS -> KeyPieces.read(currentNamespace(), piece.getKeys(), state.ttlStartMillis());
       case METRIC_DELETIONS -> KeyPieces.read(currentNamespace(), piece.getMetricDeletions());
       case EVENT_IDS -> readEventIds(currentNamespace(), piece.getEventIds());
@@ -155,14 +171,18 @@ public final class SnapshotReader {
               header.getBeyondRetention(i));
     }
     requireEqual("distinct metrics", restored.metrics().size(), metrics);
-    if (header.hasRestore()) {
-      state.restores.restore(new NamespaceRestores.Restore(restored, header.getRestore()));
-      return restored;
-    }
-    require(
-        state.namespaces.put(header.getUid(), restored) == null,
-        "the snapshot has a duplicate namespace");
     return restored;
+  }
+
+  private void addNamespace(SnapshotNamespace header) {
+    namespace = readNamespace(header);
+    if (header.hasRestore()) {
+      state.restores.restore(new NamespaceRestores.Restore(namespace, header.getRestore()));
+    } else {
+      require(
+          state.namespaces.find(header.getUid()) == null, "the snapshot has a duplicate namespace");
+      state.namespaces.put(namespace);
+    }
   }
 
   private static void readEventIds(NamespaceCounts namespace, SnapshotEventIds piece) {

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.snapshot;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.BatchRejected;
@@ -21,10 +22,12 @@ import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -87,12 +90,12 @@ public final class SnapshotWriter {
       CapturedSnapshot.Parts parts,
       @Nullable Checkpoint checkpoint) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
-    writer.writeHead(state);
+    writer.writeHead(state, state.deletedNamespaceUids);
     writer.parts.later(new SessionPieces(state, writer.maxContentBytes)::write);
     for (BatchRejected rejection : state.rejections.all()) {
       writer.parts.now(SnapshotPiece.newBuilder().setRejection(rejection).build());
     }
-    state.namespaces.values().forEach(each -> writer.writeNamespace(each, null));
+    state.namespaces.all().forEach(each -> writer.writeHeld(state, each, maxChunkBytes));
     state
         .restores
         .all()
@@ -105,15 +108,18 @@ public final class SnapshotWriter {
     return new CapturedSnapshot(writer.parts, maxChunkBytes);
   }
 
-  /** Captures the range's header and one namespace. */
+  /** Captures one namespace as a part of its range, optionally after the range's header. */
   static CapturedSnapshot cut(
       EngineState state,
       NamespaceCounts namespace,
       int maxChunkBytes,
       CapturedSnapshot.Parts parts,
-      Checkpoint checkpoint) {
+      @Nullable Checkpoint checkpoint,
+      boolean withHead) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
-    writer.writeHead(state);
+    if (withHead) {
+      writer.writeHead(state, Set.of());
+    }
     writer.writeNamespace(namespace, null);
     return new CapturedSnapshot(parts, maxChunkBytes);
   }
@@ -126,7 +132,7 @@ public final class SnapshotWriter {
     return new CapturedSnapshot(writer.parts, maxChunkBytes);
   }
 
-  private void writeHead(EngineState state) {
+  private void writeHead(EngineState state, Set<Long> deletedUids) {
     parts.now(
         SnapshotPiece.newBuilder()
             .setHead(
@@ -138,8 +144,34 @@ public final class SnapshotWriter {
                     .setSessionsSweptAtMillis(state.sessions.sweptAtMillis())
                     .setIncrements(state.increments)
                     .setAbsoluteSum(state.absoluteSum)
-                    .addAllDeletedNamespaceUids(state.deletedNamespaceUids))
+                    .addAllDeletedNamespaceUids(deletedUids))
             .build());
+  }
+
+  private void writeHeld(EngineState state, HeldNamespace held, int maxChunkBytes) {
+    byte[] packed = held.packed();
+    if (packed == null) {
+      writeNamespace(state.namespaces.peek(held), null);
+    } else if (checkpoint != null && maxChunkBytes >= Math.min(packed.length, MAX_PIECE_BYTES)) {
+      parts.later(new PackedPieces(held));
+    } else {
+      // Unpacked one at a time and off the writer, because all of them may not fit in the heap.
+      PackedPieces source = new PackedPieces(held);
+      int format = state.history.format();
+      parts.later(
+          pieces -> {
+            EngineState scratch = new EngineState(0, HistoryFiles.NONE, new NamespaceCodec());
+            scratch.history.upgrade(format);
+            cut(
+                    scratch,
+                    SnapshotReader.unpack(scratch, source),
+                    maxChunkBytes,
+                    new CapturedSnapshot.Parts(),
+                    null,
+                    /* withHead= */ false)
+                .forEachPiece(pieces);
+          });
+    }
   }
 
   private void writeNamespace(NamespaceCounts namespace, @Nullable SnapshotRestore restore) {

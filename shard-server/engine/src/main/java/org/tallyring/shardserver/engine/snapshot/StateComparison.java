@@ -20,6 +20,7 @@ import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.Session;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
@@ -125,16 +126,16 @@ public final class StateComparison {
   }
 
   private void compareNamespaces() {
-    for (NamespaceCounts namespace : stored.namespaces.values()) {
+    for (HeldNamespace namespace : stored.namespaces.all()) {
       NamespaceCounts other = replayed.namespaces.get(namespace.uid());
       if (other == null) {
         compare("namespace", namespace.name(), "", 1, 0);
       } else {
-        compare(namespace, other);
+        compare(stored.namespaces.peek(namespace), other);
       }
     }
-    for (NamespaceCounts other : replayed.namespaces.values()) {
-      if (!stored.namespaces.containsKey(other.uid())) {
+    for (HeldNamespace other : replayed.namespaces.all()) {
+      if (stored.namespaces.find(other.uid()) == null) {
         compare("namespace", other.name(), "", 0, 1);
       }
     }

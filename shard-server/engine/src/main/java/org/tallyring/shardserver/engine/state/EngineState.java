@@ -1,14 +1,13 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.RejectionTable;
@@ -29,15 +28,14 @@ public final class EngineState {
   public final History history;
   public final Head head = new Head(this);
 
-  /** By uid, in the order of their first entries. */
-  public final Map<Long, NamespaceCounts> namespaces = new LinkedHashMap<>();
+  public final RangeNamespaces namespaces;
 
   /** Namespaces that are being restored and are not served yet. */
   public final NamespaceRestores restores = new NamespaceRestores();
 
   /**
-   * The uids of deleted namespaces. A batch accepted before a deletion may follow it in the
-   * journal.
+   * The uids of deleted namespaces, oldest first. A batch accepted before a deletion may follow it
+   * in the journal.
    */
   public final Set<Long> deletedNamespaceUids = new LinkedHashSet<>();
 
@@ -50,7 +48,8 @@ public final class EngineState {
   /** The sum of the absolute values of all deltas, saturating at {@link Long#MAX_VALUE}. */
   public long absoluteSum;
 
-  public EngineState(int rangeId, HistoryFiles files) {
+  public EngineState(int rangeId, HistoryFiles files, RangeNamespaces.Codec codec) {
+    this.namespaces = new RangeNamespaces(this, codec);
     this.history = new History(files);
     this.rangeId = rangeId;
     this.events = new EventLog(rangeId);
@@ -64,17 +63,18 @@ public final class EngineState {
     return history.isAtLeast(StorageFormat.V4) ? journalTimeMillis : Long.MIN_VALUE;
   }
 
-  /** The namespaces that are served, then those that are being restored. */
-  List<NamespaceCounts> all() {
-    List<NamespaceCounts> all = new ArrayList<>(namespaces.values());
+  /** The served namespaces that are not packed, then those that are being restored. */
+  public List<NamespaceCounts> unpacked() {
+    List<NamespaceCounts> all = new ArrayList<>();
+    namespaces.all().stream().map(HeldNamespace::counts).filter(Objects::nonNull).forEach(all::add);
     restores.all().forEach(restore -> all.add(restore.counts()));
     return all;
   }
 
-  /** The buckets of all metrics, and of their labels. */
+  /** The buckets of all unpacked metrics, and of their labels. */
   public List<MetricBuckets> buckets() {
     List<MetricBuckets> buckets = new ArrayList<>();
-    for (NamespaceCounts namespace : all()) {
+    for (NamespaceCounts namespace : unpacked()) {
       for (MetricCounts metric : namespace.metrics()) {
         buckets.add(metric.buckets());
         LabelledCounts labelled = namespace.labelled(metric.name());
@@ -90,7 +90,7 @@ public final class EngineState {
   public Set<Long> historyFiles() {
     Set<Long> files = new TreeSet<>();
     buckets().forEach(each -> each.storedLayers().forEach(layer -> files.add(layer.getFile())));
-    for (NamespaceCounts namespace : all()) {
+    for (NamespaceCounts namespace : unpacked()) {
       EventIds ids = namespace.eventIds();
       if (ids != null) {
         ids.references().forEach(run -> files.add(run.getFile()));
@@ -111,9 +111,10 @@ public final class EngineState {
       return restores.counts(uid);
     }
     if (namespace == null) {
-      for (NamespaceCounts other : namespaces.values()) {
-        if (other.definition().getReplacesUid() == uid) {
-          return other;
+      for (HeldNamespace other : namespaces.all()) {
+        NamespaceDefinition definition = other.definition();
+        if (definition != null && definition.getReplacesUid() == uid) {
+          return namespaces.get(other.uid());
         }
       }
     }

@@ -26,17 +26,21 @@ public final class Head {
     this.state = state;
   }
 
-  /** The approximate heap size of the head. Visits every bucket. */
+  /** The approximate heap size of the head. Visits the buckets of changed namespaces. */
   public long bytes() {
     if (!state.history.isEnabled()) {
       return 0;
     }
-    long bytes = frozenEarlyBytes;
-    for (NamespaceCounts namespace : state.all()) {
-      EventIds ids = namespace.eventIds();
-      bytes += (ids == null ? 0 : ids.freezableBytes()) + freezableCountBytes(namespace);
+    long bytes = frozenEarlyBytes + state.namespaces.total().headBytes();
+    for (NamespaceRestores.Restore restore : state.restores.all()) {
+      bytes += bytes(restore.counts());
     }
     return bytes;
+  }
+
+  long bytes(NamespaceCounts namespace) {
+    EventIds ids = namespace.eventIds();
+    return (ids == null ? 0 : ids.freezableBytes()) + freezableCountBytes(namespace);
   }
 
   /** The heap of a namespace that flushes free, including a flush in progress. */
@@ -68,7 +72,11 @@ public final class Head {
       return;
     }
     frozenEarlyBytes = 0;
-    for (NamespaceCounts namespace : state.all()) {
+    for (NamespaceCounts namespace : state.unpacked()) {
+      if (!state.namespaces.isLarge(namespace) && !isRestoring(namespace)) {
+        continue;
+      }
+      state.namespaces.forWriting(namespace.uid());
       EventIds ids = namespace.eventIds();
       if (ids != null) {
         ids.freeze();
@@ -90,6 +98,9 @@ public final class Head {
    * place, or each deletion would add a layer.
    */
   void freezeCompressed(NamespaceCounts namespace) {
+    if (!state.namespaces.isLarge(namespace)) {
+      return;
+    }
     for (MetricCounts metric : namespace.metrics()) {
       ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
       if (metric.buckets().hasCompressedHead(cutoffs)) {
@@ -115,7 +126,7 @@ public final class Head {
   }
 
   private boolean isRestoring(NamespaceCounts namespace) {
-    return !state.namespaces.containsKey(namespace.uid());
+    return state.namespaces.find(namespace.uid()) == null;
   }
 
   /** For each level, the latest end of a bucket that is closed. */

@@ -1,7 +1,9 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.tallyring.proto.internal.v1.DiscardedBucket;
 import org.tallyring.proto.internal.v1.HistoryDiscarded;
 import org.tallyring.proto.internal.v1.LayerReference;
@@ -27,7 +29,7 @@ public final class HistoryDiscards {
   /** The stored parts of all namespaces. */
   public static List<StoredPart> storedParts(EngineState state) {
     List<StoredPart> parts = new ArrayList<>();
-    for (NamespaceCounts namespace : state.all()) {
+    for (NamespaceCounts namespace : state.unpacked()) {
       for (MetricCounts metric : namespace.metrics()) {
         addLayers(namespace, metric, false, parts);
         LabelledCounts labelled = namespace.labelled(metric.name());
@@ -106,18 +108,28 @@ public final class HistoryDiscards {
    * @param batch an unused batch number
    */
   public static void apply(EngineState state, HistoryDiscarded entry, long batch) {
-    for (NamespaceCounts namespace : state.all()) {
-      EventIds ids = namespace.eventIds();
-      if (ids != null && entry.containsEventIdsUntil(namespace.uid())) {
-        ids.expireUntil(entry.getEventIdsUntilOrThrow(namespace.uid()));
+    Set<Long> affected = new HashSet<>(entry.getEventIdsUntilMap().keySet());
+    entry.getBucketsList().forEach(bucket -> affected.add(bucket.getNamespaceUid()));
+    for (HeldNamespace held : state.namespaces.all()) {
+      if (affected.contains(held.uid())) {
+        apply(state, state.namespaces.forWriting(held.uid(), held.name()), entry, batch);
       }
-      for (DiscardedBucket bucket : entry.getBucketsList()) {
-        if (bucket.getNamespaceUid() == namespace.uid()) {
-          discard(state, namespace, bucket, batch);
-        }
-      }
-      namespace.afterFreeze();
     }
+    state.restores.all().forEach(restore -> apply(state, restore.counts(), entry, batch));
+  }
+
+  private static void apply(
+      EngineState state, NamespaceCounts namespace, HistoryDiscarded entry, long batch) {
+    EventIds ids = namespace.eventIds();
+    if (ids != null && entry.containsEventIdsUntil(namespace.uid())) {
+      ids.expireUntil(entry.getEventIdsUntilOrThrow(namespace.uid()));
+    }
+    for (DiscardedBucket bucket : entry.getBucketsList()) {
+      if (bucket.getNamespaceUid() == namespace.uid()) {
+        discard(state, namespace, bucket, batch);
+      }
+    }
+    namespace.afterFreeze();
   }
 
   private static void discard(

@@ -172,6 +172,10 @@ public final class MetricCounts {
     return invalidations;
   }
 
+  void restoreInvalidations(int restored) {
+    invalidations = restored;
+  }
+
   /** The total number of increments applied. */
   public long hits() {
     return hits;

@@ -41,6 +41,9 @@ public final class NamespaceCounts {
   /** The heap size of a namespace without keys and metrics. */
   private static final int EMPTY_BYTES = 2_000;
 
+  /** The heap size of a change of the UTC offset, in the definition and the calendar. */
+  private static final int ZONE_CHANGE_BYTES = 28;
+
   private final long uid;
   private final String name;
   private final KeyTable keys;
@@ -48,7 +51,7 @@ public final class NamespaceCounts {
   private final RetentionCutoffs edges = new RetentionCutoffs();
   private final UncompressedBuckets uncompressed = new UncompressedBuckets();
   private final Thresholds thresholds = new Thresholds();
-  private final WindowSealing sealing = new WindowSealing();
+
   private final List<MetricCounts> metrics = new ArrayList<>();
   private final Map<String, MetricCounts> metricsByName = new HashMap<>();
   private @Nullable NamespaceDefinition definition;
@@ -142,10 +145,6 @@ public final class NamespaceCounts {
 
   public Thresholds thresholds() {
     return thresholds;
-  }
-
-  public WindowSealing sealing() {
-    return sealing;
   }
 
   /**
@@ -242,16 +241,6 @@ public final class NamespaceCounts {
       activity = new KeyActivity();
       activity.noteUntracked(keys, today);
     }
-  }
-
-  /**
-   * Logs an event for each window that became final.
-   *
-   * @return the journal time at which the next window becomes final
-   */
-  public long logSealed(long journalTimeMillis, EventLog events) {
-    return sealing.advance(
-        this, journalTimeMillis, Namespaces.latenessMillis(definition()), events);
   }
 
   /** The strategy of a metric in the current definition. */
@@ -355,6 +344,7 @@ public final class NamespaceCounts {
   /** The approximate heap size of the keys, and of the namespace itself. */
   public long keyBytes() {
     return EMPTY_BYTES
+        + (long) ZONE_CHANGE_BYTES * definition().getTimeZone().getChangeSecondsCount()
         + keys.bytes()
         + deletedKeys.bytes()
         + (activity == null ? 0 : activity.bytes());
@@ -369,6 +359,27 @@ public final class NamespaceCounts {
       size = size.plus(metric.size());
     }
     return labelled == null ? size : size.plus(labelled.size());
+  }
+
+  /** The statistics of a metric, including its labels. Visits every bucket. */
+  public MetricStats stats(MetricCounts metric) {
+    LabelledCounts byLabel = labelled(metric.name());
+    return byLabel == null
+        ? metric.stats()
+        : metric.stats().plusBytes(byLabel.size().bytes(), byLabel.counts().diskBytes());
+  }
+
+  /** Whether its own snapshot pieces hold all of its state, and no checkpoint changes them. */
+  boolean isSelfContained() {
+    for (MetricCounts metric : metrics) {
+      LabelledCounts byLabel = labelled(metric.name());
+      if (metric.buckets().hasLayers()
+          || (byLabel != null && byLabel.counts().buckets().hasLayers())
+          || !deletedKeys.namesOf(metric.name()).isEmpty()) {
+        return false;
+      }
+    }
+    return thresholds.bytes() == 0 && (eventIds == null || eventIds.lookup() == null);
   }
 
   /** The metrics that have been counted, in the order of their first increments. */

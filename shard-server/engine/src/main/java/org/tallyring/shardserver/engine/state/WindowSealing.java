@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.engine.state;
 
+import java.util.Objects;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.topology.window.BucketWidth;
@@ -39,19 +42,36 @@ public final class WindowSealing {
    *
    * @return the journal time before which another call would do nothing
    */
-  long advance(
-      NamespaceCounts namespace, long journalTimeMillis, long latenessMillis, EventLog events) {
-    BucketWidth width = BucketWidth.MINUTE.in(namespace.calendar());
-    long until = width.start(WindowLevel.HOUR, journalTimeMillis - latenessMillis);
-    if (untilMillis != NOT_STARTED && until > untilMillis) {
+  long advance(HeldNamespace held, EngineState state) {
+    NamespaceDefinition definition =
+        Objects.requireNonNullElse(held.definition(), NamespaceDefinition.getDefaultInstance());
+    long latenessMillis = Namespaces.latenessMillis(definition);
+    BucketWidth width = BucketWidth.MINUTE.in(Namespaces.calendar(definition));
+    long until = width.start(WindowLevel.HOUR, state.journalTimeMillis - latenessMillis);
+    if (untilMillis != NOT_STARTED
+        && until > untilMillis
+        && (held.counts() != null
+            || mayHaveCounts(width, until, held.report().watermarkMillis()))) {
+      NamespaceCounts namespace = state.namespaces.peek(held);
       for (MetricCounts metric : namespace.metrics()) {
         for (WindowLevel level : WINDOWS) {
-          logSealed(namespace, metric, level, until, events);
+          logSealed(namespace, metric, level, until, state.events);
         }
       }
     }
     untilMillis = Math.max(untilMillis, until);
     return width.end(WindowLevel.HOUR, untilMillis) + latenessMillis;
+  }
+
+  /** Whether a window that became final starts at or before the watermark. */
+  private boolean mayHaveCounts(BucketWidth width, long until, long watermarkMillis) {
+    for (WindowLevel level : WINDOWS) {
+      long start = width.start(level, untilMillis);
+      if (start <= watermarkMillis && width.end(level, start) <= until) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void logSealed(

@@ -1,6 +1,4 @@
-package org.tallyring.shardserver.engine;
-
-import org.tallyring.shardserver.engine.state.MetricStats;
+package org.tallyring.shardserver.engine.state;
 
 /**
  * Statistics of one metric in one range, for operators.

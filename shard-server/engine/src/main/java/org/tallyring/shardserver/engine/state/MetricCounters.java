@@ -1,4 +1,4 @@
-package org.tallyring.shardserver.engine;
+package org.tallyring.shardserver.engine.state;
 
 /**
  * Lifetime counters of one metric in one range, across all owners. They never decrease, and are

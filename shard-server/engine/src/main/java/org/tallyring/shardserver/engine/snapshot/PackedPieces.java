@@ -1,0 +1,47 @@
+package org.tallyring.shardserver.engine.snapshot;
+
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
+
+/** Produces the snapshot pieces of a packed namespace. Immutable. */
+final class PackedPieces implements Consumer<Consumer<SnapshotPiece>> {
+
+  private final byte[] packed;
+  private final @Nullable NamespaceDefinition definition;
+
+  PackedPieces(HeldNamespace held) {
+    this.packed = Objects.requireNonNull(held.packed());
+    this.definition = held.definition();
+  }
+
+  @Override
+  public void accept(Consumer<SnapshotPiece> pieces) {
+    SnapshotPieces.read(packed, writeHeader(pieces), Integer.MAX_VALUE, pieces);
+  }
+
+  /** Parses only the header, unless a chunk ends among the other pieces. */
+  void copyTo(ChunkWriter chunks) {
+    int rest = writeHeader(chunks::write);
+    if (!chunks.tryCopy(packed, rest)) {
+      SnapshotPieces.read(packed, rest, Integer.MAX_VALUE, chunks::write);
+    }
+  }
+
+  private int writeHeader(Consumer<SnapshotPiece> pieces) {
+    return SnapshotPieces.read(
+        packed,
+        0,
+        1,
+        header ->
+            pieces.accept(
+                definition == null
+                    ? header
+                    : header.toBuilder()
+                        .setNamespace(header.getNamespace().toBuilder().setDefinition(definition))
+                        .build()));
+  }
+}

@@ -1,0 +1,77 @@
+package org.tallyring.shardserver.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.memory.HeapMonitor;
+import org.tallyring.shardserver.memory.StateMemory;
+
+/** Counts a range's accesses to namespaces, which must not depend on the number of idle ones. */
+final class IdleTenantsTest {
+
+  /** Format 4 packs no namespace. */
+  @ParameterizedTest
+  @ValueSource(ints = {StorageFormat.V4, StorageFormat.V5})
+  void writesAndMaintenanceTouchNoIdleNamespace(int format) {
+    assertThat(visits(format, 200)).isEqualTo(visits(format, 20));
+  }
+
+  private static long visits(int format, int idle) {
+    RangeHarness harness = new RangeHarness();
+    harness.memory = new StateMemory(new HeapMonitor(1L << 30, 1L << 30, () -> {}, () -> 0));
+    harness.journals.allowFormat(format);
+    OwnedRange range = harness.open();
+    for (int uid = 1; uid <= idle; uid++) {
+      write(harness, range, uid);
+    }
+    // Long enough for the tenants to be packed.
+    harness.now += 600_000;
+    write(harness, range, 1);
+    maintain(harness, range);
+    long before = visitsOf(harness, range);
+
+    for (int round = 1; round <= 5; round++) {
+      write(harness, range, round);
+      write(harness, range, 1_000 + round);
+      range.deleteNamespace(10 + round);
+      maintain(harness, range);
+      maintain(harness, range);
+    }
+    return visitsOf(harness, range) - before;
+  }
+
+  private static void write(RangeHarness harness, OwnedRange range, int uid) {
+    NamespaceDefinition tenant =
+        RangeHarness.NAMESPACE.toBuilder().setUid(uid).setName("t" + uid).setRevision(1).build();
+    harness.submit(
+        range,
+        0,
+        RangeHarness.batch(0, "key").toBuilder().setNamespace(tenant.getName()).build(),
+        tenant);
+    harness.settle();
+    assertThat(harness.takeAnswers()).containsExactly("0:APPLIED");
+  }
+
+  private static void maintain(RangeHarness harness, OwnedRange range) {
+    harness.now += 20_000;
+    range.term().maintain();
+    var unusedSample = range.account();
+    var unusedStatus = range.status();
+    harness.ask(
+        range,
+        engine -> engine.reads().publish(harness.now, 10, new RankingFloors(Map.of(), Set.of())));
+    harness.settle();
+  }
+
+  private static long visitsOf(RangeHarness harness, OwnedRange range) {
+    return Objects.requireNonNull(
+        harness.<Long>ask(range, engine -> engine.stats().namespaceVisits()));
+  }
+}
