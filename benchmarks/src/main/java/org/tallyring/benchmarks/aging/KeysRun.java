@@ -40,6 +40,9 @@ public final class KeysRun implements Callable<Integer> {
   @Option(names = "--data", description = "Where to create the server's temporary directory.")
   private @Nullable Path data;
 
+  @Option(names = "--keep", description = "Keep the data and the logs.")
+  private boolean keep;
+
   @Mixin private LauncherOptions launcher = new LauncherOptions();
 
   private KeysRun() {}
@@ -52,7 +55,7 @@ public final class KeysRun implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     AgedServer server = new AgedServer(launcher, ServerProcess.directory(data), heap);
-    server.cleanUpAtExit(false);
+    server.cleanUpAtExit(keep);
     server.start();
     long expected = fill(server);
     System.out.printf("live heap: %d MiB%n", server.liveHeapMebibytes());

@@ -74,6 +74,9 @@ public final class SketchesRun implements Callable<Integer> {
   @Option(names = "--data", description = "Where to create the server's temporary directory.")
   private @Nullable Path data;
 
+  @Option(names = "--keep", description = "Keep the data and the logs.")
+  private boolean keep;
+
   @Mixin private LauncherOptions launcher = new LauncherOptions();
 
   private final long today = System.currentTimeMillis() / Workload.Day.MILLIS;
@@ -91,7 +94,7 @@ public final class SketchesRun implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     AgedServer server = new AgedServer(launcher, ServerProcess.directory(data), "1g");
-    server.cleanUpAtExit(false);
+    server.cleanUpAtExit(keep);
     server.start();
     int span = Math.min(SPAN_DAYS, days);
     List<TopK.Item> before;

@@ -17,6 +17,9 @@ final class SparseCounts implements ExactCounts, CountPage {
   // 2^32 / golden ratio: spreads consecutive slots over the top bits.
   private static final int SPREAD = 0x9E3779B9;
 
+  /** Sorting one slot costs about as much as this many bits of a bit set. */
+  private static final int BITS_PER_SORTED_SLOT = 2_048;
+
   /** Slot plus one; 0 is a free entry. */
   private final int[] entries;
 
@@ -139,7 +142,6 @@ final class SparseCounts implements ExactCounts, CountPage {
     return lower;
   }
 
-  /** Orders the slots with a bit set, which is faster than sorting: 0.5 ms for 75,000 counts. */
   @Override
   public void forEachRising(Consumer consumer) {
     forEachRising(0, consumer);
@@ -147,7 +149,21 @@ final class SparseCounts implements ExactCounts, CountPage {
 
   @Override
   public void forEachRising(int firstSlot, Consumer consumer) {
-    BitSet slots = new BitSet();
+    int highest = highestSlot();
+    // A bit set is faster than sorting (0.5 ms for 75,000 counts), unless most of its words are
+    // empty.
+    if (size < highest / BITS_PER_SORTED_SLOT) {
+      int[] sorted = entries.clone();
+      Arrays.sort(sorted);
+      for (int i = sorted.length - size; i < sorted.length; i++) {
+        long count = get(sorted[i] - 1);
+        if (count != 0) {
+          consumer.accept(firstSlot + sorted[i] - 1, count);
+        }
+      }
+      return;
+    }
+    BitSet slots = new BitSet(highest + 1);
     forEach(Long.MIN_VALUE, (slot, count) -> slots.set(slot));
     for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
       consumer.accept(firstSlot + slot, get(slot));
