@@ -141,6 +141,10 @@ final class AgedCluster implements AutoCloseable {
     }
   }
 
+  List<String> shardAddresses() {
+    return IntStream.rangeClosed(1, SHARDS).mapToObj(i -> "127.0.0.1:" + (port + i)).toList();
+  }
+
   private int metricsPort(int shard) {
     return port + SHARDS + 2 + shard;
   }

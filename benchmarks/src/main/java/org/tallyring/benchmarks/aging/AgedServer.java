@@ -100,12 +100,15 @@ final class AgedServer {
 
   /** The sum of all series of a Prometheus metric. */
   double metric(String name) throws IOException {
+    return metricLines().stream()
+        .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+        .sum();
+  }
+
+  List<String> metricLines() throws IOException {
     try (InputStream page = URI.create("http://" + address() + "/metrics").toURL().openStream()) {
-      return new String(page.readAllBytes(), StandardCharsets.UTF_8)
-          .lines()
-          .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
-          .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-          .sum();
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
     }
   }
 
