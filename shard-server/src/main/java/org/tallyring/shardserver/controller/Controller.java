@@ -88,6 +88,9 @@ public final class Controller implements Rebalancer, AutoCloseable {
   /** The store's last response, which is briefly newer than the view after each write. */
   private @Nullable Versioned<AssignmentTarget> stored;
 
+  /** The last input if it needed no move. Most views differ from it only in a namespace. */
+  private @Nullable PlanningInput settled;
+
   /**
    * Does nothing before {@link #start}.
    *
@@ -186,7 +189,11 @@ public final class Controller implements Rebalancer, AutoCloseable {
       return;
     }
     PlanningInput input = planningInput();
+    if (settled != null && input.hasSamePlanAs(settled)) {
+      return;
+    }
     AssignmentPlan plan = input.plan();
+    settled = plan.moves().isEmpty() ? input : null;
     AssignmentPlan step = plan.step(input.moving(), settings.movesAtOnce());
     if (!step.moves().isEmpty()) {
       write(input, step, plan.moves().size() - step.moves().size());

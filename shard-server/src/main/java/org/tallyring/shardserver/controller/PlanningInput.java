@@ -53,6 +53,12 @@ public record PlanningInput(
     return new PlanningInput(view, shards, view.draining(), current, moving(view, current));
   }
 
+  boolean hasSamePlanAs(PlanningInput other) {
+    return shards.equals(other.shards)
+        && draining.equals(other.draining)
+        && view.assignment().equals(other.view.assignment());
+  }
+
   private static List<Shard> shards(ClusterView view) {
     List<Shard> shards = new ArrayList<>();
     List<String> outdated = view.outdated();
