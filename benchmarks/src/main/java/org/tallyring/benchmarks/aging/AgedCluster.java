@@ -190,6 +190,7 @@ final class AgedCluster implements AutoCloseable {
             "shard.id=shard-" + shard,
             "shard.port=" + (port + shard),
             "metrics.port=" + metricsPort(shard),
+            "metrics.max-metrics=200",
             "controller.expected-members=" + SHARDS,
             "history.cache-dir=" + directory);
   }

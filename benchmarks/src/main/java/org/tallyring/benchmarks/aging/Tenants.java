@@ -65,7 +65,7 @@ final class Tenants implements AutoCloseable {
     for (int row = 0; row < 10; row++) {
       JsonNode item = result.path("items").path(row);
       long expected = initialCount(tenant, TOP_KEY - row) + (row == 0 ? added.get(tenant) : 0);
-      if (!item.path("key").asText().equals(key(TOP_KEY - row))
+      if (!item.path("id").asText().equals(key(TOP_KEY - row))
           || item.path("count").asLong() != expected) {
         throw new IOException(name(tenant) + " has a wrong ranking: " + result);
       }

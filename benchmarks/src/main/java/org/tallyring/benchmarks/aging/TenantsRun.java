@@ -103,7 +103,8 @@ public final class TenantsRun implements Callable<Integer> {
     try (Tenants tenants = new Tenants(server.address(), Collections.max(sizes));
         TallyringClient neighbour = busyNamespace(server);
         TallyringClient alone = busyNamespace(empty)) {
-      writeRate(alone, warmUp);
+      // The other server is also warmed up by creating its tenants.
+      writeRate(alone, 2 * warmUp);
       int existing = 0;
       for (int size : sizes) {
         cell("Tenants", "%,d", size);
