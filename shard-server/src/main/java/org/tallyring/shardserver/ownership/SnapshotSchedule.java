@@ -130,8 +130,6 @@ final class SnapshotSchedule {
   /** Called when the range starts serving. */
   void serve(ServedRange range) {
     erasure.serve(range);
-    // A new snapshot would not save the packing during a restore.
-    capturedWork = range.engine().stats().packedBytes();
   }
 
   /** Parts that share one stored entry count as one, because they cost one read. */

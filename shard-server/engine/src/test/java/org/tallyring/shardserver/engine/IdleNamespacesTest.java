@@ -67,6 +67,11 @@ final class IdleNamespacesTest {
                   .entry();
       apply(entry);
       unpacked.apply(FlushingEngine.withHistory(entry));
+      if (i % 400 == 0) {
+        range.engine =
+            RangeEngine.restore(
+                FlushingEngine.RANGE, range.engine.history().view(4_096).cut().write());
+      }
       range.pack();
       assertThat(range.engine.reads().eventCount()).isEqualTo(unpacked.reads().eventCount());
     }
@@ -125,5 +130,19 @@ final class IdleNamespacesTest {
     apply(filled(6_000).entry());
 
     assertThat(range.engine.stats().size().bytes()).isEqualTo(halfway);
+  }
+
+  @Test
+  void aRestoreSerializesNothing() {
+    for (int uid = 1; uid <= 1_000; uid++) {
+      apply(filled(uid).entry());
+    }
+    List<byte[]> stored = range.engine.history().view(1 << 16).cut().write();
+
+    RangeEngine restored = RangeEngine.restore(FlushingEngine.RANGE, stored);
+
+    assertThat(restored.stats().packedBytes()).isZero();
+    assertThat(restored.stats().size().bytes()).isLessThan(1_000 * 2_200);
+    assertThat(restored.history().view(1 << 16).cut().write()).containsExactlyElementsOf(stored);
   }
 }

@@ -42,10 +42,10 @@ final class ChunkWriter {
   }
 
   /** Adds length-delimited pieces; false if the current chunk has no room for all of them. */
-  boolean tryCopy(byte[] pieces, int from) {
-    boolean fits = pieces.length - from <= maxChunkBytes - chunk.size();
+  boolean tryCopy(byte[] pieces, int from, int to) {
+    boolean fits = to - from <= maxChunkBytes - chunk.size();
     if (fits) {
-      chunk.write(pieces, from, pieces.length - from);
+      chunk.write(pieces, from, to - from);
     }
     return fits;
   }

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.snapshot;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
@@ -19,14 +20,7 @@ public final class NamespaceCodec implements RangeNamespaces.Codec {
     ChunkWriter chunk = new ChunkWriter(Integer.MAX_VALUE, packed::add);
     new Checkpoint(state, namespace, Integer.MAX_VALUE, /* withHead= */ false)
         .cut()
-        .forEachPiece(
-            piece ->
-                chunk.write(
-                    piece.hasNamespace()
-                        ? piece.toBuilder()
-                            .setNamespace(piece.getNamespace().toBuilder().clearDefinition())
-                            .build()
-                        : piece));
+        .forEachPiece(piece -> chunk.write(withoutDefinition(piece)));
     chunk.end();
     return packed.get(0);
   }
@@ -34,5 +28,11 @@ public final class NamespaceCodec implements RangeNamespaces.Codec {
   @Override
   public NamespaceCounts unpack(EngineState state, HeldNamespace held) {
     return SnapshotReader.unpack(state, new PackedPieces(held));
+  }
+
+  static SnapshotPiece withoutDefinition(SnapshotPiece piece) {
+    return piece.hasNamespace()
+        ? piece.toBuilder().setNamespace(piece.getNamespace().toBuilder().clearDefinition()).build()
+        : piece;
   }
 }

@@ -26,7 +26,7 @@ final class PackedPieces implements Consumer<Consumer<SnapshotPiece>> {
   /** Parses only the header, unless a chunk ends among the other pieces. */
   void copyTo(ChunkWriter chunks) {
     int rest = writeHeader(chunks::write);
-    if (!chunks.tryCopy(packed, rest)) {
+    if (!chunks.tryCopy(packed, rest, packed.length)) {
       SnapshotPieces.read(packed, rest, Integer.MAX_VALUE, chunks::write);
     }
   }

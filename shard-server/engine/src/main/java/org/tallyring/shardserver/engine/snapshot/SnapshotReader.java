@@ -6,7 +6,6 @@ import static org.tallyring.shardserver.engine.state.SnapshotChecks.requireEqual
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
@@ -44,6 +43,11 @@ public final class SnapshotReader {
   private boolean headRead;
   private @Nullable NamespaceCounts namespace;
 
+  /**
+   * Collects the bytes of the current namespace while they are few, so that packing reuses them.
+   */
+  private @Nullable ChunkWriter packed;
+
   private SnapshotReader(EngineState state) {
     this.state = state;
   }
@@ -56,7 +60,7 @@ public final class SnapshotReader {
   public static EngineState read(int rangeId, List<byte[]> chunks, HistoryFiles files) {
     SnapshotReader reader =
         new SnapshotReader(new EngineState(rangeId, files, new NamespaceCodec()));
-    forEachPiece(chunks, reader::read);
+    chunks.forEach(reader::readChunk);
     require(reader.headRead, "the snapshot has no header");
     return reader.state;
   }
@@ -89,8 +93,19 @@ public final class SnapshotReader {
     return true;
   }
 
-  private static void forEachPiece(List<byte[]> chunks, Consumer<SnapshotPiece> consumer) {
-    chunks.forEach(chunk -> SnapshotPieces.read(chunk, consumer));
+  private void readChunk(byte[] chunk) {
+    for (int from = 0; from < chunk.length; ) {
+      SnapshotPiece[] next = new SnapshotPiece[1];
+      int to = SnapshotPieces.read(chunk, from, 1, piece -> next[0] = piece);
+      if (packed != null && (next[0].hasNamespace() || next[0].hasEvents())) {
+        packed.end();
+        packed = null;
+      } else if (packed != null && !packed.tryCopy(chunk, from, to)) {
+        packed = null;
+      }
+      read(next[0]);
+      from = to;
+    }
   }
 
   private void read(SnapshotPiece piece) {
@@ -104,7 +119,7 @@ public final class SnapshotReader {
               piece.getResults().getSequence(),
               piece.getResults().getResults());
       case REJECTION -> state.rejections.add(piece.getRejection());
-      case NAMESPACE -> addNamespace(piece.getNamespace());
+      case NAMESPACE -> addNamespace(piece);
       case KEYS -> KeyPieces.read(currentNamespace(), piece.getKeys(), state.ttlStartMillis());
       case METRIC_DELETIONS -> KeyPieces.read(currentNamespace(), piece.getMetricDeletions());
       case EVENT_IDS -> readEventIds(currentNamespace(), piece.getEventIds());
@@ -174,7 +189,8 @@ public final class SnapshotReader {
     return restored;
   }
 
-  private void addNamespace(SnapshotNamespace header) {
+  private void addNamespace(SnapshotPiece piece) {
+    SnapshotNamespace header = piece.getNamespace();
     namespace = readNamespace(header);
     if (header.hasRestore()) {
       state.restores.restore(new NamespaceRestores.Restore(namespace, header.getRestore()));
@@ -182,6 +198,11 @@ public final class SnapshotReader {
       require(
           state.namespaces.find(header.getUid()) == null, "the snapshot has a duplicate namespace");
       state.namespaces.put(namespace);
+      packed =
+          new ChunkWriter(
+              SnapshotWriter.MAX_PIECE_BYTES,
+              bytes -> state.namespaces.packAs(currentNamespace(), bytes));
+      packed.write(NamespaceCodec.withoutDefinition(piece));
     }
   }
 

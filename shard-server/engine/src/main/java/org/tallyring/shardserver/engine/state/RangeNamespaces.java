@@ -49,6 +49,9 @@ public final class RangeNamespaces {
   private static final long MIN_LIMIT_BYTES = 1 << 20;
   private static final long IDLE_MILLIS = 60_000;
 
+  /** Without a need for memory, packing is paced so that an idle server stays idle. */
+  private static final long MILLIS_PER_IDLE_PACKING = 500;
+
   /** Bounds the pause for packing. */
   private static final int MAX_PACKED_AT_ONCE = 256;
 
@@ -149,7 +152,7 @@ public final class RangeNamespaces {
     NamespaceCounts counts = peek(held);
     held.usedAtMillis = nowMillis;
     if (held.counts == null) {
-      trim(Long.MIN_VALUE);
+      trim(0);
       held.unpack(counts);
       staleSmall.add(held);
     } else if (small.remove(held)) {
@@ -160,7 +163,7 @@ public final class RangeNamespaces {
 
   /** Adds or replaces a namespace, for writing. */
   public void put(NamespaceCounts counts) {
-    trim(Long.MIN_VALUE);
+    trim(0);
     HeldNamespace held = byUid.get(counts.uid());
     if (held == null) {
       held = new HeldNamespace(counts.uid(), counts.name(), nextOrder++);
@@ -294,16 +297,18 @@ public final class RangeNamespaces {
    */
   public void pack(long spareBytes, long newNowMillis) {
     total();
+    long maxIdle = newNowMillis / MILLIS_PER_IDLE_PACKING - nowMillis / MILLIS_PER_IDLE_PACKING;
     nowMillis = newNowMillis;
     limitBytes = Math.max(MIN_LIMIT_BYTES, smallBytes + spareBytes);
-    trim(nowMillis - IDLE_MILLIS);
+    trim(maxIdle);
   }
 
-  private void trim(long idleBeforeMillis) {
+  private void trim(long maxIdle) {
     measure(staleSmall);
-    for (int left = MAX_PACKED_AT_ONCE; left > 0 && !small.isEmpty(); left--) {
+    for (int i = 0; i < MAX_PACKED_AT_ONCE && !small.isEmpty(); i++) {
       HeldNamespace held = small.iterator().next();
-      if (smallBytes <= limitBytes && held.usedAtMillis >= idleBeforeMillis) {
+      if (smallBytes <= limitBytes
+          && (i >= maxIdle || held.usedAtMillis >= nowMillis - IDLE_MILLIS)) {
         return;
       }
       if (held.packed == null) {
@@ -311,9 +316,23 @@ public final class RangeNamespaces {
         held.pack(counts, codec.pack(state, counts));
         packedBytes += held.bytes();
       }
-      held.counts = null;
-      account(held, held.measured.withBytes(held.bytes()), false);
+      dropCounts(held);
     }
+  }
+
+  /** Packs a namespace into the bytes that it was just restored from, if it is small. */
+  public void packAs(NamespaceCounts counts, byte[] bytes) {
+    measure(staleSmall);
+    HeldNamespace held = byUid.get(counts.uid());
+    if (held != null && small.contains(held)) {
+      held.pack(counts, bytes);
+      dropCounts(held);
+    }
+  }
+
+  private void dropCounts(HeldNamespace held) {
+    held.counts = null;
+    account(held, held.measured.withBytes(held.bytes()), false);
   }
 
   /** Returns a source of the uids that were written, resized or removed since its last call. */
