@@ -247,7 +247,7 @@ public final class Tally {
     commands.put("bench", () -> new BenchCommand(console));
     commands.put("token", () -> TokenCommand.commandLine(console));
     commands.put("init", () -> InitCommand.commandLine(console));
-    commands.put("node", () -> new NodeCommand(roles.get()));
+    commands.put("node", () -> NodeCommand.commandLine(roles.get(), console));
     commands.put("zookeeper", () -> new ZooKeeperCommand(roles.get()));
     commands.put("bookie", () -> BookieCommand.commandLine(roles.get(), console));
     commands.put("shard-server", () -> new ShardServerCommand(roles.get()));

@@ -79,7 +79,7 @@ final class InitClusterTest {
     Shell.Outcome outcome = shell.run("init", "cluster", cluster.toString(), "--hosts", "a,b,c");
 
     assertThat(commands(outcome.outLines()))
-        .hasSize(10)
+        .hasSize(12)
         .contains("b     tally shard-server --config " + cluster.resolve("shard-2.conf") + " &");
     assertThat(outcome.out())
         .contains("export TALLY_CA=" + cluster.resolve("security").resolve("ca.pem"))

@@ -81,20 +81,24 @@ final class ClusterFiles {
   String instructions() {
     StringWriter text = new StringWriter();
     PrintWriter out = new PrintWriter(text);
+    boolean nodes = processes.get(0).role().equals("node");
     if (processes.stream().map(process -> process.address().host()).distinct().count() == 1) {
       out.println("Start the processes, in this order:");
       out.println();
-      processes.forEach(process -> out.println(command(process)));
+      processes.forEach(process -> out.println(command(directory, process)));
     } else {
-      out.println("Copy the directory to all hosts, and start the processes, in this order:");
+      out.println(
+          "Copy the directory to all hosts, and start the "
+              + (nodes ? "nodes, in any order:" : "processes, in this order:"));
       out.println();
       TextTable table = new TextTable("HOST", "COMMAND");
-      processes.forEach(process -> table.add(process.address().host(), command(process)));
+      processes.forEach(
+          process -> table.add(process.address().host(), command(directory, process)));
       table.print(out);
     }
     String aggregator =
         processes.stream()
-            .filter(process -> process.role().equals("aggregator"))
+            .filter(process -> nodes || process.role().equals("aggregator"))
             .map(process -> process.address().toString())
             .findFirst()
             .orElseThrow();
@@ -111,7 +115,9 @@ final class ClusterFiles {
     if (origin != null) {
       out.println();
       out.println(
-          "Do not start the standalone again. Keep " + origin.bookie() + ": bookie-1 uses it.");
+          "Do not start the standalone again. Keep "
+              + origin.bookie()
+              + ": the first bookie uses it.");
       out.println("The existing data has one replica until this command has ended:");
       out.println();
       out.println(TALLY + " bookies --wait 24h --server " + aggregator);
@@ -120,7 +126,7 @@ final class ClusterFiles {
     return text.toString();
   }
 
-  private String command(PlannedProcess process) {
+  static String command(Path directory, PlannedProcess process) {
     return TALLY
         + " "
         + process.role()

@@ -123,7 +123,6 @@ public final class ClusterLayout {
       settings.putAll(spec.shardSettings());
       settings.put("metrics.host", address.host());
       settings.put("metrics.port", ports.shardMetrics(host(i), i + 1));
-      settings.put("metrics.max-metrics", 200);
       addTlsAndAuth(settings);
       SecurityDirectory security = spec.security();
       if (security != null) {

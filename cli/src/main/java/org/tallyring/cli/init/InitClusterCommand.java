@@ -5,6 +5,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -14,31 +15,36 @@ import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.config.OriginText;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.security.SecurityDirectory;
+import org.tallyring.cli.server.ClusterSize;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.standalone.DataDirectory;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
     name = "cluster",
     description = {
       "Writes a configuration file for each process of a new cluster, and prints the"
           + " start commands.",
-      "Processes are spread over the hosts, and get distinct ports on each host."
+      "With --nodes, each host runs one process. Otherwise the roles are separate processes, which are spread over the hosts, and get distinct ports on each host."
     },
     footer = {
       "",
       "Examples:",
+      "  tally init cluster my-cluster --nodes 10.0.0.1,10.0.0.2,10.0.0.3",
       "  tally init cluster my-cluster",
       "  tally init cluster my-cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --data"
           + " /var/lib/tallyring",
-      "  tally init cluster my-cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --from-standalone ~/.tallyring/standalone",
+      "  tally init cluster my-cluster --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --from-standalone ~/.tallyring/standalone",
     })
 final class InitClusterCommand implements Callable<Integer> {
 
   private static final int MAX_PROCESSES_PER_ROLE = 99;
+  private static final int MIN_NODES = 3;
   private static final int MAX_ZOOKEEPERS = 7;
 
   /** Every entry needs at least two replicas, on different bookies. */
@@ -50,8 +56,18 @@ final class InitClusterCommand implements Callable<Integer> {
 
   private final Console console;
 
+  @Spec private CommandSpec command = CommandSpec.create();
+
   @Parameters(paramLabel = "DIR", description = "The output directory; must be new or empty.")
   private Path directory = Path.of("");
+
+  @Option(
+      names = "--nodes",
+      paramLabel = "A,B,C",
+      split = ",",
+      description =
+          "The host names or IP addresses of three or more nodes, comma-separated. Replaces --hosts, --shards, --bookies and --aggregators.")
+  private @Nullable List<String> nodes;
 
   @Option(
       names = "--hosts",
@@ -81,16 +97,22 @@ final class InitClusterCommand implements Callable<Integer> {
       names = "--zookeepers",
       paramLabel = "N",
       description =
-          "The number of ZooKeeper servers: 1, 3, 5 or 7. Default: 3 with three or more"
+          "The number of ZooKeeper servers: 1, 3, 5 or 7. Default: 5 with five or more nodes, 3 with three or more"
               + " hosts, otherwise 1.")
   private @Nullable Integer zookeepers;
 
   @Option(
       names = "--aggregators",
       paramLabel = "N",
-      description =
-          "The number of aggregators, 1 to 99. Default: 1; with --from-standalone, one on each of the first three hosts.")
+      description = "The number of aggregators, 1 to 99. Default: one on each host.")
   private @Nullable Integer aggregators;
+
+  @Option(
+      names = "--ranges",
+      paramLabel = "N",
+      description =
+          "The number of ranges: a power of two, 1 to 4096. It cannot be changed later. Default: 64.")
+  private @Nullable Integer ranges;
 
   @Option(
       names = "--port",
@@ -100,7 +122,7 @@ final class InitClusterCommand implements Callable<Integer> {
         "The aggregators' port for REST and gRPC. Default: ${DEFAULT-VALUE}.",
         "Shard i listens on P+i (metrics: P+300+i), ZooKeeper on P+20 (metrics: P+140)"
             + " and bookies on P+200 (metrics: P+400). Further ZooKeeper servers and bookies"
-            + " on a host use the following ports."
+            + " on a host use the following ports. A node has its shard on P+1, and its metrics on P."
       })
   private int port;
 
@@ -144,6 +166,14 @@ final class InitClusterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    rejectTogether("--nodes", "--hosts", "--shards", "--bookies", "--aggregators");
+    rejectTogether("--from-standalone", "--ranges");
+    if (nodes != null) {
+      if (nodes.size() < MIN_NODES) {
+        throw CliException.usage("--nodes", String.join(",", nodes), "at least three hosts");
+      }
+      hosts = nodes;
+    }
     if (standalone == null) {
       return write(spec(null));
     }
@@ -156,8 +186,17 @@ final class InitClusterCommand implements Callable<Integer> {
     }
   }
 
+  private void rejectTogether(String option, String... others) {
+    var given = command.commandLine().getParseResult();
+    for (String other : others) {
+      if (given.hasMatchedOption(option) && given.hasMatchedOption(other)) {
+        throw CliException.usage(option + " cannot be used with " + other);
+      }
+    }
+  }
+
   private int write(ClusterSpec spec) {
-    List<PlannedProcess> processes = ClusterLayout.of(spec);
+    List<PlannedProcess> processes = nodes == null ? ClusterLayout.of(spec) : NodeLayout.of(spec);
     ClusterFiles files = new ClusterFiles(directory.toAbsolutePath().normalize(), processes, spec);
     files.write();
     console.out().println("wrote " + processes.size() + " files to " + directory);
@@ -168,27 +207,28 @@ final class InitClusterCommand implements Callable<Integer> {
   }
 
   private ClusterSpec spec(@Nullable StandaloneOrigin origin) {
-    checkHosts();
+    checkHosts(nodes == null ? "--hosts" : "--nodes", hosts);
+    Map<String, Object> shardSettings = new LinkedHashMap<>();
+    shardSettings.put("metrics.max-metrics", 200);
+    if (ranges != null) {
+      shardSettings.put("cluster.ranges", ClusterSize.ranges(ranges));
+    }
     if (journalRetention != null) {
       DurationText.parse("--journal-retention", journalRetention);
+      shardSettings.put("journal.retention", journalRetention);
     }
     if (sites != null) {
       OriginText.parse("--sites", sites);
     }
-    int defaultAggregators = origin == null ? 1 : Math.min(3, hosts.size());
-    int servers = zookeepers == null ? (hosts.size() < 3 ? 1 : 3) : zookeepers;
-    if (servers < 1 || servers > MAX_ZOOKEEPERS || servers % 2 == 0) {
-      throw CliException.usage("--zookeepers", servers, "1, 3, 5 or 7");
-    }
     return new ClusterSpec(
         hosts,
         within("--port", port, 1, ClusterLayout.MAX_BASE_PORT),
-        servers,
+        zookeeperCount(),
         within("--bookies", bookies, MIN_BOOKIES, MAX_PROCESSES_PER_ROLE),
         within("--shards", shards, 1, ClusterLayout.MAX_SHARDS),
         within(
             "--aggregators",
-            aggregators == null ? defaultAggregators : aggregators,
+            aggregators == null ? Math.min(hosts.size(), MAX_PROCESSES_PER_ROLE) : aggregators,
             1,
             MAX_PROCESSES_PER_ROLE),
         (data == null ? directory.resolve("data") : data).toAbsolutePath().normalize(),
@@ -196,8 +236,19 @@ final class InitClusterCommand implements Callable<Integer> {
             ? new SecurityDirectory(directory.resolve("security").toAbsolutePath().normalize())
             : null,
         origin,
-        journalRetention == null ? Map.of() : Map.of("journal.retention", journalRetention),
+        shardSettings,
         sites == null ? Map.of() : Map.of("aggregator.sites", sites));
+  }
+
+  private int zookeeperCount() {
+    if (zookeepers == null) {
+      int most = nodes != null && nodes.size() >= 5 ? 5 : 3;
+      return hosts.size() < 3 ? 1 : most;
+    }
+    if (zookeepers < 1 || zookeepers > MAX_ZOOKEEPERS || zookeepers % 2 == 0) {
+      throw CliException.usage("--zookeepers", zookeepers, "1, 3, 5 or 7");
+    }
+    return nodes == null ? zookeepers : within("--zookeepers", zookeepers, MIN_NODES, nodes.size());
   }
 
   private boolean isSecure(@Nullable StandaloneOrigin origin) {
@@ -215,18 +266,17 @@ final class InitClusterCommand implements Callable<Integer> {
     return hosts.stream().allMatch(ClusterLayout::isLoopback);
   }
 
-  private void checkHosts() {
+  static void checkHosts(String option, List<String> hosts) {
     for (String host : hosts) {
       if (!HOST.matcher(host).matches()) {
-        throw CliException.usage("--hosts", host, "host names or addresses, separated by commas");
+        throw CliException.usage(option, host, "host names or addresses, separated by commas");
       }
-      if (ClusterLayout.isLoopback(host) && !isLocal()) {
-        throw CliException.usage(
-            "--hosts", host, "an address that is reachable from the other hosts");
+      if (ClusterLayout.isLoopback(host) && !hosts.stream().allMatch(ClusterLayout::isLoopback)) {
+        throw CliException.usage(option, host, "an address that is reachable from the other hosts");
       }
     }
     if (new HashSet<>(hosts).size() < hosts.size()) {
-      throw CliException.usage("--hosts", String.join(",", hosts), "each host once");
+      throw CliException.usage(option, String.join(",", hosts), "each host once");
     }
   }
 

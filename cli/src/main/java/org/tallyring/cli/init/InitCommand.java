@@ -15,6 +15,7 @@ public final class InitCommand {
   public static CommandLine commandLine(Console console) {
     return new CommandLine(new InitCommand())
         .addSubcommand(new InitClusterCommand(console))
+        .addSubcommand(new InitNodeCommand(console))
         .addSubcommand(new InitSecurityCommand(console))
         .addSubcommand(new InitCertificateCommand(console));
   }

@@ -1,8 +1,11 @@
 package org.tallyring.cli.server;
 
 import java.util.concurrent.Callable;
+import org.tallyring.cli.cluster.NodeRemoveCommand;
 import org.tallyring.cli.config.NodeConfig;
+import org.tallyring.cli.output.Console;
 import org.tallyring.console.failure.ExitCode;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -10,6 +13,7 @@ import picocli.CommandLine.Mixin;
     name = "node",
     description =
         "Runs a node: a bookie, a shard, an aggregator and optionally a ZooKeeper voter, until Ctrl-C.",
+    synopsisSubcommandLabel = "[remove]",
     footer = {
       "",
       "Examples:",
@@ -22,8 +26,12 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Mixin private ConfigOption config = new ConfigOption();
 
-  public NodeCommand(Roles roles) {
+  private NodeCommand(Roles roles) {
     this.roles = roles;
+  }
+
+  public static CommandLine commandLine(Roles roles, Console console) {
+    return new CommandLine(new NodeCommand(roles)).addSubcommand(new NodeRemoveCommand(console));
   }
 
   @Override

@@ -74,6 +74,8 @@ final class RegisteredBookiesTest {
 
         assertFullyReplicated(bookies);
 
+        // A removal must not wait for this delay.
+        admin.setLostBookieRecoveryDelay(3_600);
         cluster.bookies.get(1).close();
         await()
             .untilAsserted(
@@ -81,10 +83,8 @@ final class RegisteredBookiesTest {
                     assertThat(states(bookies))
                         .containsExactly(
                             "bookie-1 WRITABLE", "bookie-2 GONE", "bookie-3 WRITABLE"));
-        assertThat(get(bookies.remove("bookie-2"))).isPositive();
         assertThat(bookies.countReplicas().getUnderReplicatedLedgers()).isPositive();
-        // Start re-replication now instead of after a minute.
-        admin.setLostBookieRecoveryDelay(0);
+        assertThat(get(bookies.remove("bookie-2"))).isPositive();
         await().until(() -> get(bookies.remove("bookie-2")) == 0);
         assertThat(states(bookies)).containsExactly("bookie-1 WRITABLE", "bookie-3 WRITABLE");
         assertFullyReplicated(bookies);

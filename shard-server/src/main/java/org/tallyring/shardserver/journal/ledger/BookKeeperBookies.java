@@ -26,6 +26,7 @@ import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.discover.BookieServiceInfo;
 import org.apache.bookkeeper.discover.RegistrationClient;
 import org.apache.bookkeeper.discover.RegistrationManager;
+import org.apache.bookkeeper.meta.LedgerUnderreplicationManager;
 import org.apache.bookkeeper.meta.MetadataDrivers;
 import org.apache.bookkeeper.meta.exceptions.MetadataException;
 import org.apache.bookkeeper.net.BookieId;
@@ -67,6 +68,9 @@ final class BookKeeperBookies implements RegisteredBookies {
   private final ReroutedBookKeeper client;
   private final RegistrationClient registration;
   private final AvailableBookies availableBookies;
+
+  /** The value of {@link #changes} at the last requested audit. Polls must not repeat the audit. */
+  private volatile long auditedChanges = -1;
 
   BookKeeperBookies(
       JournalSettings settings, ReroutedBookKeeper client, AvailableBookies availableBookies) {
@@ -281,9 +285,29 @@ final class BookKeeperBookies implements RegisteredBookies {
               if (left == 0) {
                 unregister(bookie);
                 availableBookies.pollForRemoved();
+              } else {
+                startReReplication();
               }
               return left;
             });
+  }
+
+  /** Ends the delay in which auto-recovery waits for lost bookies to return. */
+  private void startReReplication() {
+    long changes = changes();
+    if (auditedChanges == changes) {
+      return;
+    }
+    try (LedgerUnderreplicationManager manager =
+        client.getLedgerManagerFactory().newLedgerUnderreplicationManager()) {
+      // BookKeeper's signal for an immediate audit is to store the same delay again.
+      manager.setLostBookieRecoveryDelay(manager.getLostBookieRecoveryDelay());
+      auditedChanges = changes;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ReplicationException e) {
+      log.warn("Cannot start re-replication before its delay has passed: {}", e.toString());
+    }
   }
 
   private static CompletableFuture<BookieId> requireGone(BookieId bookie, Ids ids) {

@@ -1,0 +1,126 @@
+package org.tallyring.cli.cluster;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import org.tallyring.cli.output.Console;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.terminal.TaskProgress;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.Bookie;
+import org.tallyring.proto.v1.BookieState;
+import org.tallyring.proto.v1.CountReplicasRequest;
+import org.tallyring.proto.v1.CountReplicasResponse;
+import org.tallyring.proto.v1.ListBookiesRequest;
+import org.tallyring.proto.v1.RemoveBookieRequest;
+
+/** Polls the bookies and the replication of their ledgers. Not thread-safe. */
+final class Replication {
+
+  private static final long POLL_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** A count reads the metadata of every ledger, so it may take only 10% of the time. */
+  private static final int PAUSE_PER_DURATION = 10;
+
+  private final Console console;
+  private final ServerConnection connection;
+  private final Duration timeout;
+  private final long deadlineNanos;
+
+  /** Starts the timeout, which covers all waits together. */
+  Replication(Console console, ServerConnection connection, Duration timeout) {
+    this.console = console;
+    this.connection = connection;
+    this.timeout = timeout;
+    this.deadlineNanos = System.nanoTime() + timeout.toNanos();
+  }
+
+  List<Bookie> bookies() {
+    return poll(stub -> stub.listBookies(ListBookiesRequest.getDefaultInstance())).getBookiesList();
+  }
+
+  boolean isRunning(String id) {
+    return bookies().stream()
+        .anyMatch(
+            bookie ->
+                bookie.getId().equals(id) && bookie.getState() != BookieState.BOOKIE_STATE_GONE);
+  }
+
+  void awaitStop(String bookie) {
+    while (isRunning(bookie)) {
+      pause(POLL_NANOS, bookie + " is still running. Stop it, and run the command again");
+    }
+  }
+
+  /** Waits until all stored data has all its replicas. */
+  void awaitReplicas() {
+    long totalBytes = 0;
+    try (TaskProgress progress =
+        TaskProgress.of("replicate", "bytes", console.terminal().err(), System.err)) {
+      while (true) {
+        long startNanos = System.nanoTime();
+        CountReplicasResponse count =
+            poll(stub -> stub.countReplicas(CountReplicasRequest.getDefaultInstance()));
+        if (count.getUnderReplicatedLedgers() == 0 && count.getPendingBytes() == 0) {
+          return;
+        }
+        totalBytes = Math.max(totalBytes, count.getPendingBytes());
+        progress.at(totalBytes - count.getPendingBytes(), totalBytes);
+        pause(
+            Math.max(POLL_NANOS, PAUSE_PER_DURATION * (System.nanoTime() - startNanos)),
+            "%d ledgers have too few replicas, and %d bytes remain to be copied. Check `tally bookies` and the controller's log"
+                .formatted(count.getUnderReplicatedLedgers(), count.getPendingBytes()));
+      }
+    }
+  }
+
+  /**
+   * Decommissions a stopped bookie unless ledgers need re-replication, and returns their number.
+   */
+  int tryRemoval(String bookie) {
+    RemoveBookieRequest request = RemoveBookieRequest.newBuilder().setBookieId(bookie).build();
+    return connection.admin(stub -> stub.removeBookie(request)).getLedgersLeft();
+  }
+
+  /** Decommissions a stopped bookie, and returns the number of ledgers that it waited for. */
+  int awaitRemoval(String bookie) {
+    int initial = tryRemoval(bookie);
+    if (initial == 0) {
+      return 0;
+    }
+    console.note(bookie + ": waiting for " + initial + " ledgers to be re-replicated");
+    try (TaskProgress progress =
+        TaskProgress.of("remove " + bookie, "ledgers", console.terminal().err(), System.err)) {
+      for (int left = initial; left > 0; left = tryRemoval(bookie)) {
+        progress.at(initial - Math.min(left, initial), initial);
+        pause(
+            POLL_NANOS,
+            "cannot remove %s: %d ledgers are not re-replicated; check with `tally bookies` that enough bookies are writable"
+                .formatted(bookie, left));
+      }
+    }
+    return initial;
+  }
+
+  private <T> T poll(Function<AdminServiceBlockingStub, T> rpc) {
+    return connection.callWithin(
+        Duration.ofNanos(Math.max(deadlineNanos - System.nanoTime(), POLL_NANOS)),
+        AdminServiceGrpc.newBlockingStub(connection.channel()),
+        rpc,
+        failure -> console.note(failure.getMessage() + "; retrying"));
+  }
+
+  private void pause(long nanos, String onTimeout) {
+    long remainingNanos = deadlineNanos - System.nanoTime();
+    if (remainingNanos <= 0) {
+      throw CliException.failed("after " + timeout.toSeconds() + " s, " + onTimeout);
+    }
+    LockSupport.parkNanos(Math.min(nanos, remainingNanos));
+    if (Thread.currentThread().isInterrupted()) {
+      throw CliException.failed("interrupted");
+    }
+  }
+}

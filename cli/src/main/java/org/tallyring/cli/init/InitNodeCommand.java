@@ -1,0 +1,117 @@
+package org.tallyring.cli.init;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.tallyring.cli.config.NodeFile;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.security.SecurityDirectory;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "node",
+    description = {
+      "Writes the configuration of a further node, and adds its host to the certificate.",
+      "The node gets the settings of the highest-numbered node, but has no zone and is not a ZooKeeper voter."
+    },
+    footer = {"", "Examples:", "  tally init node my-cluster --host 10.0.0.4"})
+final class InitNodeCommand implements Callable<Integer> {
+
+  private static final Pattern FILE_NAME = Pattern.compile("node-([0-9]{1,9})\\.conf");
+
+  /** The settings that describe one machine or a voter. */
+  private static final Pattern NOT_INHERITED =
+      Pattern.compile(".*\\.(id|host|zone|data-dir)|zookeeper\\.(servers|seed-dir)");
+
+  private final Console console;
+
+  @Parameters(
+      paramLabel = "DIR",
+      description = "The directory that `tally init cluster --nodes` wrote.")
+  private Path directory = Path.of("");
+
+  @Option(
+      names = "--host",
+      paramLabel = "HOST",
+      required = true,
+      description = "The new node's host name or IP address.")
+  private String host = "";
+
+  InitNodeCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    try {
+      NavigableMap<Integer, NodeFile> nodes = nodes();
+      List<String> hosts = new ArrayList<>();
+      nodes.values().forEach(node -> hosts.add(node.address().host()));
+      hosts.add(host);
+      InitClusterCommand.checkHosts("--host", hosts);
+      PlannedProcess node = plan("node-" + (nodes.lastKey() + 1), nodes.lastEntry().getValue());
+      certify(node.settings().getOrDefault("tls.cert", "").toString());
+      Path file = Files.writeString(directory.resolve(node.fileName()), node.fileText());
+      console.out().println("wrote " + file);
+      console.out().printf("%nCopy the directory to %s, and start the node there:%n%n", host);
+      console.out().println(ClusterFiles.command(directory.toAbsolutePath().normalize(), node));
+      console.out().flush();
+      return ExitCode.DONE;
+    } catch (IOException e) {
+      throw CliException.failed("cannot add a node to " + directory + ": " + e, e);
+    }
+  }
+
+  private NavigableMap<Integer, NodeFile> nodes() throws IOException {
+    NavigableMap<Integer, NodeFile> nodes = new TreeMap<>();
+    try (Stream<Path> files = Files.isDirectory(directory) ? Files.list(directory) : Stream.of()) {
+      for (Path file : files.toList()) {
+        Matcher name = FILE_NAME.matcher(file.getFileName().toString());
+        if (name.matches()) {
+          nodes.put(Integer.parseInt(name.group(1)), NodeFile.read(file));
+        }
+      }
+    }
+    if (nodes.isEmpty()) {
+      throw CliException.usage(
+          "DIR", directory, "a directory that `tally init cluster --nodes` wrote");
+    }
+    return nodes;
+  }
+
+  private PlannedProcess plan(String id, NodeFile template) {
+    String templateData =
+        template.settings().getOrDefault("node.data-dir", "data/" + template.id());
+    String data = templateData.replaceFirst(Pattern.quote(template.id()) + "$", id);
+    Map<String, Object> settings = new TreeMap<>(template.settings());
+    settings.keySet().removeIf(NOT_INHERITED.asMatchPredicate());
+    settings.replaceAll((key, value) -> value.toString().replace(templateData, data));
+    settings.putAll(Map.of("node.id", id, "node.host", host, "node.data-dir", data));
+    return new PlannedProcess("node", id, new HostPort(host, template.address().port()), settings);
+  }
+
+  private void certify(String certificate) throws IOException {
+    SecurityDirectory security = new SecurityDirectory(directory.resolve("security"));
+    if (Files.exists(security.certificate())) {
+      security.complete(List.of(host), Instant.now());
+      security.warnings(List.of(host), Instant.now()).forEach(console::note);
+    } else if (!certificate.isEmpty()) {
+      console.note("the new node needs a certificate for " + host + " in " + certificate);
+    }
+  }
+}
