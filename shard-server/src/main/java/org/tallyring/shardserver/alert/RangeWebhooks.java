@@ -149,11 +149,17 @@ final class RangeWebhooks {
   void changed(List<WebhookTarget> before, List<WebhookTarget> after) {
     for (WebhookTarget target : before) {
       Id id = Id.of(target);
+      boolean wasIdle = !running.containsKey(id) || running.get(id).isIdle();
       if (!after.contains(target)) {
         retire(id);
       }
-      if (after.stream().map(Id::of).noneMatch(id::equals)) {
+      WebhookTarget next =
+          after.stream().filter(each -> Id.of(each).equals(id)).findAny().orElse(null);
+      if (next == null) {
         idle.remove(id);
+      } else if (wasIdle && next.webhook().getRulesList().equals(target.webhook().getRulesList())) {
+        // Otherwise it would report the evicted events of other namespaces as lost.
+        idle.computeIfPresent(id, (same, progress) -> caughtUp(progress));
       }
     }
     for (WebhookTarget target : after) {
@@ -257,9 +263,7 @@ final class RangeWebhooks {
   private RangeDeliveries progress() {
     retireIdle();
     List<WebhookDelivery> all = new ArrayList<>();
-    for (WebhookDelivery each : idle.values()) {
-      all.add(each.toBuilder().setNumber(Math.max(each.getNumber(), position)).build());
-    }
+    idle.values().forEach(each -> all.add(caughtUp(each)));
     running.values().forEach(dispatcher -> all.add(dispatcher.progress()));
     int bytes = RangeDeliveries.newBuilder().addAllWebhooks(all).build().getSerializedSize();
     int first = 0;
@@ -267,6 +271,10 @@ final class RangeWebhooks {
       bytes -= all.get(first++).getSerializedSize();
     }
     return RangeDeliveries.newBuilder().addAllWebhooks(all.subList(first, all.size())).build();
+  }
+
+  private WebhookDelivery caughtUp(WebhookDelivery ofIdle) {
+    return ofIdle.toBuilder().setNumber(Math.max(ofIdle.getNumber(), position)).build();
   }
 
   private void save() {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
@@ -244,6 +245,27 @@ class RangeWebhooksTest {
     advance(Duration.ofSeconds(1));
     assertThat(stored().getDelivered()).isEqualTo(1_024);
     assertThat(stored().getGivenUp()).isEqualTo(6);
+  }
+
+  @Test
+  void changingAnIdleWebhookReportsNoEventsOfOtherNamespacesAsLost() {
+    WebhookDelivery.Builder progress =
+        WebhookDelivery.newBuilder().setNamespaceUid(-1).setWebhook("pager").setNumber(1);
+    RangeDeliveries earlier = RangeDeliveries.newBuilder().addWebhooks(progress).build();
+    store.compareAndSet(RANGE, store.read(RANGE).join().version(), earlier).join();
+    all.put("quiet", new WebhookTarget("quiet", -1, PAGER, ByteString.EMPTY));
+    RangeWebhooks owner = owner();
+    for (int i = 0; i < 3; i++) {
+      range.cross(500);
+      advance(Duration.ofSeconds(1));
+    }
+
+    Webhook rotated = PAGER.toBuilder().setSecretNumber(1).build();
+    List<WebhookTarget> after = List.of(new WebhookTarget("quiet", -1, rotated, ByteString.EMPTY));
+    owner.changed(all.replaceValues("quiet", after), after);
+    advance(Duration.ofSeconds(1));
+
+    assertThat(stored().getGivenUp()).isZero();
   }
 
   @Test
