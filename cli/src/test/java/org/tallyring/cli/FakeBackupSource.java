@@ -2,15 +2,21 @@ package org.tallyring.cli;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Server;
+import io.grpc.Status.Code;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.BackUpRangeRequest;
 import org.tallyring.proto.v1.BackUpRangeResponse;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.HistoryFile;
@@ -28,6 +34,13 @@ final class FakeBackupSource implements AutoCloseable {
 
   final AtomicInteger filesSent = new AtomicInteger();
   volatile Cluster cluster = new Cluster("", 0, 0, "");
+
+  /** The default namespace's revision after it was listed. */
+  volatile long revision;
+
+  /** Namespaces that are listed, and then deleted. */
+  volatile List<NamespaceDefinition> deleted = List.of();
+
   private final Server server;
 
   FakeBackupSource() throws IOException {
@@ -65,6 +78,7 @@ final class FakeBackupSource implements AutoCloseable {
         ListNamespacesRequest request, StreamObserver<ListNamespacesResponse> call) {
       call.onNext(
           ListNamespacesResponse.newBuilder()
+              .addAllNamespaces(deleted)
               .addNamespaces(
                   NamespaceDefinition.newBuilder().setName("default").setUid(cluster.defaultUid()))
               .build());
@@ -72,7 +86,26 @@ final class FakeBackupSource implements AutoCloseable {
     }
 
     @Override
+    public void getNamespace(
+        GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> call) {
+      GetNamespaceResponse.Builder response = GetNamespaceResponse.newBuilder();
+      response.getNamespaceBuilder().setName("default").setRevision(revision);
+      call.onNext(response.build());
+      call.onCompleted();
+    }
+
+    @Override
     public void backUpRange(BackUpRangeRequest request, StreamObserver<BackUpRangeResponse> call) {
+      if (!request.getNamespace().equals("default")) {
+        call.onError(
+            Errors.of(Code.NOT_FOUND, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND, "deleted"));
+        return;
+      }
+      if (request.getRevision() != revision) {
+        call.onError(
+            Errors.of(Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT, "changed"));
+        return;
+      }
       ByteString data = ByteString.copyFromUtf8(cluster.history());
       HistoryFile file =
           HistoryFile.newBuilder().setId(7).setToken(cluster.token()).setBytes(data.size()).build();

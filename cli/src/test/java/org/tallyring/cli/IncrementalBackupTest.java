@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.cli.FakeBackupSource.Cluster;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.storage.DirectoryStore;
 
 /** Tests what incremental backups reuse and delete, also when clusters share a location. */
@@ -84,6 +85,17 @@ final class IncrementalBackupTest {
     Cluster copyOfA = new Cluster("a", 1, 6, "delta 4");
 
     assertThat(filesSent(A, B, A, B, copyOfA)).containsExactly(1, 1, 0, 0, 1);
+  }
+
+  @Test
+  void namespacesMayChangeOrBeDeletedAfterTheyWereListed() {
+    source.cluster = A;
+    source.revision = 1;
+    source.deleted = List.of(NamespaceDefinition.newBuilder().setName("closed").build());
+
+    assertThat(column(0, "backup --incremental --server " + source.address() + " --to"))
+        .containsExactly("default");
+    assertThat(intactBackups()).hasSize(1);
   }
 
   @Test

@@ -16,11 +16,14 @@ import org.tallyring.cli.option.TaskSuccess;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.BackedUpRange;
 import org.tallyring.proto.internal.v1.BackupManifest;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
 import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Task;
@@ -46,6 +49,8 @@ import picocli.CommandLine.Option;
       "  tally backup --to /backups/monday --output json"
     })
 public final class BackupCommand extends AdminCommand {
+
+  private static final int MAX_ATTEMPTS = 3;
 
   @Mixin private OutputOption output = new OutputOption();
   @Mixin private EndpointOption endpoint = new EndpointOption();
@@ -108,20 +113,22 @@ public final class BackupCommand extends AdminCommand {
       IncrementalBackup backup =
           new IncrementalBackup(connection(), repository, Instant.now(), console);
       List<Long> addedBytes = new ArrayList<>();
+      int started = 0;
       for (NamespaceDefinition namespace : namespaces) {
         console.note(
             "backing up %s (%d of %d)"
-                .formatted(namespace.getName(), addedBytes.size() + 1, namespaces.size()));
+                .formatted(namespace.getName(), ++started, namespaces.size()));
         long before = repository.blocks().writtenBytes();
-        backup.add(namespace, secrets(namespace));
-        addedBytes.add(repository.blocks().writtenBytes() - before);
+        if (add(backup, namespace)) {
+          addedBytes.add(repository.blocks().writtenBytes() - before);
+        }
       }
       BackupManifest manifest = backup.manifest();
       String id = repository.add(manifest);
       Listing listing = new Listing("namespaces", "namespace", "keys", "bytes", "backup");
-      for (int i = 0; i < namespaces.size(); i++) {
+      for (int i = 0; i < addedBytes.size(); i++) {
         listing.add(
-            namespaces.get(i).getName(),
+            manifest.getNamespaces(i).getDefinition().getName(),
             manifest.getNamespaces(i).getRangesList().stream()
                 .mapToLong(BackedUpRange::getKeys)
                 .sum(),
@@ -131,6 +138,29 @@ public final class BackupCommand extends AdminCommand {
       complete(listing);
       if (keep != null) {
         BackupsCommand.prune(repository, keep, BackupRepository.clusterOf(manifest), to, console);
+      }
+    }
+  }
+
+  /** Adds a namespace that may have changed since it was listed; false if it was deleted. */
+  private boolean add(IncrementalBackup backup, NamespaceDefinition listed) throws IOException {
+    GetNamespaceRequest request =
+        GetNamespaceRequest.newBuilder().setName(listed.getName()).build();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        NamespaceDefinition namespace =
+            attempt == 1 ? listed : callAdmin(stub -> stub.getNamespace(request)).getNamespace();
+        backup.add(namespace, secrets(namespace));
+        return true;
+      } catch (CliException e) {
+        ErrorReason reason = Errors.reasonOf(e);
+        if (reason == ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
+          console.note("skipping " + listed.getName() + ", which was deleted");
+          return false;
+        }
+        if (reason != ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
       }
     }
   }

@@ -15,7 +15,9 @@ import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.cli.snapshot.SnapshotFile;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.SnapshotInfo;
 
 /** Writes a {@link BackupDirectory}, each namespace through a temporary named snapshot. */
@@ -49,9 +51,16 @@ final class FullBackup {
       console.note(
           "backing up %s (%d of %d)".formatted(namespace, files.size() + 1, namespaces.size()));
       Path file = backup.fileOf(namespace);
-      long keys = export(namespace, file);
-      files.add(SnapshotFile.check(file));
-      listing.add(namespace, keys, Files.size(file), file.toString());
+      try {
+        long keys = export(namespace, file);
+        files.add(SnapshotFile.check(file));
+        listing.add(namespace, keys, Files.size(file), file.toString());
+      } catch (CliException e) {
+        if (Errors.reasonOf(e) != ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
+          throw e;
+        }
+        console.note("skipping " + namespace + ", which was deleted");
+      }
     }
     backup.writeManifest(started, files, secrets);
     return listing;
