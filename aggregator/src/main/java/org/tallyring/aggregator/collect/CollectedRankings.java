@@ -41,7 +41,8 @@ import org.tallyring.topology.window.WindowKey;
  * Eviction. A shard sends only changed rankings, and never reports that a window was closed or a
  * namespace deleted. Instead, each range is fetched in full once per REFRESH_PERIOD, which replaces
  * its entry. Until then the leftovers are not read, because they belong to past windows, unused
- * namespace uids or rankings that are not covered.
+ * namespace uids or rankings that are not covered. A changed definition can remove an open window,
+ * so the shard then sends the range in full.
  *
  * Threading. Writers synchronize on this object. Readers take no lock, because each range's entry
  * is immutable.
@@ -188,7 +189,8 @@ public final class CollectedRankings {
       return;
     }
     long now = nanoClock.getAsLong();
-    boolean isDelta = requested != null && requested.getEpoch() == epoch;
+    boolean isDelta =
+        requested != null && requested.getEpoch() == epoch && !collected.getReplacesKnown();
     if (isDelta && (held == null || !held.version().equals(requested))) {
       // The base of this delta was dropped in the meantime. The next response will be full.
       return;

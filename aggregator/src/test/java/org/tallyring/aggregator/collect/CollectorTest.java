@@ -111,6 +111,18 @@ final class CollectorTest {
   }
 
   @Test
+  void dropsTheRankingsThatAShardReplaces() {
+    collector.start();
+    for (String shard : List.of("shard-1", "shard-2")) {
+      var response = shards.collect(shard, CollectTopKRequest.getDefaultInstance()).toBuilder();
+      response.getRangesBuilderList().forEach(each -> each.clearRankings().setReplacesKnown(true));
+      collected.accept(shard, collected.known(shard), Set.of(), response.build());
+    }
+
+    assertThat(top(1)).isEmpty();
+  }
+
+  @Test
   void requestsOnlyChangedRankings() {
     collector.start();
     loop.advance(Collector.PERIOD);

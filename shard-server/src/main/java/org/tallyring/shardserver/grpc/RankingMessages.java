@@ -59,6 +59,10 @@ final class RankingMessages {
                     .setVersion(rankings.version()))
             .setPublishedAtMillis(rankings.publishedAtMillis());
     long since = known != null && known.getEpoch() == epoch ? known.getVersion() : 0;
+    if (since < rankings.oldestBase()) {
+      range.setReplacesKnown(true);
+      since = 0;
+    }
     for (PublishedRanking changed : rankings.changedSince(since)) {
       RangeRanking.Builder ranking =
           ranking(changed.window(), changed.ranking()).setRangeId(rangeId);

@@ -32,10 +32,14 @@ final class RankingSelectionTest {
           ShardCluster.DEFAULT.toBuilder().setName(name).setUid(uid).build();
       cluster.coordination.namespaces().tamper(name, before -> tenant);
       cluster.tell();
-      RecordRequest.Builder click = RecordRequest.newBuilder().setNamespace(name);
-      click.addIncrementsBuilder().setKey(ShardCluster.key(name, 0, 0)).setMetric("clicks");
-      CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(click.build());
+      record(name, "clicks");
     }
+  }
+
+  private void record(String name, String metric) {
+    RecordRequest.Builder click = RecordRequest.newBuilder().setNamespace(name);
+    click.addIncrementsBuilder().setKey(ShardCluster.key(name, 0, 0)).setMetric(metric);
+    CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(click.build());
   }
 
   @BeforeEach
@@ -77,6 +81,35 @@ final class RankingSelectionTest {
     CollectTopKRequest.Builder delta = selecting(2, 3);
     both.getRangesList().forEach(range -> delta.addKnown(range.getVersion()));
     assertThat(uids(collect(delta))).containsExactly(2L);
+  }
+
+  @Test
+  void deletingAMetricReplacesTheKnownRankingsOnce() {
+    fillNamespaces(MAX_EAGER_NAMESPACES + 1);
+    collect(selecting(2, 3));
+    cluster.pass(RankingSelection.LIFETIME);
+    CollectTopKRequest.Builder delta = selecting(2, 3);
+    collect(selecting(3)).getRangesList().forEach(range -> delta.addKnown(range.getVersion()));
+
+    NamespaceDefinition.Builder recreated = ShardCluster.DEFAULT.toBuilder().setName("tenant-2");
+    recreated
+        .setUid(2)
+        .setRevision(9)
+        .putDeletedMetrics("clicks", 1)
+        .addMetricsBuilder()
+        .setName("views");
+    cluster.coordination.namespaces().tamper("tenant-2", before -> recreated.build());
+    cluster.tell();
+    // A write brings the definition to the range.
+    record("tenant-2", "views");
+    cluster.pass(RankingSelection.LIFETIME);
+
+    CollectTopKResponse replaced = collect(delta);
+    assertThat(uids(replaced)).containsExactly(3L);
+    assertThat(replaced.getRangesList()).anyMatch(range -> range.getReplacesKnown());
+    delta.clearKnown();
+    replaced.getRangesList().forEach(range -> delta.addKnown(range.getVersion()));
+    assertThat(collect(delta).getRangesList()).noneMatch(range -> range.getReplacesKnown());
   }
 
   @Test

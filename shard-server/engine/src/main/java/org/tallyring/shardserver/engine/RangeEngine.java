@@ -206,7 +206,9 @@ public final class RangeEngine {
       activateNamespace(state.restores.finish(definition), definition);
       NamespaceCounts namespace = state.namespaces.forWriting(uid, definition.getName());
       int expiryDay = KeyRemoval.expiryDay(namespace);
+      boolean hadCounts = !namespace.metrics().isEmpty();
       if (namespace.define(definition, state.ttlStartMillis(), state.events)) {
+        state.redefinitions += hadCounts ? 1 : 0;
         state.events.metricsUpdated(namespace.name(), definition.getRevision());
         removal.expire(namespace, expiryDay);
         state.namespaces.rescheduleSealing(uid);

@@ -7,12 +7,15 @@ import java.util.List;
  *
  * @param version incremented by each publication that differs from the previous one; 0 for a range
  *     that has nothing to publish. Not persisted: a new owner restarts at 0
+ * @param oldestBase a reader of an earlier version may hold rankings whose counts were removed, and
+ *     must replace them all
  * @param publishedAtMillis the rankings include every write acknowledged before this time
  * @param rankings the windows that have counts
  * @param lateCorrections the metrics that were ever corrected
  */
 public record PublishedRankings(
     long version,
+    long oldestBase,
     long publishedAtMillis,
     List<PublishedRanking> rankings,
     List<LateCorrections> lateCorrections) {
@@ -31,7 +34,7 @@ public record PublishedRankings(
 
   /** Returns a copy confirmed as still current at the given time. */
   public PublishedRankings asOf(long millis) {
-    return new PublishedRankings(version, millis, rankings, lateCorrections);
+    return new PublishedRankings(version, oldestBase, millis, rankings, lateCorrections);
   }
 
   /** The rankings whose content is newer than a version. */

@@ -46,6 +46,8 @@ public final class RankingPublisher {
   private final EngineState state;
   private Map<WindowKey, Scanned> scanned = new HashMap<>();
   private @Nullable PublishedRankings last;
+  private long redefinitions;
+  private long oldestBase;
 
   public RankingPublisher(EngineState state) {
     this.state = state;
@@ -181,11 +183,17 @@ public final class RankingPublisher {
       long nowMillis,
       List<PublishedRanking> rankings,
       List<PublishedRankings.LateCorrections> late) {
-    if (last != null && last.rankings().equals(rankings) && last.lateCorrections().equals(late)) {
+    boolean redefined = redefinitions != state.redefinitions;
+    redefinitions = state.redefinitions;
+    if (last != null && redefined) {
+      oldestBase = nextVersion;
+    } else if (last != null
+        && last.rankings().equals(rankings)
+        && last.lateCorrections().equals(late)) {
       return last;
     }
     boolean empty = last == null && rankings.isEmpty() && late.isEmpty();
-    last = new PublishedRankings(empty ? 0 : nextVersion, nowMillis, rankings, late);
+    last = new PublishedRankings(empty ? 0 : nextVersion, oldestBase, nowMillis, rankings, late);
     return last;
   }
 }

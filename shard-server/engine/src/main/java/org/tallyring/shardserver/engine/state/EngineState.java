@@ -48,6 +48,9 @@ public final class EngineState {
   /** The sum of the absolute values of all deltas, saturating at {@link Long#MAX_VALUE}. */
   public long absoluteSum;
 
+  /** How often this process redefined a namespace with counts, which can remove its windows. */
+  public long redefinitions;
+
   public EngineState(int rangeId, HistoryFiles files, RangeNamespaces.Codec codec) {
     this.namespaces = new RangeNamespaces(this, codec);
     this.history = new History(files);
