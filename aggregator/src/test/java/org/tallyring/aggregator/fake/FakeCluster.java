@@ -1,7 +1,11 @@
 package org.tallyring.aggregator.fake;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -15,6 +19,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.TopologySnapshot;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 
 /** Serves {@link FakeShards} over in-process channels. Calls complete synchronously. */
 public final class FakeCluster implements Cluster, AutoCloseable {
@@ -90,7 +95,12 @@ public final class FakeCluster implements Cluster, AutoCloseable {
   @Override
   public Channel channel(String address) {
     return channels.computeIfAbsent(
-        address, name -> InProcessChannelBuilder.forName(name).directExecutor().build());
+        address,
+        name ->
+            InProcessChannelBuilder.forName(name)
+                .directExecutor()
+                .intercept(new NoCollectionDeadline())
+                .build());
   }
 
   @Override
@@ -102,5 +112,17 @@ public final class FakeCluster implements Cluster, AutoCloseable {
   public void close() {
     channels.values().forEach(ManagedChannel::shutdownNow);
     servers.values().forEach(Server::shutdownNow);
+  }
+
+  /**
+   * A collection has 200 ms of real time, which a slow host exceeds while virtual time is paused.
+   */
+  private static final class NoCollectionDeadline implements ClientInterceptor {
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+      boolean collects = method.equals(RangeServiceGrpc.getCollectTopKMethod());
+      return next.newCall(method, collects ? options.withDeadline(null) : options);
+    }
   }
 }
