@@ -81,7 +81,7 @@ final class DescriptionTest {
       String name = described.path("name").textValue();
       String in = described.path("in").textValue();
       if (in.equals("header")) {
-        assertThat(name).isEqualTo("tallyring-request-id");
+        assertThat(name).isIn("tallyring-request-id", "tallyring-cluster-id");
       } else if (in.equals("path")) {
         assertThat(path).contains("{" + name + "}");
       } else if (name.equals("key") && described.path("required").booleanValue()) {
