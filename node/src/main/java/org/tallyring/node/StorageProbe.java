@@ -4,7 +4,9 @@ import java.util.List;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryNTimes;
+import org.apache.zookeeper.client.ZKClientConfig;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
+import org.tallyring.shardserver.coordination.ServerSelector;
 
 /**
  * Reports whether ZooKeeper and the bookies run, before a node's shard starts and after it stops.
@@ -19,6 +21,9 @@ final class StorageProbe implements AutoCloseable {
   StorageProbe(CoordinationSettings settings) {
     client =
         CuratorFrameworkFactory.builder()
+            .zookeeperFactory(
+                (servers, timeout, watcher, readOnly) ->
+                    ServerSelector.connect(servers, timeout, watcher, new ZKClientConfig()))
             .connectString(settings.connectString())
             .sessionTimeoutMs(settings.sessionTimeoutMillis())
             .connectionTimeoutMs(settings.sessionTimeoutMillis())

@@ -3,12 +3,15 @@ package org.tallyring.standalone;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
@@ -28,6 +31,18 @@ public final class EnsembleZooKeeper implements AutoCloseable {
    * shard can reach another server in time.
    */
   private static final int SYNC_LIMIT_MILLIS = 4_000;
+
+  /**
+   * Replaces the syncLimit for the leader's pings, which come twice per tick and wait for no disk.
+   * No range can fail over during this time if the leader's machine has failed.
+   */
+  private static final int LEADER_TIMEOUT_MILLIS = 800;
+
+  /**
+   * A new leader gets the syncLimit for this long, so that an overloaded ensemble still makes
+   * progress between elections.
+   */
+  private static final int NEW_LEADER_SECONDS = 10;
 
   /** ZooKeeper's initLimit: how long a follower may take to connect and sync with the leader. */
   private static final int INIT_LIMIT_MILLIS = 10_000;
@@ -66,6 +81,19 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       inQuorum = state == ZabState.BROADCAST;
       if (state == ZabState.BROADCAST) {
         serving.complete(null);
+        if (follower != null) {
+          Socket leader = follower.getSocket();
+          CompletableFuture.delayedExecutor(NEW_LEADER_SECONDS, TimeUnit.SECONDS)
+              .execute(() -> shortenTimeout(leader));
+        }
+      }
+    }
+
+    private void shortenTimeout(Socket leader) {
+      try {
+        leader.setSoTimeout(Math.max(LEADER_TIMEOUT_MILLIS, 2 * getTickTime()));
+      } catch (SocketException closed) {
+        // That leader has been replaced already.
       }
     }
   }
@@ -102,6 +130,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     clientTls.prepare();
     // The admin server would open another port, on all interfaces.
     System.setProperty("zookeeper.admin.enableServer", "false");
+    // Closing a TLS connection to a silent peer can block the thread that elects or pings.
+    System.setProperty("zookeeper.learner.closeSocketAsync", "true");
+    System.setProperty("zookeeper.leader.closeSocketAsync", "true");
     for (ZooKeeperPeer peer : peers) {
       if (peer.id() == id) {
         requireFree(peer.host(), peer.quorumPort());

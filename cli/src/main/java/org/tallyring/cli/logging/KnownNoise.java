@@ -38,6 +38,8 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           new Noise(QUORUM + "QuorumPeer", "main thread exited"),
           new Noise(QUORUM + "LearnerHandler", "EOFException"),
           new Noise(QUORUM + "LearnerHandler", "Socket closed"),
+          // ServerSelector skips the pause before a reconnect.
+          new Noise("org.apache.zookeeper.ClientCnxn", "sleep interrupted"),
           // Stopping a bookie interrupts its auto-recovery.
           new Noise("org.apache.bookkeeper.replication", "Interrupted"),
           // The bookies of a new cluster race to create its metadata, and have run no audit yet.

@@ -54,7 +54,9 @@ public final class CuratorCoordination implements Coordination {
         CuratorFrameworkFactory.builder()
             .authorization(access.logins())
             .aclProvider(access)
-            .zkClientConfig(limits)
+            .zookeeperFactory(
+                (servers, timeout, watcher, readOnly) ->
+                    ServerSelector.connect(servers, timeout, watcher, limits))
             .connectString(settings.connectString())
             .sessionTimeoutMs(settings.sessionTimeoutMillis())
             .connectionTimeoutMs(settings.sessionTimeoutMillis())

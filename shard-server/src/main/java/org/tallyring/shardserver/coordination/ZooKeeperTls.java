@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.coordination;
 
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +43,17 @@ public final class ZooKeeperTls implements Supplier<SSLContext> {
     if (System.getProperty("java.security.auth.login.config") == null) {
       System.getProperties().putIfAbsent("zookeeper.sasl.client", "false");
     }
+  }
+
+  /** Layers TLS over a connected socket if the clients use it. Closing that socket closes both. */
+  static Socket secureIfEnabled(Socket socket, InetSocketAddress server) throws IOException {
+    CertificateFiles certificates = configured;
+    return certificates == null || !Boolean.getBoolean("zookeeper.client.secure")
+        ? socket
+        : certificates
+            .context()
+            .getSocketFactory()
+            .createSocket(socket, server.getHostString(), server.getPort(), false);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.transport;
 
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -9,14 +10,21 @@ import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.discover.RegistrationClient;
 import org.apache.bookkeeper.meta.MetadataClientDriver;
 import org.apache.bookkeeper.meta.MetadataDrivers;
+import org.apache.bookkeeper.meta.exceptions.Code;
 import org.apache.bookkeeper.meta.exceptions.MetadataException;
 import org.apache.bookkeeper.meta.zk.ZKMetadataClientDriver;
 import org.apache.bookkeeper.stats.StatsLogger;
 import org.apache.bookkeeper.zookeeper.BoundExponentialBackoffRetryPolicy;
 import org.apache.bookkeeper.zookeeper.RetryPolicy;
+import org.apache.bookkeeper.zookeeper.ZooKeeperWatcherBase;
+import org.apache.zookeeper.FailoverZooKeeperClient;
+import org.apache.zookeeper.KeeperException;
 import org.jspecify.annotations.Nullable;
 
-/** BookKeeper's ZooKeeper metadata driver, extended with a {@link ResilientRegistrationClient}. */
+/**
+ * BookKeeper's ZooKeeper metadata driver, with a {@link ResilientRegistrationClient} and a {@link
+ * FailoverZooKeeperClient}.
+ */
 public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
 
   /**
@@ -59,7 +67,28 @@ public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
             RETRY_BACKOFF_MILLIS,
             RETRY_BACKOFF_MILLIS,
             configuration.getZkRetryBackoffMaxRetries());
-    super.initialize(configuration, stats, retries, context);
+    String servers = resolveZkServers(configuration);
+    if (!servers.contains(",")) {
+      super.initialize(configuration, stats, retries, context);
+      return;
+    }
+    try {
+      var client =
+          new FailoverZooKeeperClient(
+              servers, new ZooKeeperWatcherBase(configuration.getZkTimeout(), false), retries);
+      // With a supplied client, the driver reads the path from this key instead of the URI.
+      configuration.setProperty("zkLedgersRootPath", resolveZkLedgersRootPath(configuration));
+      super.initialize(configuration, stats, retries, Optional.of(client));
+      ownZKHandle = true;
+      client.waitForConnection();
+    } catch (IOException | KeeperException | InterruptedException e) {
+      close();
+      if (e instanceof InterruptedException) {
+        Thread.currentThread().interrupt();
+      }
+      throw new MetadataException(
+          Code.METADATA_SERVICE_ERROR, "cannot connect to ZooKeeper at " + servers, e);
+    }
   }
 
   @Override

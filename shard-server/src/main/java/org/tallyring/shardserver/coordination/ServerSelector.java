@@ -1,0 +1,179 @@
+package org.tallyring.shardserver.coordination;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ConnectStringParser;
+import org.apache.zookeeper.client.HostProvider;
+import org.apache.zookeeper.client.StaticHostProvider;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.coordination.ServerProbe.Status;
+
+/**
+ * Keeps a ZooKeeper session on a server of the ensemble that responds. Thread-safe.
+ *
+ * <p>ZooKeeper's client waits two thirds of the session timeout for a silent server. It then tries
+ * the servers in turn, the silent one included, and sleeps before each. A failover would wait for
+ * all of that. This class leaves a server that ignores both a heartbeat and a {@link ServerProbe},
+ * and selects the first server that reports a quorum. A wrong suspicion costs a reconnect; the
+ * session stays.
+ */
+public final class ServerSelector implements HostProvider {
+
+  private static final Logger log = LoggerFactory.getLogger(ServerSelector.class);
+
+  /** The interval and the timeout of heartbeats. */
+  private static final int HEARTBEAT_MILLIS = 250;
+
+  private static final int PROBE_TIMEOUT_MILLIS = 500;
+  private static final int POLL_MILLIS = 50;
+
+  /** Covers a leader election. */
+  private static final int SEARCH_MILLIS = 1_500;
+
+  /**
+   * Later attempts use ZooKeeper's own order and backoff, because a server that is up can still
+   * reject the session.
+   */
+  private static final int SEARCHES = 3;
+
+  /** Limits the reconnects of an overloaded machine, on which any server can seem silent. */
+  private static final int HOLD_MILLIS = 5_000;
+
+  private static final Executor THREADS =
+      Executors.newCachedThreadPool(
+          new ThreadFactoryBuilder().setDaemon(true).setNameFormat("zookeeper-probe-%d").build());
+
+  private final HostProvider servers;
+  private final AtomicInteger attempts = new AtomicInteger();
+  private volatile @Nullable InetSocketAddress selected;
+  private volatile @Nullable InetSocketAddress connected;
+
+  public ServerSelector(HostProvider servers) {
+    this.servers = servers;
+  }
+
+  /** Starts to open a monitored session. */
+  public static ZooKeeper connect(
+      String connectString, int sessionTimeoutMillis, Watcher watcher, ZKClientConfig config)
+      throws IOException {
+    ServerSelector selector =
+        new ServerSelector(
+            new StaticHostProvider(new ConnectStringParser(connectString).getServerAddresses()));
+    ZooKeeper session =
+        new ZooKeeper(connectString, sessionTimeoutMillis, watcher, false, selector, config);
+    selector.monitor(session, () -> session.getState().isAlive());
+    return session;
+  }
+
+  /** Monitors the session that uses this selector, in the background, while it is alive. */
+  public void monitor(ZooKeeper session, BooleanSupplier alive) {
+    if (size() == 1) {
+      return;
+    }
+    THREADS.execute(
+        () -> {
+          while (alive.getAsBoolean()) {
+            try {
+              Thread.sleep(leaveIfSilent(session) ? HOLD_MILLIS : HEARTBEAT_MILLIS);
+            } catch (IOException | InterruptedException | RuntimeException e) {
+              log.debug("Cannot check the ZooKeeper connection", e);
+              LockSupport.parkNanos(MILLISECONDS.toNanos(HEARTBEAT_MILLIS));
+            }
+          }
+        });
+  }
+
+  private boolean leaveIfSilent(ZooKeeper session) throws IOException, InterruptedException {
+    InetSocketAddress server = connected;
+    if (server == null) {
+      return false;
+    }
+    CountDownLatch response = heartbeat(session);
+    // A heartbeat also waits behind the session's writes, so only the probe is evidence.
+    if (response.await(HEARTBEAT_MILLIS, MILLISECONDS)
+        || ServerProbe.check(server, PROBE_TIMEOUT_MILLIS) != Status.SILENT
+        || response.getCount() == 0
+        || !server.equals(connected)) {
+      return false;
+    }
+    log.info("The ZooKeeper server {} does not respond; selecting another.", server);
+    session.getTestable().closeSocket();
+    // The client notices the closed socket only when it sends.
+    var unused = heartbeat(session);
+    return true;
+  }
+
+  private static CountDownLatch heartbeat(ZooKeeper session) {
+    CountDownLatch response = new CountDownLatch(1);
+    session.exists("/", false, (code, path, context, stat) -> response.countDown(), null);
+    return response;
+  }
+
+  @Override
+  public InetSocketAddress next(long spinDelay) {
+    boolean wasConnected = connected != null;
+    connected = null;
+    Optional<InetSocketAddress> serving =
+        size() > 1 && attempts.getAndIncrement() < SEARCHES ? search() : Optional.empty();
+    InetSocketAddress next = serving.orElseGet(() -> servers.next(spinDelay));
+    if (wasConnected && serving.isPresent()) {
+      // The caller now sleeps for up to 1 s, to spread thousands of clients. Only an interrupt
+      // skips that.
+      Thread.currentThread().interrupt();
+    }
+    selected = next;
+    return next;
+  }
+
+  private Optional<InetSocketAddress> search() {
+    CompletableFuture<Optional<InetSocketAddress>> found = new CompletableFuture<>();
+    for (int i = 0; i < size(); i++) {
+      THREADS.execute(
+          () -> {
+            InetSocketAddress server = servers.next(0);
+            while (!found.isDone()) {
+              if (ServerProbe.check(server, SEARCH_MILLIS) == Status.SERVING) {
+                found.complete(Optional.of(server));
+              }
+              LockSupport.parkNanos(MILLISECONDS.toNanos(POLL_MILLIS));
+            }
+          });
+    }
+    return found.completeOnTimeout(Optional.empty(), SEARCH_MILLIS, MILLISECONDS).join();
+  }
+
+  @Override
+  public void onConnected() {
+    servers.onConnected();
+    attempts.set(0);
+    connected = selected;
+  }
+
+  @Override
+  public int size() {
+    return servers.size();
+  }
+
+  @Override
+  public boolean updateServerList(
+      Collection<InetSocketAddress> addresses, InetSocketAddress current) {
+    return servers.updateServerList(addresses, current);
+  }
+}
