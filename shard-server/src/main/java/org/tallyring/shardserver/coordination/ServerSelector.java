@@ -130,8 +130,10 @@ public final class ServerSelector implements HostProvider {
   public InetSocketAddress next(long spinDelay) {
     boolean wasConnected = connected != null;
     connected = null;
-    Optional<InetSocketAddress> serving =
-        size() > 1 && attempts.getAndIncrement() < SEARCHES ? search() : Optional.empty();
+    Optional<InetSocketAddress> serving = Optional.empty();
+    while (serving.isEmpty() && size() > 1 && attempts.getAndIncrement() < SEARCHES) {
+      serving = search();
+    }
     InetSocketAddress next = serving.orElseGet(() -> servers.next(spinDelay));
     if (wasConnected && serving.isPresent()) {
       // The caller now sleeps for up to 1 s, to spread thousands of clients. Only an interrupt

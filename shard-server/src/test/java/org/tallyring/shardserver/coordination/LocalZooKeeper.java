@@ -14,6 +14,10 @@ public final class LocalZooKeeper {
 
   /** Starts a server with its data under the given directory. */
   public static TestingServer start(Path directory) throws Exception {
+    return start(directory, TICK);
+  }
+
+  static TestingServer start(Path directory, int tickMillis) throws Exception {
     InstanceSpec spec =
         new InstanceSpec(
             directory.resolve("zookeeper").toFile(),
@@ -22,7 +26,7 @@ public final class LocalZooKeeper {
             -1,
             true,
             -1,
-            TICK,
+            tickMillis,
             -1,
             null,
             "127.0.0.1");

@@ -1,0 +1,72 @@
+package org.tallyring.shardserver.coordination;
+
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.concurrent.Semaphore;
+import org.apache.bookkeeper.zookeeper.BoundExponentialBackoffRetryPolicy;
+import org.apache.bookkeeper.zookeeper.ZooKeeperWatcherBase;
+import org.apache.curator.test.TestingServer;
+import org.apache.zookeeper.FailoverZooKeeperClient;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.Watcher.Event.KeeperState;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Reaches one ZooKeeper server through two links, which stand for two servers of an ensemble. */
+final class ServerSelectorTest {
+
+  /** ZooKeeper's own timeouts are fractions of this, and outlast the test. */
+  private static final int SESSION_MILLIS = 600_000;
+
+  enum Client {
+    COORDINATION,
+    JOURNAL,
+    JOURNAL_AFTER_EXPIRY
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aSessionLeavesASilentServer(Client client, @TempDir Path directory) throws Exception {
+    Semaphore connections = new Semaphore(0);
+    Watcher watcher =
+        event -> connections.release(event.getState() == KeeperState.SyncConnected ? 1 : 0);
+    try (TestingServer server = LocalZooKeeper.start(directory, SESSION_MILLIS / 10);
+        SilencedLink first = new SilencedLink(server.getPort());
+        SilencedLink second = new SilencedLink(server.getPort())) {
+      String servers = "127.0.0.1:%d,127.0.0.1:%d".formatted(first.port(), second.port());
+      second.cut();
+      ZooKeeper session =
+          client == Client.COORDINATION
+              ? ServerSelector.connect(servers, SESSION_MILLIS, watcher, new ZKClientConfig())
+              : new FailoverZooKeeperClient(
+                  servers,
+                  new ZooKeeperWatcherBase(SESSION_MILLIS, false).addChildWatcher(watcher),
+                  new BoundExponentialBackoffRetryPolicy(50, 50, 1_000));
+      try {
+        assertThat(connections.tryAcquire(1, MINUTES)).isTrue();
+        if (client == Client.JOURNAL_AFTER_EXPIRY) {
+          session.getTestable().injectSessionExpiration();
+          assertThat(connections.tryAcquire(1, MINUTES)).isTrue();
+        }
+        assertThat(session.exists("/", false)).isNotNull();
+        long id = session.getSessionId();
+
+        second.heal();
+        first.cut();
+
+        assertThat(connections.tryAcquire(1, MINUTES)).isTrue();
+        assertThat(session.exists("/", false)).isNotNull();
+        assertThat(session.getSessionId()).isEqualTo(id);
+      } finally {
+        first.heal();
+        second.heal();
+        session.close();
+      }
+    }
+  }
+}
