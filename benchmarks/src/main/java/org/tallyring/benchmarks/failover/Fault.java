@@ -2,6 +2,7 @@ package org.tallyring.benchmarks.failover;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 
 /** A row of the failover table. */
 enum Fault {
@@ -10,7 +11,10 @@ enum Fault {
   STOP_BOOKIE("`SIGSTOP` of a bookie"),
   KILL_BOOKIE("`kill -9` of a bookie"),
   STOP_ZOOKEEPER("`SIGSTOP` of the only ZooKeeper"),
-  STOP_ZOOKEEPER_AFTER_BOOKIE("`SIGSTOP` of ZooKeeper soon after a bookie fault");
+  STOP_ZOOKEEPER_AFTER_BOOKIE("`SIGSTOP` of ZooKeeper soon after a bookie fault"),
+  KILL_MACHINE("killed machine"),
+  STOP_MACHINE("frozen machine"),
+  PARTITION_MACHINE("partitioned machine");
 
   final String title;
 
@@ -18,36 +22,46 @@ enum Fault {
     this.title = title;
   }
 
+  /** Single processes fail on one host, and whole machines in the other layouts. */
+  boolean appliesTo(Layout layout) {
+    boolean machine = this == KILL_MACHINE || this == STOP_MACHINE || this == PARTITION_MACHINE;
+    return machine != (layout == Layout.ONE_HOST);
+  }
+
   /** Injects the earlier fault that this one follows, if any. It is not measured. */
-  void prepare(GeneratedCluster cluster, int run, Duration duration)
+  void prepare(GeneratedCluster cluster, int number, Duration duration)
       throws IOException, InterruptedException {
     if (this == STOP_ZOOKEEPER_AFTER_BOOKIE) {
-      STOP_BOOKIE.inject(cluster, run, duration);
+      STOP_BOOKIE.inject(cluster, number);
+      Thread.sleep(duration.toMillis());
+      STOP_BOOKIE.end(cluster, number);
     }
   }
 
-  /** Injects the fault, and ends it after the duration. */
-  void inject(GeneratedCluster cluster, int run, Duration duration)
-      throws IOException, InterruptedException {
-    String victim = victim(run);
-    if (this == KILL_SHARD || this == KILL_BOOKIE) {
-      cluster.kill(victim);
-      Thread.sleep(duration.toMillis());
-      cluster.start(victim);
-    } else {
-      cluster.signal(victim, "STOP");
-      Thread.sleep(duration.toMillis());
-      cluster.signal(victim, "CONT");
+  void inject(GeneratedCluster cluster, int number) throws IOException, InterruptedException {
+    switch (this) {
+      case KILL_SHARD, KILL_BOOKIE, KILL_MACHINE -> cluster.kill(victims(cluster, number));
+      case PARTITION_MACHINE -> Firewall.partition(number);
+      default -> cluster.signal(victims(cluster, number), "STOP");
     }
   }
 
-  /** Victims rotate, so three runs hit the controller and every client's topology source. */
-  String victim(int run) {
-    int number = run % GeneratedCluster.SERVERS + 1;
+  void end(GeneratedCluster cluster, int number) throws IOException, InterruptedException {
+    switch (this) {
+      case KILL_SHARD, KILL_BOOKIE, KILL_MACHINE -> cluster.start(victims(cluster, number));
+      case PARTITION_MACHINE -> Firewall.heal();
+      default -> cluster.signal(victims(cluster, number), "CONT");
+    }
+  }
+
+  /** The affected processes, given the number of a server or machine. */
+  List<String> victims(GeneratedCluster cluster, int number) {
     return switch (this) {
-      case KILL_SHARD, STOP_SHARD -> "shard-" + number;
-      case STOP_BOOKIE, KILL_BOOKIE -> "bookie-" + number;
-      case STOP_ZOOKEEPER, STOP_ZOOKEEPER_AFTER_BOOKIE -> "zookeeper-1";
+      case KILL_SHARD, STOP_SHARD -> List.of("shard-" + number);
+      case STOP_BOOKIE, KILL_BOOKIE -> List.of("bookie-" + number);
+      case STOP_ZOOKEEPER, STOP_ZOOKEEPER_AFTER_BOOKIE -> List.of("zookeeper-1");
+      case KILL_MACHINE, STOP_MACHINE, PARTITION_MACHINE ->
+          cluster.layout.roles().stream().map(role -> role + "-" + number).toList();
     };
   }
 }

@@ -2,14 +2,19 @@ package org.tallyring.benchmarks.failover;
 
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.client.channel.ShardChannels;
@@ -18,11 +23,17 @@ import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.ListBookiesRequest;
 import org.tallyring.proto.v1.RangeOwnership;
+import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
-/** Runs the processes that {@code tally init cluster} configures by default, on loopback. */
+/** Runs the processes that {@code tally init cluster} configures, on loopback. */
 final class GeneratedCluster implements AutoCloseable {
+
+  enum ZooKeeperRole {
+    LEADER,
+    FOLLOWER
+  }
 
   /** The number of shards, and of bookies. */
   static final int SERVERS = 3;
@@ -34,6 +45,10 @@ final class GeneratedCluster implements AutoCloseable {
   /** Ranges move a few at a time, so one balanced sample could fall between two moves. */
   private static final int BALANCED_POLLS = 12;
 
+  private static final int ZOOKEEPER_PORT_OFFSET = 20;
+
+  final Layout layout;
+  private final boolean partitionable;
   private final Path tally;
   private final Path configs;
   private final int port;
@@ -41,7 +56,9 @@ final class GeneratedCluster implements AutoCloseable {
   private final ShardChannels channels = new ShardChannels();
   private final Map<String, Process> processes = new HashMap<>();
 
-  GeneratedCluster(Path tally, Path directory, int port) {
+  GeneratedCluster(Path tally, Path directory, int port, Layout layout, boolean partitionable) {
+    this.layout = layout;
+    this.partitionable = partitionable;
     this.tally = tally;
     this.port = port;
     configs = directory.resolve("cluster");
@@ -50,40 +67,89 @@ final class GeneratedCluster implements AutoCloseable {
 
   /** Writes the configuration and starts all processes. */
   void start() throws IOException, InterruptedException {
-    run(tally.toString(), "init", "cluster", configs.toString(), "--port=" + port);
-    start("zookeeper-1");
-    for (String kind : List.of("bookie-", "shard-")) {
-      for (int number = 1; number <= SERVERS; number++) {
-        start(kind + number);
-      }
+    List<String> init =
+        new ArrayList<>(
+            List.of(tally.toString(), "init", "cluster", configs.toString(), "--port=" + port));
+    if (layout != Layout.ONE_HOST) {
+      String hosts = layout.machines().stream().map(Layout::host).collect(Collectors.joining(","));
+      Collections.addAll(
+          init, layout == Layout.NODES ? "--nodes" : "--hosts", hosts, "--no-secure");
     }
-    start("aggregator-1");
+    run(init);
+    for (String role : layout.roles()) {
+      start(
+          IntStream.rangeClosed(1, SERVERS)
+              .mapToObj(number -> role + "-" + number)
+              .filter(name -> Files.exists(configs.resolve(name + ".conf")))
+              .toList());
+    }
   }
 
-  /** Starts a process, given its name, such as {@code shard-1}. */
-  void start(String name) throws IOException, InterruptedException {
-    String kind = name.substring(0, name.indexOf('-'));
-    processes.put(
-        name,
-        servers.start(
-            kind.equals("shard") ? "shard-server" : kind,
-            List.of("--config=" + configs.resolve(name + ".conf"))));
+  /** Starts processes concurrently, given their names, such as {@code shard-1}. */
+  void start(List<String> names) throws IOException, InterruptedException {
+    for (String name : names) {
+      String[] roleAndNumber = name.split("-", 2);
+      List<String> command = new ArrayList<>();
+      if (partitionable) {
+        command.addAll(Firewall.commandPrefix(Integer.parseInt(roleAndNumber[1])));
+      }
+      String role = roleAndNumber[0].replace("shard", "shard-server");
+      Collections.addAll(
+          command, tally.toString(), role, "--config=" + configs.resolve(name + ".conf"));
+      processes.put(name, servers.launch(name, command));
+    }
+    for (String name : names) {
+      servers.awaitReady(process(name));
+    }
   }
 
-  void kill(String name) {
-    process(name).destroyForcibly().onExit().join();
+  void kill(List<String> names) {
+    names.forEach(name -> process(name).destroyForcibly());
+    names.forEach(name -> process(name).onExit().join());
   }
 
   /** Sends a signal, such as {@code STOP}. */
-  void signal(String name, String signal) throws IOException, InterruptedException {
-    run("sh", "-c", "kill -" + signal + " " + process(name).pid());
+  void signal(List<String> names, String signal) throws IOException, InterruptedException {
+    String pids =
+        names.stream().map(name -> " " + process(name).pid()).collect(Collectors.joining());
+    run(List.of("sh", "-c", "kill -" + signal + pids));
+  }
+
+  /** The proportional set size of all processes, on Linux. */
+  long pssMegabytes() throws IOException {
+    long kilobytes = 0;
+    for (Process process : processes.values()) {
+      for (String line : Files.readAllLines(Path.of("/proc/" + process.pid(), "smaps_rollup"))) {
+        kilobytes += line.startsWith("Pss:") ? Long.parseLong(line.replaceAll("\\D", "")) : 0;
+      }
+    }
+    return kilobytes / 1024;
+  }
+
+  /** The machines whose ZooKeeper server has this role. */
+  List<Integer> machines(ZooKeeperRole role) {
+    return layout.machines().stream()
+        .filter(
+            machine ->
+                zooKeeperStatus(machine).lines().anyMatch(("Mode: " + role)::equalsIgnoreCase))
+        .toList();
+  }
+
+  private String zooKeeperStatus(int machine) {
+    try (Socket socket = new Socket(Layout.host(machine), port + ZOOKEEPER_PORT_OFFSET)) {
+      socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(CALL_SECONDS));
+      socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+    } catch (IOException unavailable) {
+      return "";
+    }
   }
 
   private Process process(String name) {
     return Objects.requireNonNull(processes.get(name), name);
   }
 
-  private static void run(String... command) throws IOException, InterruptedException {
+  static void run(List<String> command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     if (process.waitFor() != 0) {
@@ -91,16 +157,23 @@ final class GeneratedCluster implements AutoCloseable {
     }
   }
 
-  String aggregator() {
-    return "127.0.0.1:" + port;
+  private String aggregator(int machine) {
+    return Layout.host(machine) + ":" + port;
+  }
+
+  /** All aggregators, starting with that of this machine. */
+  List<String> aggregators(int first) {
+    List<Integer> machines = new ArrayList<>(layout.machines());
+    Collections.rotate(machines, 1 - first);
+    return machines.stream().map(this::aggregator).toList();
   }
 
   List<String> shards() {
-    return IntStream.rangeClosed(1, SERVERS).mapToObj(i -> "127.0.0.1:" + (port + i)).toList();
+    return topology(1).getShardsList().stream().map(ShardMember::getAddress).toList();
   }
 
-  Topology topology() {
-    return TopologyServiceGrpc.newBlockingStub(channels.channel(aggregator()))
+  Topology topology(int machine) {
+    return TopologyServiceGrpc.newBlockingStub(channels.channel(aggregator(machine)))
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
         .getTopology(GetTopologyRequest.getDefaultInstance())
         .getTopology();
@@ -124,12 +197,17 @@ final class GeneratedCluster implements AutoCloseable {
   }
 
   private boolean isBalanced() {
+    return layout.machines().stream().allMatch(this::isBalanced);
+  }
+
+  private boolean isBalanced(int machine) {
     try {
-      Topology topology = topology();
+      Topology topology = topology(machine);
       List<RangeOwnership> ranges = topology.getRangesList();
       return !topology.getOutOfTouch()
           && ranges.stream().allMatch(GeneratedCluster::isSettled)
           && ranges.stream().map(RangeOwnership::getOwner).distinct().count() == SERVERS
+          && zooKeeperStatus(machine).contains("Mode: ")
           && writableBookies() == SERVERS;
     } catch (StatusRuntimeException unavailable) {
       return false;
@@ -143,7 +221,7 @@ final class GeneratedCluster implements AutoCloseable {
   }
 
   private long writableBookies() {
-    return AdminServiceGrpc.newBlockingStub(channels.channel(aggregator()))
+    return AdminServiceGrpc.newBlockingStub(channels.channel(aggregator(1)))
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
         .listBookies(ListBookiesRequest.getDefaultInstance())
         .getBookiesList()

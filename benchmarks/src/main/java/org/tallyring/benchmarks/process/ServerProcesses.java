@@ -33,21 +33,32 @@ public final class ServerProcesses implements AutoCloseable {
 
   /** Starts a server, and waits until it reports that it is ready. */
   public Process start(String role, List<String> options) throws IOException, InterruptedException {
-    Path log = directory.resolve(role + "-" + logs.size() + ".log");
-    logs.add(log);
-    List<String> command =
-        Stream.concat(Stream.of(tally.toString(), role), options.stream()).toList();
+    Process process =
+        launch(role, Stream.concat(Stream.of(tally.toString(), role), options.stream()).toList());
+    awaitReady(process);
+    return process;
+  }
+
+  /** Starts a command without waiting for it. The name is the prefix of its log file. */
+  public Process launch(String name, List<String> command) throws IOException {
+    Path log = directory.resolve(name + "-" + logs.size() + ".log");
     Process process =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     processes.add(process);
+    logs.add(log);
+    return process;
+  }
+
+  /** Waits until a launched server reports that it is ready. */
+  public void awaitReady(Process process) throws IOException, InterruptedException {
+    Path log = logs.get(processes.indexOf(process));
     long started = System.nanoTime();
     while (!Files.readString(log).contains(" is ready")) {
       if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)
           || System.nanoTime() - started > START_LIMIT.toNanos()) {
-        throw new IOException(role + " did not start: " + Files.readString(log));
+        throw new IOException("a server did not start; " + log + " has: " + Files.readString(log));
       }
     }
-    return process;
   }
 
   /** The log files of all processes so far. */
