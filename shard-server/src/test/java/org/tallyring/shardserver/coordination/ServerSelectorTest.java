@@ -4,11 +4,12 @@ import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import org.apache.bookkeeper.zookeeper.BoundExponentialBackoffRetryPolicy;
-import org.apache.bookkeeper.zookeeper.ZooKeeperWatcherBase;
+import org.apache.bookkeeper.conf.ClientConfiguration;
+import org.apache.bookkeeper.stats.NullStatsLogger;
 import org.apache.curator.test.TestingServer;
-import org.apache.zookeeper.FailoverZooKeeperClient;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
@@ -16,6 +17,8 @@ import org.apache.zookeeper.client.ZKClientConfig;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.shardserver.journal.transport.ResilientMetadataDriver;
 
 /** Reaches one ZooKeeper server through two links, which stand for two servers of an ensemble. */
 final class ServerSelectorTest {
@@ -43,13 +46,11 @@ final class ServerSelectorTest {
       ZooKeeper session =
           client == Client.COORDINATION
               ? ServerSelector.connect(servers, SESSION_MILLIS, watcher, new ZKClientConfig())
-              : new FailoverZooKeeperClient(
-                  servers,
-                  new ZooKeeperWatcherBase(SESSION_MILLIS, false).addChildWatcher(watcher),
-                  new BoundExponentialBackoffRetryPolicy(50, 50, 1_000));
+              : journalSession(servers, watcher);
       try {
-        assertThat(connections.tryAcquire(1, MINUTES)).isTrue();
-        if (client == Client.JOURNAL_AFTER_EXPIRY) {
+        if (client == Client.COORDINATION) {
+          assertThat(connections.tryAcquire(1, MINUTES)).isTrue();
+        } else if (client == Client.JOURNAL_AFTER_EXPIRY) {
           session.getTestable().injectSessionExpiration();
           assertThat(connections.tryAcquire(1, MINUTES)).isTrue();
         }
@@ -68,5 +69,21 @@ final class ServerSelectorTest {
         session.close();
       }
     }
+  }
+
+  /** Returns a connected session. */
+  private static ZooKeeper journalSession(String servers, Watcher watcher) throws Exception {
+    ClientConfiguration configuration = new ClientConfiguration();
+    configuration
+        .setMetadataServiceUri(BookKeeperClient.metadataUri(servers))
+        .setZkTimeout(SESSION_MILLIS);
+    ResilientMetadataDriver driver = new ResilientMetadataDriver();
+    driver.initialize(
+        configuration,
+        Executors.newScheduledThreadPool(0),
+        NullStatsLogger.INSTANCE,
+        Optional.empty());
+    driver.getZk().register(watcher);
+    return driver.getZk();
   }
 }

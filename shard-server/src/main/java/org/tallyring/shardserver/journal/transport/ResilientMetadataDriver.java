@@ -5,7 +5,6 @@ import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import org.apache.bookkeeper.conf.AbstractConfiguration;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.discover.RegistrationClient;
 import org.apache.bookkeeper.meta.MetadataClientDriver;
@@ -52,35 +51,23 @@ public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
       Optional<Object> context)
       throws MetadataException {
     timer = scheduler;
-    return super.initialize(configuration, scheduler, stats, context);
-  }
-
-  @Override
-  protected void initialize(
-      AbstractConfiguration<?> configuration,
-      StatsLogger stats,
-      RetryPolicy ignored,
-      Optional<Object> context)
-      throws MetadataException {
     RetryPolicy retries =
         new BoundExponentialBackoffRetryPolicy(
             RETRY_BACKOFF_MILLIS,
             RETRY_BACKOFF_MILLIS,
             configuration.getZkRetryBackoffMaxRetries());
     String servers = resolveZkServers(configuration);
-    if (!servers.contains(",")) {
-      super.initialize(configuration, stats, retries, context);
-      return;
-    }
+
     try {
       var client =
           new FailoverZooKeeperClient(
               servers, new ZooKeeperWatcherBase(configuration.getZkTimeout(), false), retries);
       // With a supplied client, the driver reads the path from this key instead of the URI.
       configuration.setProperty("zkLedgersRootPath", resolveZkLedgersRootPath(configuration));
-      super.initialize(configuration, stats, retries, Optional.of(client));
+      super.initialize(configuration, scheduler, stats, Optional.of(client));
       ownZKHandle = true;
       client.waitForConnection();
+      return this;
     } catch (IOException | KeeperException | InterruptedException e) {
       close();
       if (e instanceof InterruptedException) {
