@@ -25,6 +25,9 @@ final class FailureDetector {
    */
   private static final long WARM_UP_NANOS = Duration.ofSeconds(10).toNanos();
 
+  /** Until this long after a start, each slow response begins the warm-up again. */
+  private static final long SLOW_START_NANOS = Duration.ofSeconds(20).toNanos();
+
   private static final double HALF_LIFE_NANOS = (double) Duration.ofSeconds(20).toNanos();
 
   /** The timeout as a multiple of the longest recent delay. */
@@ -33,6 +36,7 @@ final class FailureDetector {
   private final long minTimeoutNanos;
   private final long intervalNanos;
 
+  private final long startedAt;
   private long respondedAt;
   private long warmAt;
   private int silentChecks;
@@ -45,6 +49,7 @@ final class FailureDetector {
   FailureDetector(Duration minTimeout, long now) {
     minTimeoutNanos = minTimeout.toNanos();
     intervalNanos = minTimeoutNanos / CHECKS_PER_TIMEOUT;
+    startedAt = now;
     respondedAt = now;
     warmAt = now + WARM_UP_NANOS;
   }
@@ -53,7 +58,9 @@ final class FailureDetector {
     long elapsed = now - respondedAt;
     long delay = elapsed - intervalNanos;
     delayNanos *= Math.pow(0.5, elapsed / HALF_LIFE_NANOS);
-    if (delay > MAX_DELAY_NANOS) {
+    boolean startsSlowly =
+        !isWarm() && now - startedAt < SLOW_START_NANOS && delay > minTimeoutNanos / 2;
+    if (delay > MAX_DELAY_NANOS || startsSlowly) {
       warmAt = now + WARM_UP_NANOS;
     } else if (isWarm()) {
       delayNanos = Math.max(delayNanos, (double) delay);

@@ -78,4 +78,18 @@ final class FailureDetectorTest {
     respondPromptlyFor(11);
     assertThat(millisUntilSuspected()).isEqualTo(750);
   }
+
+  @Test
+  void aSlowStartExtendsTheWarmUpForALimitedTime() {
+    respondPromptlyFor(9);
+    respondAfter(500);
+    respondPromptlyFor(9);
+    assertThat(millisUntilSuspected()).isEqualTo(6_150);
+
+    while (millis < 29_000) {
+      respondAfter(500);
+    }
+    respondPromptlyFor(2);
+    assertThat(millisUntilSuspected()).isEqualTo(750);
+  }
 }
