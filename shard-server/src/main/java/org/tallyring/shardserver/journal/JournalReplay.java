@@ -20,6 +20,14 @@ public interface JournalReplay {
   /** Applies one entry. Never receives a segment header or an entry that the snapshot covers. */
   void replay(Position position, byte[] entry);
 
+  /**
+   * The range's epoch in the cluster view that caused this takeover. If another shard has a later
+   * one, that view is stale, and the takeover fails as fenced. Called on any thread.
+   */
+  default long knownEpoch() {
+    return Long.MAX_VALUE;
+  }
+
   /** Reports that this shard has raised the range's epoch. Called on any thread. */
   default void claimed(long epoch) {}
 

@@ -177,6 +177,11 @@ final class OwnershipTerm {
     return reservation.reserve(bytes);
   }
 
+  /** Keeps this term from taking the range from a shard that has a later epoch. */
+  void setKnownEpoch(long epoch) {
+    opening.setKnownEpoch(epoch);
+  }
+
   /**
    * Opens the journal and starts serving. Completes when serving, or exceptionally when lost; if
    * released meanwhile, when the journal is closed again.

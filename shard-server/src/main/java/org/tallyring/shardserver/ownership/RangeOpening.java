@@ -51,6 +51,7 @@ final class RangeOpening {
   /** The lease under which this shard serves the previous term's state meanwhile. */
   private volatile @Nullable ReadLease ownLease;
 
+  private volatile long knownEpoch = Long.MAX_VALUE;
   private @Nullable JournalFollower follower;
 
   /** The last read of the followed journal. A takeover can arrive during a standby's read. */
@@ -82,6 +83,11 @@ final class RangeOpening {
     this.snapshots = snapshots;
     this.leases = leases;
     this.engine = new RangeEngine(rangeId);
+  }
+
+  /** See {@link JournalReplay#knownEpoch}. */
+  void setKnownEpoch(long epoch) {
+    knownEpoch = epoch;
   }
 
   /** Opens the journal, fencing any current owner. */
@@ -184,6 +190,11 @@ final class RangeOpening {
       this.files = files;
       this.discards = discards;
       engine = new RangeEngine(rangeId, files);
+    }
+
+    @Override
+    public long knownEpoch() {
+      return knownEpoch;
     }
 
     @Override

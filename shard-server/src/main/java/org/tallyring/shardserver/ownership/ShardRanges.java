@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
+import static java.util.Objects.requireNonNull;
+
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
@@ -211,6 +213,7 @@ public final class ShardRanges {
     } else if (!elsewhere) {
       OwnedRange range = reserve(rangeId, record);
       if (range != null) {
+        requireCurrentView(range);
         held.put(rangeId, range);
         var unused = open(range).thenRun(() -> opened(range));
       }
@@ -235,6 +238,14 @@ public final class ShardRanges {
       incoming.put(rangeId, handOff);
       handOff.begin();
     }
+  }
+
+  /**
+   * After a pause or a partition, the latest view still assigns this shard the ranges that have
+   * failed over. Opening them would fence their new owners.
+   */
+  private void requireCurrentView(OwnedRange range) {
+    range.term().setKnownEpoch(requireNonNull(latest).ranges().get(range.rangeId()).getEpoch());
   }
 
   private CompletableFuture<Void> open(OwnedRange range) {
@@ -306,6 +317,7 @@ public final class ShardRanges {
       if (!incoming.remove(range.rangeId(), handOff)) {
         return CompletableFuture.completedFuture(null);
       }
+      requireCurrentView(range);
       held.put(range.rangeId(), range);
       arriving.add(range);
     }
@@ -412,6 +424,7 @@ public final class ShardRanges {
     RangeQueries left = range.term().remainingQueries();
     if (left != null && !closed) {
       OwnedRange next = newRange(range.rangeId());
+      requireCurrentView(next);
       // Before the term is visible, or a query in between would miss the range.
       CompletableFuture<Void> reopened = next.term().reopen(journals, left);
       held.put(range.rangeId(), next);

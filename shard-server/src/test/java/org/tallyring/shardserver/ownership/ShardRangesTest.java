@@ -170,6 +170,22 @@ final class ShardRangesTest {
     assertThat(serving(ranges, 0).epoch()).isEqualTo(3);
   }
 
+  @Test
+  void aStaleViewDoesNotTakeARangeFromItsNewOwner() {
+    ShardRanges ranges = ranges(1, journals);
+    ClusterView stale = view(List.of(ME));
+    journals.open(0, OTHER, NOTHING, Runnable::run).join();
+    RangeRecord taken = store.record(0);
+
+    ranges.reconcile(stale);
+    await()
+        .until(() -> ranges.all().stream().allMatch(range -> range.state() == RangeState.SERVING));
+    assertThat(store.record(0)).isEqualTo(taken);
+
+    ranges.reconcile(view(List.of(ME)));
+    assertThat(serving(ranges, 0).epoch()).isEqualTo(2);
+  }
+
   /** Fails until it is told to open. */
   private final class StubbornJournals implements RangeJournals {
     private volatile boolean open;

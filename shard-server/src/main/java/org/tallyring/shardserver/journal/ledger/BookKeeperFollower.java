@@ -9,6 +9,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SharedEntry;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.journal.JournalFollower;
+import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.ledger.JournalRecovery.Recovered;
 import org.tallyring.shardserver.journal.record.JournalLayout;
@@ -140,7 +141,7 @@ final class BookKeeperFollower implements JournalFollower {
   @Override
   public CompletableFuture<RangeJournal> take() {
     PreparedSegment reserved = end();
-    return OwnedRecord.claim(store, rangeId, owner)
+    return OwnedRecord.claim(store, rangeId, owner, recovery.knownEpoch())
         .whenComplete(
             (record, failure) -> {
               if (reserved != null && (failure != null || record.epoch() != reserved.epoch())) {
@@ -160,9 +161,9 @@ final class BookKeeperFollower implements JournalFollower {
       OwnedRecord record, CompletableFuture<PreparedSegment> prepared) {
     Claim claim = claim(record);
     RangeRecord before = record.value();
-    CompletableFuture<List<SharedEntry>> shared =
-        sharedLedgerReader.begin(rangeId, before, executor);
-    CompletableFuture<Recovered> recovered = recovery.run(before, shared);
+    SharedLedgerReader.Tail tail = sharedLedgerReader.begin(rangeId, before, executor);
+    CompletableFuture<List<SharedEntry>> shared = tail.entries();
+    CompletableFuture<Recovered> recovered = recovery.run(before, tail.fenced());
     return CompletableFuture.allOf(prepared, recovered, shared)
         .thenCompose(
             all -> withSharedTail(prepared.join(), before, recovered.join(), shared.join()))
@@ -236,6 +237,7 @@ final class BookKeeperFollower implements JournalFollower {
             store,
             rangeId,
             owner,
+            recovery.knownEpoch(),
             range -> range.getEpoch() == reserved.epoch() ? handedOff(range, ledgerId) : range)
         .whenComplete(
             (record, failure) -> {
@@ -285,7 +287,7 @@ final class BookKeeperFollower implements JournalFollower {
         store,
         rangeId,
         prepared.ledger().getId(),
-        stored -> stored.getEpoch() >= prepared.epoch(),
+        stored -> stored.getEpoch() >= prepared.epoch() || JournalLostException.isFenced(cause),
         cause);
   }
 }

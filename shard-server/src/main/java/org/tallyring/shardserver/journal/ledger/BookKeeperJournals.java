@@ -82,7 +82,7 @@ public final class BookKeeperJournals implements RangeJournals {
     this.store = store;
     this.clock = clock;
     this.client = client;
-    this.history = new LedgerHistory(settings);
+    this.history = new LedgerHistory(settings, (ZonePlacement) client.placement());
     this.ledgers = new Ledgers(client, settings.cluster());
     this.bookies =
         new AvailableBookies(

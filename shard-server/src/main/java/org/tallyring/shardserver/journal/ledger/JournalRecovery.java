@@ -123,6 +123,11 @@ final class JournalRecovery {
     this.limiter = limiter;
   }
 
+  /** See {@link JournalReplay#knownEpoch}. */
+  long knownEpoch() {
+    return replay.knownEpoch();
+  }
+
   /**
    * Fences and replays the followed segments before the record is claimed. If the claim finds the
    * same segments, as it usually does, {@link #run} has nothing left to do.

@@ -22,6 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.cache.BlockCache;
+import org.tallyring.shardserver.journal.placement.ZonePlacement;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
 /**
@@ -53,6 +55,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
   private static final int OPEN_LEDGERS = 4_096;
 
   private final JournalSettings settings;
+  private final ZonePlacement journalPlacement;
   private final BlockCache cache;
   private final ExecutorService queries = pool("history-query-");
   private final ExecutorService lookups = pool("history-lookup-");
@@ -85,11 +88,12 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
       Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
 
   private volatile int allowedFormat = StorageFormat.OLDEST_WRITTEN;
-  private @Nullable BookKeeper client;
+  private @Nullable ReroutedBookKeeper client;
   private boolean closed;
 
-  LedgerHistory(JournalSettings settings) {
+  LedgerHistory(JournalSettings settings, ZonePlacement journalPlacement) {
     this.settings = settings;
+    this.journalPlacement = journalPlacement;
     HistoryCacheSettings local = settings.historyCache();
     this.cache = new BlockCache(BlockCache.Disk.in(local.directory()), local.maxBytes());
   }
@@ -227,6 +231,8 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
     }
     if (client == null) {
       client = BookKeeperClient.connect(settings);
+      // Only the client that writes detects unresponsive bookies.
+      ((ZonePlacement) client.placement()).avoid(journalPlacement::avoids);
     }
     return client;
   }

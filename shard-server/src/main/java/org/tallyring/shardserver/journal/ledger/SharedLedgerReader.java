@@ -21,10 +21,15 @@ import org.tallyring.shardserver.journal.record.JournalLayout;
  */
 final class SharedLedgerReader {
 
+  /** A range's entries, and the fence that precedes their read. */
+  record Tail(CompletableFuture<?> fenced, CompletableFuture<List<SharedEntry>> entries) {}
+
   private record RangeEpoch(int rangeId, long epoch) {}
 
   private record SharedRead(
-      CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> entries, int readers) {}
+      CompletableFuture<ReadHandle> fenced,
+      CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> entries,
+      int readers) {}
 
   private final Ledgers ledgers;
   private final int chunkBytes;
@@ -41,20 +46,25 @@ final class SharedLedgerReader {
    *
    * @param executor where entries are decoded
    */
-  CompletableFuture<List<SharedEntry>> begin(int rangeId, RangeRecord range, Executor executor) {
+  Tail begin(int rangeId, RangeRecord range, Executor executor) {
     if (!JournalLayout.hasSharedTail(range)) {
-      return CompletableFuture.completedFuture(List.of());
+      return new Tail(
+          CompletableFuture.completedFuture(null), CompletableFuture.completedFuture(List.of()));
     }
     SharedLedgerUse use = range.getSharedLedger();
+    CompletableFuture<ReadHandle> fenced;
     CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> entries;
     synchronized (this) {
       SharedRead reading = readings.get(use.getLedgerId());
-      entries = reading == null ? read(use.getLedgerId(), executor) : reading.entries();
+      fenced = reading == null ? ledgers.recover(use.getLedgerId()) : reading.fenced();
+      entries = reading == null ? read(fenced, executor) : reading.entries();
       int readers = reading == null ? 0 : reading.readers();
-      readings.put(use.getLedgerId(), new SharedRead(entries, readers + 1));
+      readings.put(use.getLedgerId(), new SharedRead(fenced, entries, readers + 1));
     }
-    return entries.thenApply(
-        all -> all.getOrDefault(new RangeEpoch(rangeId, use.getEpoch()), List.of()));
+    return new Tail(
+        fenced,
+        entries.thenApply(
+            all -> all.getOrDefault(new RangeEpoch(rangeId, use.getEpoch()), List.of())));
   }
 
   /** Releases the reference acquired by {@link #begin}. */
@@ -65,15 +75,14 @@ final class SharedLedgerReader {
           (ledger, reading) ->
               reading.readers() == 1
                   ? null
-                  : new SharedRead(reading.entries(), reading.readers() - 1));
+                  : new SharedRead(reading.fenced(), reading.entries(), reading.readers() - 1));
     }
   }
 
   private CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> read(
-      long ledgerId, Executor executor) {
+      CompletableFuture<ReadHandle> fenced, Executor executor) {
     Map<RangeEpoch, List<SharedEntry>> entries = new HashMap<>();
-    return ledgers
-        .recover(ledgerId)
+    return fenced
         .thenCompose(
             ledger ->
                 neededEntries(ledger)

@@ -45,6 +45,11 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
     suspect = isSuspect;
   }
 
+  /** Whether a bookie is currently the last choice. */
+  public boolean avoids(BookieId bookie) {
+    return suspect.test(bookie);
+  }
+
   /** The bookies that are registered as writable. */
   public Set<BookieId> writable() {
     return writable;

@@ -47,18 +47,36 @@ public final class OwnedRecord {
    * Takes a range by raising its epoch, after which no earlier owner can change the record. Fails
    * with {@link JournalLostException} if a concurrent claim wins.
    */
-  public static CompletableFuture<OwnedRecord> claim(RangeStore store, int rangeId, String owner) {
-    return claim(store, rangeId, owner, UnaryOperator.identity());
+  public static CompletableFuture<OwnedRecord> claim(
+      RangeStore store, int rangeId, String owner, long knownEpoch) {
+    return claim(store, rangeId, owner, knownEpoch, UnaryOperator.identity());
   }
 
   /**
    * Takes a range and changes the record in one atomic update.
    *
+   * @param knownEpoch the claim fails if another shard owns the range at a later epoch
    * @param change applied to the record with the new epoch and owner
    */
   public static CompletableFuture<OwnedRecord> claim(
-      RangeStore store, int rangeId, String owner, UnaryOperator<RangeRecord> change) {
-    return store.read(rangeId).thenCompose(base -> claim(store, rangeId, owner, change, base, 1));
+      RangeStore store,
+      int rangeId,
+      String owner,
+      long knownEpoch,
+      UnaryOperator<RangeRecord> change) {
+    return store
+        .read(rangeId)
+        .thenCompose(
+            base -> {
+              RangeRecord stored = base.value();
+              if (stored.getEpoch() > knownEpoch && !stored.getOwner().equals(owner)) {
+                throw JournalLostException.fenced(
+                    "Range %d: %s has taken it since epoch %d"
+                        .formatted(rangeId, stored.getOwner(), knownEpoch),
+                    null);
+              }
+              return claim(store, rangeId, owner, change, base, 1);
+            });
   }
 
   private static CompletableFuture<OwnedRecord> claim(

@@ -4,6 +4,8 @@ import static java.util.stream.Collectors.toSet;
 
 import com.google.common.collect.Sets;
 import io.netty.util.ReferenceCounted;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -23,6 +25,7 @@ import org.apache.bookkeeper.client.api.WriteHandle;
 import org.apache.bookkeeper.discover.RegistrationClient;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.BookieClient;
+import org.apache.bookkeeper.proto.BookieProtocol;
 import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.WriteCallback;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +36,8 @@ import org.tallyring.shardserver.journal.placement.ZonePlacement;
  * then changes the ensemble as after its own timeout: it records the spare in ZooKeeper and resends
  * the unacknowledged entries. Thread-safe.
  *
- * <p>Checks run only while writes are in flight, and reviews only while a bookie is suspect.
+ * <p>Checks and heartbeats run only while writes are in flight, and reviews only while a bookie is
+ * suspect.
  */
 public final class FailFastBookieClient extends ForwardingBookieClient {
 
@@ -41,6 +45,11 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
 
   /** The interval at which suspects are probed and their ledgers evacuated. */
   private static final long REVIEW_MILLIS = 1_000;
+
+  private static final long HEARTBEAT_MILLIS = 250;
+
+  /** Bounds the cost of heartbeats in a large cluster. */
+  private static final int BOOKIES_PER_HEARTBEAT = 5;
 
   /** BookKeeper's client can lose a response from ZooKeeper when its session expires. */
   private static final long ZOOKEEPER_PROBE_TIMEOUT_SECONDS = 10;
@@ -57,6 +66,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
   private final Set<BookieId> probesInFlight = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean zooKeeperProbeInFlight = new AtomicBoolean();
   private final AtomicBoolean checkScheduled = new AtomicBoolean();
+  private final AtomicBoolean heartbeatScheduled = new AtomicBoolean();
   private final AtomicBoolean reviewScheduled = new AtomicBoolean();
 
   /** The suspects as last logged. Confined to the timer's thread. */
@@ -72,7 +82,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
     this.registration = client.getMetadataClientDriver().getRegistrationClient();
     this.timer = timer;
     this.evacuate = evacuate;
-    placement.avoid(detector::isSuspect);
+    placement.avoid(detector::shouldAvoid);
   }
 
   /**
@@ -94,19 +104,25 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
 
     private final BookieId bookie;
     private final List<BookieId> ensemble;
+    private final boolean recovery;
     private final Executor executor;
     private final IntConsumer callback;
 
-    Write(BookieId bookie, List<BookieId> ensemble, Executor executor, IntConsumer callback) {
+    Write(
+        BookieId bookie,
+        List<BookieId> ensemble,
+        boolean recovery,
+        Executor executor,
+        IntConsumer callback) {
       this.bookie = bookie;
       this.ensemble = ensemble;
+      this.recovery = recovery;
       this.executor = executor;
       this.callback = callback;
     }
 
     void onResult(int code) {
-      if (code == BKException.Code.TimeoutException
-          || code == BKException.Code.BookieHandleNotAvailableException) {
+      if (isUnreachable(code)) {
         detector.unreachable(bookie);
         scheduleReview();
       } else {
@@ -115,11 +131,17 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
       complete(code);
     }
 
+    boolean shouldAbandon() {
+      return recovery
+          ? detector.shouldReplaceInRecovery(bookie, ensemble, placement.writable())
+          : detector.shouldReplace(bookie, ensemble, placement.writable());
+    }
+
     /** Queues behind the responses that have arrived, in case only the ledger's thread is slow. */
     void abandon() {
       executor.execute(
           () -> {
-            if (detector.isSuspect(bookie)) {
+            if (detector.shouldAvoid(bookie)) {
               complete(BKException.Code.TimeoutException);
             }
           });
@@ -149,6 +171,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
         new Write(
             address,
             ReroutedBookKeeper.ensembleOf(callback),
+            (options & BookieProtocol.FLAG_RECOVERY_ADD) != 0,
             executor,
             code -> callback.writeComplete(code, ledgerId, entryId, address, context));
     inFlight.add(write);
@@ -165,6 +188,13 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
         allowFastFail,
         flags,
         executor);
+  }
+
+  /** A TLS handshake that times out is reported as a security error. */
+  private static boolean isUnreachable(int code) {
+    return code == BKException.Code.TimeoutException
+        || code == BKException.Code.BookieHandleNotAvailableException
+        || code == BKException.Code.SecurityException;
   }
 
   private void scheduleCheck() {
@@ -192,27 +222,36 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
     }
   }
 
+  /**
+   * Probes bookies whether or not this shard writes to them. When a machine fails, the takeover of
+   * its ranges then avoids its bookie from the start.
+   */
+  private void heartbeat() {
+    List<BookieId> bookies = new ArrayList<>(placement.writable());
+    bookies.removeIf(detector::isSuspect);
+    Collections.shuffle(bookies);
+    bookies.stream().limit(BOOKIES_PER_HEARTBEAT).forEach(this::probe);
+  }
+
   private void check() {
+    schedule(heartbeatScheduled, this::heartbeat, HEARTBEAT_MILLIS);
     Set<BookieId> awaited = inFlight.stream().map(write -> write.bookie).collect(toSet());
     if (awaited.isEmpty()) {
       return;
     }
     scheduleCheck();
     detector.check(awaited);
-    if (awaited.stream().noneMatch(detector::isSuspect)) {
+    if (awaited.stream().noneMatch(detector::shouldAvoid)) {
       return;
     }
     scheduleReview();
     report();
-    Set<BookieId> writable = placement.writable();
-    for (Write write : inFlight) {
-      if (detector.shouldReplace(write.bookie, write.ensemble, writable)) {
-        write.abandon();
-      }
-    }
+    inFlight.stream().filter(Write::shouldAbandon).forEach(Write::abandon);
     // The next check uses the responses.
     probeZooKeeper(() -> {});
-    writable.stream().filter(bookie -> !detector.isSuspect(bookie)).forEach(this::probe);
+    placement.writable().stream()
+        .filter(bookie -> !detector.isSuspect(bookie))
+        .forEach(this::probe);
   }
 
   private void review() {
@@ -245,12 +284,16 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
 
   private void probe(BookieId bookie) {
     if (probesInFlight.add(bookie)) {
+      detector.probing(bookie);
       delegate.getBookieInfo(
           bookie,
           /* requested= */ 0,
           (code, info, context) -> {
             probesInFlight.remove(bookie);
-            if (code == BKException.Code.OK) {
+            if (isUnreachable(code)) {
+              detector.unreachable(bookie);
+              scheduleReview();
+            } else {
               detector.probed(bookie);
             }
           },

@@ -26,7 +26,7 @@ final class SlowBookieDetector {
   /** A stall raises the threshold for one to two of these windows. */
   static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** How long a response proves that its sender is reachable. */
+  /** How long a response proves that its sender is reachable, at the lowest threshold. */
   static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(4 * CHECK_MILLIS);
 
   /** A bookie with a stalled disk responds to probes, so they do not end a suspicion sooner. */
@@ -42,6 +42,7 @@ final class SlowBookieDetector {
   private final Map<BookieId, Integer> stalledChecks = new HashMap<>();
   private final Map<BookieId, Long> suspectSince = new HashMap<>();
   private final Map<BookieId, Long> probedAt = new HashMap<>();
+  private final Map<BookieId, Long> unansweredProbeSince = new HashMap<>();
   private final Set<BookieId> withWriteResult = new HashSet<>();
   private long zooKeeperProbedAt;
   private long windowStart;
@@ -51,7 +52,7 @@ final class SlowBookieDetector {
   SlowBookieDetector(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     windowStart = nanoTime.getAsLong();
-    zooKeeperProbedAt = windowStart - FRESH_NANOS;
+    zooKeeperProbedAt = windowStart - WINDOW_NANOS;
   }
 
   /**
@@ -60,14 +61,19 @@ final class SlowBookieDetector {
    * @param awaited the bookies with writes in flight
    */
   synchronized void check(Set<BookieId> awaited) {
-    advanceWindow();
-    int longest = Math.max(longestStall, previousLongestStall);
-    int threshold = Math.min(MAX_CHECKS, Math.max(MIN_CHECKS, 2 * longest));
+    int threshold = threshold();
     for (BookieId bookie : awaited) {
       if (stalledChecks.merge(bookie, 1, Integer::sum) >= threshold) {
         suspectSince.putIfAbsent(bookie, nanoTime.getAsLong());
       }
     }
+  }
+
+  /** The number of checks without a response after which a bookie is suspect. */
+  private int threshold() {
+    advanceWindow();
+    int longest = Math.max(longestStall, previousLongestStall);
+    return Math.min(MAX_CHECKS, Math.max(MIN_CHECKS, 2 * longest));
   }
 
   private void advanceWindow() {
@@ -83,6 +89,7 @@ final class SlowBookieDetector {
   synchronized void responded(BookieId bookie) {
     withWriteResult.add(bookie);
     suspectSince.remove(bookie);
+    unansweredProbeSince.remove(bookie);
     Integer stall = stalledChecks.remove(bookie);
     if (stall != null) {
       advanceWindow();
@@ -90,15 +97,21 @@ final class SlowBookieDetector {
     }
   }
 
-  /** Records a write that timed out or had no connection. */
+  /** Records a write or a probe that timed out or had no connection. */
   synchronized void unreachable(BookieId bookie) {
     withWriteResult.add(bookie);
     stalledChecks.remove(bookie);
     suspectSince.putIfAbsent(bookie, nanoTime.getAsLong());
   }
 
+  /** Records that a probe was sent. */
+  synchronized void probing(BookieId bookie) {
+    unansweredProbeSince.putIfAbsent(bookie, nanoTime.getAsLong());
+  }
+
   /** Records a response to a probe. */
   synchronized void probed(BookieId bookie) {
+    unansweredProbeSince.remove(bookie);
     probedAt.put(bookie, nanoTime.getAsLong());
     if (isSuspectFor(bookie, QUARANTINE_NANOS)) {
       suspectSince.remove(bookie);
@@ -113,6 +126,18 @@ final class SlowBookieDetector {
 
   synchronized boolean isSuspect(BookieId bookie) {
     return suspectSince.containsKey(bookie);
+  }
+
+  /**
+   * Whether a bookie is suspect, or late with a probe. That is enough evidence to prefer other
+   * bookies, but not to change the ensemble of an open ledger.
+   */
+  synchronized boolean shouldAvoid(BookieId bookie) {
+    Long since = unansweredProbeSince.get(bookie);
+    return isSuspect(bookie)
+        || (since != null
+            && nanoTime.getAsLong() - since
+                >= TimeUnit.MILLISECONDS.toNanos(threshold() * CHECK_MILLIS));
   }
 
   synchronized Set<BookieId> suspects() {
@@ -133,6 +158,7 @@ final class SlowBookieDetector {
     stalledChecks.keySet().retainAll(writable);
     suspectSince.keySet().retainAll(writable);
     probedAt.keySet().retainAll(writable);
+    unansweredProbeSince.keySet().retainAll(writable);
     withWriteResult.retainAll(writable);
   }
 
@@ -150,6 +176,16 @@ final class SlowBookieDetector {
         && writable.stream().anyMatch(spare -> !ensemble.contains(spare) && isReady(spare));
   }
 
+  /**
+   * As {@link #shouldReplace}, for the last entries that a recovery writes again. It changes the
+   * ensemble in memory, and records that when it closes the ledger.
+   */
+  synchronized boolean shouldReplaceInRecovery(
+      BookieId bookie, List<BookieId> ensemble, Set<BookieId> writable) {
+    return ensemble.stream().filter(this::shouldAvoid).toList().equals(List.of(bookie))
+        && writable.stream().anyMatch(spare -> !ensemble.contains(spare) && !shouldAvoid(spare));
+  }
+
   /** Whether an ensemble has a suspect or unwritable member, and enough other bookies exist. */
   synchronized boolean shouldEvacuate(List<BookieId> ensemble, Set<BookieId> writable) {
     boolean affected =
@@ -165,7 +201,7 @@ final class SlowBookieDetector {
   }
 
   private boolean isResponsive(BookieId bookie) {
-    return !isSuspect(bookie) && stalledChecks.getOrDefault(bookie, 0) < MIN_CHECKS / 2;
+    return !isSuspect(bookie) && stalledChecks.getOrDefault(bookie, 0) < threshold() / 2;
   }
 
   private boolean isReady(BookieId spare) {
@@ -174,6 +210,6 @@ final class SlowBookieDetector {
   }
 
   private boolean isFresh(long nanos) {
-    return nanoTime.getAsLong() - nanos < FRESH_NANOS;
+    return nanoTime.getAsLong() - nanos < FRESH_NANOS * threshold() / MIN_CHECKS;
   }
 }

@@ -28,6 +28,7 @@ import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
+import org.tallyring.shardserver.journal.placement.ZonePlacement;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
 /** Stops, freezes and restarts bookies under a writer that keeps retrying. */
@@ -160,6 +161,45 @@ final class BookieLossTest {
           assertThat(created.getLedgerMetadata().getEnsembleAt(0))
               .doesNotContainAnyElementsOf(frozen);
         }
+      }
+    }
+  }
+
+  @Test
+  void aTakeoverAvoidsAFrozenBookieThatTheShardNeverWroteTo() throws Exception {
+    try (LocalBookies cluster = new LocalBookies(directory)) {
+      for (int i = 1; i <= 3; i++) {
+        cluster.startBookie("bookie-" + i);
+      }
+      Set<BookieId> frozen = ConcurrentHashMap.newKeySet();
+      ReroutedBookKeeper client =
+          BookKeeperClient.connect(cluster.settings(), delegate -> dropping(frozen, delegate));
+      try (BookKeeperJournals failed = BookKeeperJournals.connect(cluster.settings(), store);
+          BookKeeperJournals survivor =
+              BookKeeperJournals.connect(
+                  cluster.settings(), store, InstantSource.system(), client)) {
+        Owner owner = new Owner(failed);
+        for (int i = 0; i < 20; i++) {
+          owner.append("entry-" + i);
+        }
+        BookieId victim = BookieId.parse(lastEnsemble(client, 1).get(0));
+        Ledgers ledgers = new Ledgers(client, "test");
+        WriteHandle elsewhere =
+            await()
+                .until(
+                    () -> get(ledgers.createShared(TWO_REPLICAS)),
+                    ledger -> !ledger.getLedgerMetadata().getEnsembleAt(0).contains(victim));
+
+        frozen.add(victim);
+        await()
+            .until(
+                () -> {
+                  get(elsewhere.appendAsync(new byte[1]));
+                  return ((ZonePlacement) client.placement()).avoids(victim);
+                });
+
+        assertThat(new Owner(survivor).replay.state).isEqualTo(owner.acknowledged);
+        assertThat(lastEnsemble(client, 1)).doesNotContain(victim.getId());
       }
     }
   }

@@ -26,6 +26,7 @@ import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
+import org.tallyring.shardserver.journal.placement.ZonePlacement;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
 /** Tests the lifecycle of a shared ledger and its users, with fake bookies. */
@@ -189,7 +190,8 @@ final class SharedLedgerUsersTest {
   /** This journal never rolls or snapshots, so it omits those dependencies. */
   @SuppressWarnings("NullAway")
   private BookKeeperJournal sharingJournal() {
-    OwnedRecord record = OwnedRecord.claim(new InMemoryRangeStore(), 0, "shard").join();
+    OwnedRecord record =
+        OwnedRecord.claim(new InMemoryRangeStore(), 0, "shard", Long.MAX_VALUE).join();
     BookKeeperJournal journal =
         new BookKeeperJournal(
             JournalSettings.defaults("test", "zookeeper"),
@@ -202,7 +204,7 @@ final class SharedLedgerUsersTest {
             new Segment(1, fake(WriteHandle.class), new Quorum(1, 1, 1)),
             0,
             ledgers,
-            new LedgerHistory(JournalSettings.defaults("test", "127.0.0.1:1")),
+            new LedgerHistory(JournalSettings.defaults("test", "127.0.0.1:1"), new ZonePlacement()),
             InstantSource.system(),
             new LongAdder(),
             ended::add);

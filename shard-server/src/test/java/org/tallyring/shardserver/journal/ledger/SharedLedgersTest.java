@@ -145,7 +145,7 @@ final class SharedLedgersTest {
       appendPastCheckpoints(journal, ofBusy);
 
       SharedLedgerReader reader = new SharedLedgerReader(new Ledgers(client, "test"), 1 << 20);
-      assertThat(get(reader.begin(busy, store.record(busy), executor)))
+      assertThat(get(reader.begin(busy, store.record(busy), executor).entries()))
           .hasSizeBetween(1, SharedLedgers.MIN_BUNDLES_PER_CHECKPOINT);
       assertThat(taken(heir, busy)).isEqualTo(ofBusy);
       assertThat(taken(heir, idle)).isEqualTo(ofIdle);

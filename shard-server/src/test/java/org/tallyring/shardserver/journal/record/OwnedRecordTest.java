@@ -19,7 +19,7 @@ final class OwnedRecordTest {
   private final InMemoryRangeStore store = new InMemoryRangeStore();
 
   private OwnedRecord claim(String owner) {
-    return get(OwnedRecord.claim(store, 1, owner));
+    return get(OwnedRecord.claim(store, 1, owner, Long.MAX_VALUE));
   }
 
   private static RangeRecord withGarbage(RangeRecord range, long ledgerId) {

@@ -151,4 +151,33 @@ final class SlowBookieDetectorTest {
     assertThat(detector.suspects()).isEmpty();
     assertThat(detector.shouldEvacuate(ENSEMBLE, Set.of(PEER, SPARE))).isTrue();
   }
+
+  @Test
+  void aStarvedMachineStillReplacesASuspect() {
+    checksUntilSuspect(PEER);
+    detector.responded(PEER);
+    checksUntilSuspect(SLOW);
+    probeAll();
+    nanos.addAndGet(FRESH_NANOS);
+    for (int i = 0; i < MIN_CHECKS / 2; i++) {
+      detector.check(Set.of(SLOW, PEER));
+    }
+    assertThat(replaces()).isTrue();
+  }
+
+  @Test
+  void aLateProbeAffectsOnlyRecoveriesAndOnlyUntilAResponse() {
+    detector.probing(SLOW);
+    assertThat(detector.shouldAvoid(SLOW)).isFalse();
+    nanos.addAndGet(2 * FRESH_NANOS);
+    assertThat(detector.shouldReplaceInRecovery(SLOW, ENSEMBLE, ALL)).isTrue();
+    assertThat(detector.shouldReplaceInRecovery(PEER, ENSEMBLE, ALL)).isFalse();
+    assertThat(detector.shouldReplaceInRecovery(SLOW, ENSEMBLE, Set.of(SLOW, PEER))).isFalse();
+    probeAll();
+    assertThat(replaces()).isFalse();
+    detector.unreachable(PEER);
+    assertThat(detector.shouldReplaceInRecovery(SLOW, ENSEMBLE, ALL)).isFalse();
+    detector.probed(SLOW);
+    assertThat(detector.shouldAvoid(SLOW)).isFalse();
+  }
 }
