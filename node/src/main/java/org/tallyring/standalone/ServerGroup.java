@@ -68,6 +68,7 @@ public final class ServerGroup implements AutoCloseable {
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
   private final CompletableFuture<PrometheusMeterRegistry> metrics;
   private @Nullable CompletableFuture<AggregatorServer> aggregator;
+  private volatile @Nullable Exception closeFailure;
 
   /** Creates the registry in the background. */
   public ServerGroup(Supplier<PrometheusMeterRegistry> registry) {
@@ -236,13 +237,21 @@ public final class ServerGroup implements AutoCloseable {
     return failure.copy();
   }
 
+  /** As {@link #closeQuietly}, and then throws if a server did not stop cleanly. */
+  @Override
+  public void close() {
+    closeQuietly();
+    if (closeFailure != null) {
+      throw new IllegalStateException("a component did not stop cleanly", closeFailure);
+    }
+  }
+
   /**
    * Stops the aggregator and the shards concurrently, then their dependencies in reverse order. All
    * shards resign as controller first, or the remaining ones would take over the ranges of the
    * first to leave.
    */
-  @Override
-  public void close() {
+  public void closeQuietly() {
     shardsByAddress.values().forEach(ShardServer::resign);
     List<CompletableFuture<Void>> stopping = new ArrayList<>();
     for (ShardServer shard : shardsByAddress.values()) {
@@ -250,9 +259,7 @@ public final class ServerGroup implements AutoCloseable {
     }
     if (aggregator != null) {
       stopping.add(
-          aggregator
-              .thenAcceptAsync(ServerGroup::stop, executor)
-              .exceptionally(notStarted -> null));
+          aggregator.thenAcceptAsync(this::stop, executor).exceptionally(notStarted -> null));
     }
     stopping.forEach(CompletableFuture::join);
     while (!dependencies.isEmpty()) {
@@ -260,10 +267,11 @@ public final class ServerGroup implements AutoCloseable {
     }
   }
 
-  private static void stop(AutoCloseable component) {
+  private void stop(AutoCloseable component) {
     try {
       component.close();
     } catch (Exception e) {
+      closeFailure = e;
       log.warn("{} did not stop cleanly", component.getClass().getSimpleName(), e);
     }
   }

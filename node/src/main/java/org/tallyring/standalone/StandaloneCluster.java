@@ -216,6 +216,6 @@ public final class StandaloneCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    servers.close();
+    servers.closeQuietly();
   }
 }

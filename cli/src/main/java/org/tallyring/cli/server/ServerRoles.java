@@ -279,7 +279,7 @@ public final class ServerRoles implements Roles {
     try {
       running = start.call();
     } catch (Exception e) {
-      servers.close();
+      servers.closeQuietly();
       throw notStarted(name, e, ports);
     }
     Foreground.run(running, drainTimeout, explained(servers.failure()));
