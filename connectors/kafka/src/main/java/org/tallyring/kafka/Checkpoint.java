@@ -32,7 +32,7 @@ record Checkpoint(
   static final long UNKNOWN = 0;
 
   private static final Pattern METADATA =
-      Pattern.compile("counts=(\\d+) from=(\\d+)(?: topic=(\\S+))?((?: \\w+:\\w*)*)");
+      Pattern.compile("counts=(-?\\d+) from=(\\d+)(?: topic=(\\S+))?((?: \\w+:\\w*)*)");
 
   /** Brokers accept 4,096 bytes of metadata by default. */
   private static final int MAX_STATE_ENTRIES = 100;

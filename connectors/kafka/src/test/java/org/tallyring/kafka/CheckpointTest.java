@@ -16,6 +16,13 @@ final class CheckpointTest {
   }
 
   @Test
+  void readsTheNegativeCountsIdOfADefaultNamespace() {
+    Checkpoint checkpoint = new Checkpoint(2_000, Optional.empty(), 7, -5, "a-b_c");
+
+    assertThat(Checkpoint.of(checkpoint.toCommit(), false)).isEqualTo(checkpoint);
+  }
+
+  @Test
   void commitsAsMuchStateAsABrokerAccepts() {
     Checkpoint start = Checkpoint.startingAt(0, "a-b_c");
     start.state().put("empty", "");
