@@ -46,16 +46,21 @@ public final class SourceRecorder implements AutoCloseable {
   private final ClientRuntime runtime;
   private final IncrementValidator validator;
   private final long countsId;
+  private final long revision;
   private final Map<String, SourceSection> parts = new ConcurrentHashMap<>();
   private final boolean assignedTimes;
   private volatile int ranges;
   private volatile boolean readsOrdinals;
 
   private SourceRecorder(
-      String source, ClientRuntime runtime, long countsId, boolean assignedTimes) {
+      String source,
+      ClientRuntime runtime,
+      GetSourcePositionsResponse known,
+      boolean assignedTimes) {
     this.source = source;
     this.runtime = runtime;
-    this.countsId = countsId;
+    countsId = known.getNamespaceUid();
+    revision = known.getNamespaceRevision();
     this.assignedTimes = assignedTimes;
     reader = runtime.reader();
     recorder = runtime.openSource();
@@ -67,11 +72,7 @@ public final class SourceRecorder implements AutoCloseable {
     checkName("source", source);
     GetSourcePositionsResponse known = send(runtime.reader(), source);
     SourceRecorder opened =
-        new SourceRecorder(
-            source,
-            runtime,
-            known.getNamespaceUid(),
-            assignedTimes && known.getReadsAssignedTimes());
+        new SourceRecorder(source, runtime, known, assignedTimes && known.getReadsAssignedTimes());
     opened.updatePositions(known);
     return opened;
   }
@@ -105,6 +106,7 @@ public final class SourceRecorder implements AutoCloseable {
             .setSource(source)
             .setPart(part)
             .setNamespaceUid(countsId)
+            .setNamespaceRevision(revision)
             .setAssignedTimes(assignedTimes)
             .build();
     return new SourceSection(identity, ranges, counted);

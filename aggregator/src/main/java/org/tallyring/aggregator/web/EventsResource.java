@@ -9,7 +9,6 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Path;
 import com.linecorp.armeria.server.annotation.Post;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -80,25 +79,14 @@ final class EventsResource {
       AggregatedHttpRequest body) {
     Parameters fields = new Parameters(context, PARAMETERS);
     try {
-      checkCluster(context);
+      context.addAdditionalResponseHeader(
+          CLUSTER_HEADER, cluster.topology().topology().getClusterId());
       EventsBody events = EventsBody.of(body);
       return ForeignEvents.isForeign(fields, events)
           ? recordMapped(context, fields, namespace, events, /* allSegment= */ false)
           : record(context, fields, namespace, EventsDocument.read(events), /* segment= */ false);
     } catch (StatusRuntimeException rejection) {
       return RecordedEvents.nothing(context, rejection);
-    }
-  }
-
-  /** A restored cluster has the counts but not the request ids, so it could count a retry twice. */
-  private void checkCluster(ServiceRequestContext context) {
-    String id = cluster.topology().topology().getClusterId();
-    context.addAdditionalResponseHeader(CLUSTER_HEADER, id);
-    if (!id.isEmpty() && !context.request().headers().get(CLUSTER_HEADER, id).equals(id)) {
-      throw Errors.of(
-          Status.Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_SESSION_EXPIRED,
-          "the cluster was replaced, and cannot deduplicate this retry. Resend only events with ids");
     }
   }
 
@@ -227,6 +215,7 @@ final class EventsResource {
     boolean fromSdk = segment && requestId == null && !partial;
     RecordRequest request =
         EventsDocument.request(namespace, requestId, sent)
+            .setClusterId(context.request().headers().get(CLUSTER_HEADER, ""))
             .setPartial(partial || fromSdk)
             .setReturnCounts(returning != null)
             .setBlind(caller.writesBlind(namespace))

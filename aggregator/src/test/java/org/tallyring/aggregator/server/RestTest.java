@@ -347,19 +347,16 @@ final class RestTest {
   }
 
   @Test
-  void rejectsARetryThatNamesAnotherCluster() throws Exception {
+  void passesTheClusterOfARetryToTheShard() throws Exception {
     String path = "/v1/namespaces/default/events";
     String event = "{\"key\":\"p\",\"metric\":\"clicks\"}";
     String header = "tallyring-cluster-id";
     int before = running.shards.recorded().size();
 
-    HttpResponse<String> rejected = running.post(path, event, header, "replaced");
+    HttpResponse<String> response = running.post(path, event, header, "newer");
 
-    assertThat(rejected.statusCode()).isEqualTo(400);
-    assertThat(rejected.body()).contains("SESSION_EXPIRED");
-    assertThat(rejected.headers().firstValue(header)).contains("test-id");
-    assertThat(running.shards.recorded()).hasSize(before);
-    assertThat(running.post(path, event, header, "test-id").statusCode()).isEqualTo(200);
+    assertThat(response.headers().firstValue(header)).contains("test-id");
+    assertThat(running.shards.recorded().get(before).getClusterId()).isEqualTo("newer");
   }
 
   @Test

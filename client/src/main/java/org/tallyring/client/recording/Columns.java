@@ -252,6 +252,18 @@ final class Columns {
     column.set(rows - 1, location);
   }
 
+  /** Reports the last source position of each part and metric as acknowledged. */
+  void acknowledgeTo(CountedPositions counted) {
+    BitSet seen = new BitSet();
+    for (int row = rows - 1; locations != null && row >= 0; row--) {
+      int pair = locations.partIndex(row) * metrics.size() + metrics.indexOf(metric(row));
+      if (!seen.get(pair)) {
+        seen.set(pair);
+        counted.acknowledged(locations.get(row), metric(row));
+      }
+    }
+  }
+
   boolean hasSourcePositions() {
     return locations != null;
   }
@@ -316,7 +328,8 @@ final class Columns {
       long sequence,
       boolean rejectionIsFinal,
       long ageMillis,
-      boolean compact) {
+      boolean compact,
+      CountedPositions counted) {
     LabelDictionary dictionary = compact && labels != null ? labels.dictionary() : null;
     // Keys are shared only together with a dictionary: a shard without support for both would read
     // a shared key as an empty one.
@@ -334,6 +347,10 @@ final class Columns {
           }
           keyColumns.writeTo(batch);
           writeTo(batch);
+          if (locations != null) {
+            locations.writeTo(
+                batch, rows, (part, base) -> counted.describe(part, base, rangeId, metrics));
+          }
           if (labels != null) {
             writeLabels(batch, labels, dictionary);
           }
@@ -375,9 +392,6 @@ final class Columns {
     }
     if (repeats.length > 0) {
       batch.uint32s(RecordBatch.REPEATS_FIELD_NUMBER, repeats, rows, 1);
-    }
-    if (locations != null) {
-      locations.writeTo(batch, rows);
     }
   }
 

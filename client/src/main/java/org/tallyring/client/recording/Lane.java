@@ -59,6 +59,7 @@ final class Lane {
   private final LaneFailures failures;
   private final OwnerResolver owner;
   private final ValueOrder valueOrder;
+  private final CountedPositions counted = new CountedPositions();
 
   private LaneState state = LaneState.FLOWING;
   private @Nullable ShardStream stream;
@@ -190,7 +191,8 @@ final class Lane {
                     batch.sequence,
                     rejectionIsFinal,
                     valueOrder.ageMillis(batch, batches.sent(), batch.pendingSince),
-                    compact))
+                    compact,
+                    counted))
             .build());
   }
 
@@ -273,6 +275,7 @@ final class Lane {
     boolean applied = response.getOutcome() == RecordStreamResponse.Outcome.OUTCOME_APPLIED;
     valueOrder.acknowledged(batch, applied && batch.pendingOn == from, loop.nanoTime());
     batches.remove(batch);
+    batch.columns.acknowledgeTo(counted);
     results.succeed(
         batch,
         duplicateRows(response, batch.columns),

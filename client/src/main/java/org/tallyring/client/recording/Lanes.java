@@ -205,11 +205,9 @@ final class Lanes implements ShardStream.Listener {
   void topologyChanged(ClusterTopology next) {
     ClusterTopology previous = topology;
     topology = next;
-    if (next.isBehind(previous)) {
+    if (previous.isReplacedBy(next.message())) {
       results.stopSource(LaneFailures.restored());
-      if (fromSource || next.replaces(previous)) {
-        replaceRing(newRing(next.rangeTable()));
-      }
+      replaceRing(newRing(next.rangeTable()));
     }
     ring.lanes.forEach(lane -> lane.topologyChanged(next));
   }

@@ -13,7 +13,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
 import org.tallyring.proto.recording.EncodedStream;
 import org.tallyring.proto.v1.GetTopologyRequest;
@@ -108,12 +107,8 @@ final class ShardStreams implements ShardStream.Listener {
   }
 
   private void admit(ShardStream stream, Topology ofShard) {
-    ClusterTopology known = Objects.requireNonNull(feed.current());
-    // A shard that merely lags knows the epoch of at least the ranges that it serves.
-    if (known.isOtherCluster(ofShard)
-        || ofShard.getRangesList().stream()
-            .allMatch(range -> range.getEpoch() < known.range(range.getRangeId()).getEpoch())) {
-      stream.abort("the shard belongs to another cluster, or to an older copy");
+    if (Objects.requireNonNull(feed.current()).isReplacedBy(ofShard)) {
+      stream.abort("the shard belongs to another cluster");
     } else {
       stream.markVerified();
     }

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.SourcePart;
 
 /** The source positions of a batch's rows, in growable arrays. Not thread-safe. */
 final class SourceColumn {
@@ -73,10 +75,14 @@ final class SourceColumn {
         row < ordinals.length ? ordinals[row] : 0);
   }
 
-  void writeTo(WireFields batch, int rows) throws IOException {
+  int partIndex(int row) {
+    return indexes[row];
+  }
+
+  void writeTo(WireFields batch, int rows, BiFunction<SourceSection, Long, SourcePart> describe)
+      throws IOException {
     for (int i = 0; i < parts.size(); i++) {
-      byte[] part =
-          parts.get(i).identity().toBuilder().setBasePosition(first[i]).build().toByteArray();
+      byte[] part = describe.apply(parts.get(i), first[i]).toByteArray();
       batch.bytes(RecordBatch.SOURCE_PARTS_FIELD_NUMBER, part, part.length);
     }
     if (parts.size() > 1) {

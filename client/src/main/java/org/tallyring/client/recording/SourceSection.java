@@ -88,6 +88,10 @@ public final class SourceSection {
     return counted != identity.getUndo();
   }
 
+  long countedIn(int range, String metric) {
+    return range < highest.length ? positions(metric)[range] : NOTHING;
+  }
+
   private long[] positions(String metric) {
     return byMetric.getOrDefault(metric, ofOtherMetrics);
   }

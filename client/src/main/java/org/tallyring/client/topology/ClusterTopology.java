@@ -142,16 +142,20 @@ public final class ClusterTopology {
   }
 
   /** Whether a topology has another range count or cluster id. Shards before 0.5.0 report no id. */
-  public boolean isOtherCluster(Topology other) {
+  boolean isOtherCluster(Topology other) {
     return message.getRangeCount() != other.getRangeCount()
         || (bothHaveIds(other) && !message.getClusterId().equals(other.getClusterId()));
   }
 
   /**
-   * Whether this is a new cluster, which lacks the producer sessions of the previous snapshot's.
+   * Whether a topology is of a new cluster, which lacks this one's producer sessions. Without ids,
+   * every epoch must be lower: a shard that merely lags knows those of the ranges that it serves.
    */
-  public boolean replaces(ClusterTopology previous) {
-    return bothHaveIds(previous.message) ? isOtherCluster(previous.message) : isBehind(previous);
+  public boolean isReplacedBy(Topology other) {
+    return isOtherCluster(other)
+        || (!bothHaveIds(other)
+            && other.getRangesList().stream()
+                .allMatch(range -> range.getEpoch() < range(range.getRangeId()).getEpoch()));
   }
 
   private boolean bothHaveIds(Topology other) {

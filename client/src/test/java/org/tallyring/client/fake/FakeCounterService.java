@@ -230,6 +230,9 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
           return rejected(
               request, Status.Code.NOT_FOUND, ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
         }
+        if (batch.getSourcePartsList().stream().anyMatch(ledger::lacksCountedPosition)) {
+          return rejected(request, Status.Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT);
+        }
         RecordStreamResponse invalid = invalidRows(request);
         if (invalid.getInvalidRowsCount() > 0) {
           return invalid;

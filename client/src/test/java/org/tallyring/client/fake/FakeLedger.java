@@ -170,6 +170,17 @@ public final class FakeLedger {
     sessions.replaceAll((session, last) -> last - 1);
   }
 
+  /** Becomes a copy from before the first session and source position. */
+  public void rollBack() {
+    sessions.clear();
+    positions.clear();
+  }
+
+  boolean lacksCountedPosition(SourcePart part) {
+    long stored = positions.getOrDefault(new Part(part.getSource(), part.getPart()), -1L);
+    return part.getCountedPositionsMap().values().stream().anyMatch(counted -> counted > stored);
+  }
+
   /** Expires all sessions. */
   public void forgetAllSessions() {
     sessions.clear();

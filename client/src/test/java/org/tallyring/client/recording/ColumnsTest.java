@@ -223,7 +223,8 @@ final class ColumnsTest {
   private static RecordBatch message(
       Columns columns, String namespace, int rangeId, long sequence, boolean compact) {
     try {
-      return RecordBatch.parseFrom(columns.encode(namespace, rangeId, sequence, false, 0, compact));
+      return RecordBatch.parseFrom(
+          columns.encode(namespace, rangeId, sequence, false, 0, compact, new CountedPositions()));
     } catch (InvalidProtocolBufferException damaged) {
       throw new AssertionError(damaged);
     }

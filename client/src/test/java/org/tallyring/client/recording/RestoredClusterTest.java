@@ -15,6 +15,7 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.client.fake.FakeLedger;
 import org.tallyring.client.fake.Fault;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Topology;
 
 /** Tests a recorder whose cluster is replaced at the same addresses. */
 final class RestoredClusterTest {
@@ -67,6 +68,49 @@ final class RestoredClusterTest {
     harness.cluster.ledger(harness.cluster.rangeOf("a")).rewindSessions();
 
     assertSourceStops();
+  }
+
+  @Test
+  void aSourceStopsInACopyFromBeforeItsSession() {
+    read(0);
+    harness.cluster.ledger(harness.cluster.rangeOf("a")).rollBack();
+
+    assertSourceStops();
+  }
+
+  @Test
+  void aSourceStopsInACopyThatLacksTheQueriedPositions() {
+    SourceSection queried = new SourceSection("log", "0", new long[] {5, 5}, 1);
+    harness.recorder.recordFrom(queried, 6, Row.of("clicks", "a".getBytes(UTF_8)));
+    harness.advance(Duration.ofSeconds(10));
+
+    assertThat(harness.cluster.rows()).isEmpty();
+    assertThat(harness.recorder.broken()).isNotNull();
+  }
+
+  @Test
+  void aSourceContinuesAfterItsSessionHasExpired() {
+    read(0);
+    harness.cluster.ledger(harness.cluster.rangeOf("a")).forgetAllSessions();
+    read(1);
+
+    assertThat(harness.cluster.rows()).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"first, 1", "first, 2", "'', 1"})
+  void aLaggingServerIsNoRestore(String id, int movedRanges) {
+    read(0);
+    Topology lagging = harness.cluster.message().toBuilder().setClusterId(id).build();
+    for (int range = 0; range < movedRanges; range++) {
+      harness.cluster.move(range, 0);
+    }
+    harness.advance(Duration.ofSeconds(1));
+    harness.cluster.publish(0, lagging);
+    harness.advance(Duration.ofSeconds(10));
+    read(1);
+
+    assertThat(harness.cluster.rows()).hasSize(2);
   }
 
   private void assertSourceStops() {

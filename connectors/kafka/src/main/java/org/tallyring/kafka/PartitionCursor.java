@@ -128,6 +128,12 @@ final class PartitionCursor {
     return mustReread;
   }
 
+  /** Makes {@link #rewind} return to the group's start, because counted records were lost. */
+  void invalidate() {
+    settled = settled.at(settled.first(), Optional.empty());
+    uncommitted = true;
+  }
+
   /** Rewinds to the last checkpoint that is known to be counted. */
   void rewind() {
     read = settled;

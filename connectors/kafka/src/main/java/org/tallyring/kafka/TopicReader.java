@@ -199,6 +199,10 @@ public final class TopicReader implements AutoCloseable {
         throw failure;
       }
       source.close();
+      if (failure.reason() == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT) {
+        // A rollback of the data directories keeps the counts id.
+        cursors.values().forEach(PartitionCursor::invalidate);
+      }
       cursors.values().forEach(PartitionCursor::rewind);
       retry("cannot record to the cluster: " + failure.getMessage());
     }

@@ -24,7 +24,7 @@ final class RowCheck implements Check {
         validator.validate(
             batch.accepted().getBatch(), batch.columns, batch.inEffect, batch.nowMillis);
     if (violation == null) {
-      violation = dryRun.sourcesViolation(batch.namespace.getUid(), batch.columns);
+      violation = dryRun.sourcesViolation(batch.inEffect, batch.columns);
     }
 
     if (violation == null) {

@@ -171,11 +171,12 @@ final class ShardServices implements AutoCloseable {
             coordination.namespaces(),
             formats,
             () -> coordination.watch().view().namespaces().size());
+    String clusterId = coordination.watch().view().config().getId();
     services =
         List.of(
             new CounterBinding(
                 new CounterEndpoint(
-                    new RowRecorder(table, router, namespaces, clock, scheduler),
+                    new RowRecorder(clusterId, table, router, namespaces, clock, scheduler),
                     router,
                     counts,
                     series,

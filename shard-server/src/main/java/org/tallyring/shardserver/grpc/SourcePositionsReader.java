@@ -71,6 +71,7 @@ final class SourcePositionsReader {
               GetSourcePositionsResponse.Builder response =
                   GetSourcePositionsResponse.newBuilder()
                       .setNamespaceUid(uid)
+                      .setNamespaceRevision(namespace.getRevision())
                       .setReadsAssignedTimes(true)
                       .setReadsOrdinals(formats.allows(StorageFormat.V4))
                       .setRangesIncluded(found.ranges().size());

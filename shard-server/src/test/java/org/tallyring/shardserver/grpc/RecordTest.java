@@ -34,6 +34,7 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceBlockingStub;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
@@ -41,6 +42,7 @@ import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordSummary;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
@@ -199,6 +201,23 @@ final class RecordTest {
             ErrorReason.ERROR_REASON_COUNT_OVERFLOW,
             () -> counters.record(request(ByteString.EMPTY, increment(key(0)), increment(key(2)))));
     assertThat(failure).hasMessageContaining("increments[1].delta: ");
+  }
+
+  @Test
+  void rejectsARetryThatNamesAnotherCluster() {
+    RecordRequest first = request(ByteString.copyFromUtf8("sent before this"), increment(key(0)));
+    assertRejected(
+        Code.FAILED_PRECONDITION,
+        ErrorReason.ERROR_REASON_SESSION_EXPIRED,
+        () -> counters.record(first.toBuilder().setClusterId("replaced").build()));
+
+    String id =
+        TopologyServiceGrpc.newBlockingStub(counters.getChannel())
+            .getTopology(GetTopologyRequest.getDefaultInstance())
+            .getTopology()
+            .getClusterId();
+    assertThat(counters.record(first.toBuilder().setClusterId(id).build()).getApplied())
+        .isEqualTo(1);
   }
 
   @Test

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.grpc.record;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -73,6 +74,7 @@ public final class RowRecorder {
           ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
           ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE);
 
+  private final String clusterId;
   private final RangeTable table;
   private final BatchRouter router;
   private final NamespaceDirectory namespaces;
@@ -80,11 +82,13 @@ public final class RowRecorder {
   private final ScheduledExecutorService scheduler;
 
   public RowRecorder(
+      String clusterId,
       RangeTable table,
       BatchRouter router,
       NamespaceDirectory namespaces,
       InstantSource clock,
       ScheduledExecutorService scheduler) {
+    this.clusterId = clusterId;
     this.table = table;
     this.router = router;
     this.namespaces = namespaces;
@@ -116,6 +120,14 @@ public final class RowRecorder {
           "sequence: "
               + Long.toUnsignedString(sequence)
               + " (expected: 0..2^53, with a request id)");
+    }
+    if (!request.getClusterId().isEmpty() && !request.getClusterId().equals(clusterId)) {
+      throw notSent(
+          request,
+          Errors.of(
+              Status.Code.FAILED_PRECONDITION,
+              ErrorReason.ERROR_REASON_SESSION_EXPIRED,
+              "the cluster was replaced, and cannot deduplicate this retry. Resend only events with ids"));
     }
     Set<String> metrics = new HashSet<>();
     for (Increment increment : request.getIncrementsList()) {

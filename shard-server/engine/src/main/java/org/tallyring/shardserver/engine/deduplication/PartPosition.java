@@ -86,6 +86,12 @@ public final class PartPosition {
     return highest;
   }
 
+  /** Whether a row of some key was counted at or after a position. */
+  boolean hasReached(long at) {
+    return position.position() >= at
+        || restoredPositions.stream().anyMatch(each -> each.position.position() >= at);
+  }
+
   /** Marks everything up to a position as counted. */
   public void advance(RowPosition to) {
     if (to.isAfter(position)) {

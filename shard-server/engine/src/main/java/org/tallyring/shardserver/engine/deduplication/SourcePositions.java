@@ -64,6 +64,13 @@ public final class SourcePositions {
     return byMetric != null && isCovered(metric) ? byMetric.get(SHARED) : null;
   }
 
+  /** Whether a metric has counted a row of a part at or after a position. */
+  public boolean hasReached(Part part, String metric, long position) {
+    PartPosition own = parts.getOrDefault(part, Collections.emptySortedMap()).get(metric);
+    return Stream.of(own, shared(part, metric))
+        .anyMatch(each -> each != null && each.hasReached(position));
+  }
+
   private boolean isCovered(String metric) {
     return sharedBy.isEmpty() || sharedBy.contains(metric);
   }

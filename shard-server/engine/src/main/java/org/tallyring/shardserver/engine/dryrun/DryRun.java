@@ -49,21 +49,24 @@ public final class DryRun {
   /**
    * Checks a batch's source parts against this state. Returns a violation if the namespace would
    * exceed its limit of parts, which never expire, or if the producer read its positions before the
-   * namespace was replaced by a restore. Otherwise returns null.
+   * counts were restored or rolled back. Otherwise returns null.
    */
-  public @Nullable BatchViolation sourcesViolation(long namespaceUid, BatchColumns columns) {
+  public @Nullable BatchViolation sourcesViolation(
+      NamespaceDefinition definition, BatchColumns columns) {
+    long namespaceUid = definition.getUid();
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    SourcePositions known = namespace == null ? new SourcePositions() : namespace.sources();
     for (SourcePart part : columns.sourceParts()) {
-      if (part.getNamespaceUid() != 0 && part.getNamespaceUid() != namespaceUid) {
+      if ((part.getNamespaceUid() != 0 && part.getNamespaceUid() != namespaceUid)
+          || hasLost(known, part, definition)) {
         return BatchViolation.of(
             ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
             "source_parts",
-            "source_parts: the namespace was replaced after these"
+            "source_parts: the counts were replaced or rolled back after these"
                 + " positions were read. Read the source again from its start;"
                 + " records that are already counted are deduplicated");
       }
     }
-    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    SourcePositions known = namespace == null ? new SourcePositions() : namespace.sources();
     int parts = PositionColumn.isIn(columns) ? known.sizeWith(PositionColumn.parts(columns)) : 0;
     return parts <= SourcePositions.MAX_PARTS
         ? null
@@ -75,6 +78,15 @@ public final class DryRun {
                 + " in the namespace (expected: at most "
                 + SourcePositions.MAX_PARTS
                 + ")");
+  }
+
+  private static boolean hasLost(
+      SourcePositions known, SourcePart sent, NamespaceDefinition definition) {
+    var part = new SourcePositions.Part(sent.getSource(), sent.getPart());
+    boolean edited = definition.getRevision() > sent.getNamespaceRevision();
+    return sent.getCountedPositionsMap().entrySet().stream()
+        .filter(counted -> !(edited && definition.containsDeletedMetrics(counted.getKey())))
+        .anyMatch(counted -> !known.hasReached(part, counted.getKey(), counted.getValue()));
   }
 
   /**

@@ -34,6 +34,8 @@ class SourcePositionsTest {
 
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
   private static final int KEYS = 30;
+  private static final NamespaceDefinition NAMESPACE =
+      NamespaceDefinition.newBuilder().setUid(Batches.UID).setRevision(3).build();
 
   private RangeEngine engine = new RangeEngine(0);
 
@@ -157,7 +159,7 @@ class SourcePositionsTest {
           engine
               .dryRun()
               .sourcesViolation(
-                  Batches.UID,
+                  NAMESPACE,
                   Batches.columns(
                       Batches.changed(
                           read, batch -> batch.getSourcePartsBuilder(0).setNamespaceUid(uid))));
@@ -166,12 +168,42 @@ class SourcePositionsTest {
     }
   }
 
+  @Test
+  void rejectsABatchThatReliesOnALostPosition() {
+    assertThat(accepts(NAMESPACE, Batches.METRIC, 0)).isFalse();
+    apply(Batches.batch().row("a", 1).readFrom("log", "0", 5));
+
+    assertThat(accepts(NAMESPACE, Batches.METRIC, 5)).isTrue();
+    assertThat(accepts(NAMESPACE, Batches.METRIC, 6)).isFalse();
+  }
+
+  @Test
+  void aMetricThatIsRecreatedUnderItsReaderStartsOver() {
+    NamespaceDefinition.Builder recreated = NAMESPACE.toBuilder().putDeletedMetrics("views", 1);
+
+    assertThat(accepts(recreated.build(), "views", 5)).isFalse();
+    assertThat(accepts(recreated.setRevision(5).build(), "views", 5)).isTrue();
+    assertThat(accepts(recreated.build(), "other", 5)).isFalse();
+  }
+
+  private boolean accepts(NamespaceDefinition namespace, String metric, long counted) {
+    AcceptedBatch next =
+        Batches.changed(
+            Batches.batch().row("a", 1).readFrom("log", "0", 9).accepted(),
+            batch ->
+                batch
+                    .getSourcePartsBuilder(0)
+                    .setNamespaceRevision(3)
+                    .putCountedPositions(metric, counted));
+    return engine.dryRun().sourcesViolation(namespace, Batches.columns(next)) == null;
+  }
+
   private @Nullable String violation(String source, String part) {
     BatchViolation violation =
         engine
             .dryRun()
             .sourcesViolation(
-                Batches.UID,
+                NAMESPACE,
                 Batches.columns(Batches.batch().row("a", 1).readFrom(source, part, 9).accepted()));
     return violation == null ? null : violation.message();
   }
