@@ -12,12 +12,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.TerminalFailureException;
 
 /** A child process whose output goes to files. Thread-safe. */
 public final class TallyProcess {
 
   /** Exit codes from 128 up mean termination by a signal. */
   private static final int SIGNALLED = 128;
+
+  private static final int MESSAGE_TAIL_LINES = 30;
 
   private final String name;
   private final Process process;
@@ -65,11 +69,15 @@ public final class TallyProcess {
 
   /** Waits until stdout contains the text. Fails immediately if the process exits without it. */
   public void awaitOutput(String text, Duration atMost) {
-    await(name + " to write: " + text)
-        .pollInterval(Duration.ofMillis(50))
-        .atMost(atMost)
-        .failFast(name + " ended early", () -> !isAlive() && !stdout().contains(text))
-        .until(() -> stdout().contains(text));
+    try {
+      await(name + " to write: " + text)
+          .pollInterval(Duration.ofMillis(50))
+          .atMost(atMost)
+          .failFast(name + " ended early", () -> !isAlive() && !stdout().contains(text))
+          .until(() -> stdout().contains(text));
+    } catch (ConditionTimeoutException | TerminalFailureException e) {
+      throw new AssertionError(e.getMessage() + "\n" + tail(MESSAGE_TAIL_LINES), e);
+    }
   }
 
   /** Waits for the process to exit, and returns its exit code. */
