@@ -86,7 +86,7 @@ final class FullBackup {
     try {
       long keys = snapshots.create(name, namespace).getKeys();
       // If the command is interrupted earlier, the cluster discards the incomplete snapshot.
-      // A connection is not thread-safe, so the hook opens its own.
+      // The command may close its connection while the hook runs, so the hook opens its own.
       Thread onStop =
           new Thread(
               () -> discard(new SnapshotClient(console, server.connection()), name),

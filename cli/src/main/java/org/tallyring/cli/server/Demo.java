@@ -3,6 +3,8 @@ package org.tallyring.cli.server;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.query.ResultPrinter;
 import org.tallyring.client.TallyringClient;
@@ -20,6 +22,8 @@ import org.tallyring.standalone.demo.DemoShop;
 
 /** Runs the demo shop in a cluster, and prints the top 10 of the hour every second. */
 final class Demo implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(Demo.class);
 
   private static final String SHOWN_METRIC = "clicks";
   private static final int SHOWN = 10;
@@ -52,7 +56,7 @@ final class Demo implements AutoCloseable {
                     .build(),
             request -> connection.admin(stub -> stub.setThreshold(request)));
     Demo demo = new Demo(console, connection, shop);
-    demo.screen.scheduleAtFixedRate(demo::draw, 1, 1, TimeUnit.SECONDS);
+    var unused = demo.screen.scheduleAtFixedRate(demo::draw, 1, 1, TimeUnit.SECONDS);
     return demo;
   }
 
@@ -77,6 +81,9 @@ final class Demo implements AutoCloseable {
       }
     } catch (CliException e) {
       console.note(String.valueOf(e.getMessage()));
+    } catch (RuntimeException | Error e) {
+      // The executor would cancel the schedule without a message.
+      log.error("Cannot draw the demo's top keys; retrying in 1 s", e);
     }
   }
 

@@ -15,11 +15,11 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
@@ -28,8 +28,8 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 
 /**
- * A blocking connection to the server named on the command line, usually an aggregator. Not
- * thread-safe.
+ * A blocking connection to the server named on the command line, usually an aggregator.
+ * Thread-safe.
  *
  * <p>{@link #call} is for interactive use: it fails quickly, and distinguishes an unreachable
  * server from an error response. {@link #callWithin} retries for longer.
@@ -57,9 +57,10 @@ public final class ServerConnection implements AutoCloseable {
   private final Timeouts timeouts;
   private final Login login;
   private final LazyChannel channel;
+  private final GrpcWebInterceptor grpcWeb;
 
-  /** Null once a call has fallen back to the channel. */
-  private @Nullable GrpcWebInterceptor grpcWeb;
+  /** False while a call uses gRPC-Web, and permanently once one has failed there. */
+  private final AtomicBoolean grpcWebAvailable = new AtomicBoolean(true);
 
   private ServerConnection(
       HostPort server,
@@ -112,12 +113,13 @@ public final class ServerConnection implements AutoCloseable {
    * @throws CliException if the server is unreachable, times out or returns an error
    */
   public <S extends AbstractBlockingStub<S>, T> T call(S stub, Function<S, T> rpc) {
-    if (grpcWeb != null) {
+    if (grpcWebAvailable.compareAndSet(true, false)) {
       try {
-        return rpc.apply(stub.withInterceptors(grpcWeb));
+        T response = rpc.apply(stub.withInterceptors(grpcWeb));
+        grpcWebAvailable.set(true);
+        return response;
       } catch (StatusRuntimeException useChannel) {
         grpcWeb.close();
-        grpcWeb = null;
       }
     }
     awaitConnected(timeouts.connection());
@@ -326,9 +328,7 @@ public final class ServerConnection implements AutoCloseable {
 
   @Override
   public void close() {
-    if (grpcWeb != null) {
-      grpcWeb.close();
-    }
+    grpcWeb.close();
     channel.close();
   }
 }

@@ -36,7 +36,8 @@ final class ServerConnectionTest {
     connection =
         ServerConnection.to(
             new HostPort("127.0.0.1", server.getLocalPort()),
-            Timeouts.of(Duration.ofSeconds(30)),
+            // gRPC-Web gets 10% of this.
+            Timeouts.of(Duration.ofMinutes(5)),
             Login.NONE);
   }
 
@@ -71,6 +72,28 @@ final class ServerConnectionTest {
                     stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
         .isInstanceOf(CliException.class);
     assertThat(firstBytes.join()).isEqualTo(HTTP2_PREFACE);
+  }
+
+  @Test
+  void fallbackOfAnotherThreadDoesNotDisturbACallInFlight() throws IOException {
+    CompletableFuture<GetNamespaceResponse> read =
+        CompletableFuture.supplyAsync(
+            () ->
+                connection.admin(
+                    stub -> stub.getNamespace(GetNamespaceRequest.getDefaultInstance())));
+    try (Socket reader = server.accept()) {
+      server.close();
+      assertThat(reader.getInputStream().readNBytes(4)).asString(ISO_8859_1).isEqualTo("POST");
+
+      assertThatThrownBy(
+              () ->
+                  connection.admin(
+                      stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
+          .isInstanceOf(CliException.class);
+      reader.getOutputStream().write(response(new byte[0]));
+
+      assertThat(read.join()).isEqualTo(GetNamespaceResponse.getDefaultInstance());
+    }
   }
 
   /** Accepts one connection and sends a gRPC-Web response. Completes with the first bytes read. */
