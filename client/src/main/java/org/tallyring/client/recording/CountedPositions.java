@@ -1,8 +1,8 @@
 package org.tallyring.client.recording;
 
-import com.google.common.collect.HashBasedTable;
-import com.google.common.collect.Table;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.tallyring.proto.v1.SourcePart;
 
 /**
@@ -11,10 +11,10 @@ import org.tallyring.proto.v1.SourcePart;
  */
 final class CountedPositions {
 
-  private final Table<String, String, Long> byPartAndMetric = HashBasedTable.create();
+  private final Map<List<String>, Long> byPartAndMetric = new HashMap<>();
 
   void acknowledged(SourceLocation location, String metric) {
-    byPartAndMetric.put(location.part().identity().getPart(), metric, location.position());
+    byPartAndMetric.put(List.of(location.part().identity().getPart(), metric), location.position());
   }
 
   /** Describes a part for a batch whose first row of it is at {@code base}. */
@@ -22,7 +22,7 @@ final class CountedPositions {
     SourcePart.Builder part = section.identity().toBuilder().setBasePosition(base);
     for (String metric : metrics) {
       long counted = section.countedIn(range, metric);
-      Long acknowledged = byPartAndMetric.get(part.getPart(), metric);
+      Long acknowledged = byPartAndMetric.get(List.of(part.getPart(), metric));
       // A reader that has rewound, as after an undo, no longer relies on its earlier rows.
       if (acknowledged != null && acknowledged < base) {
         counted = Math.max(counted, acknowledged);
