@@ -2,10 +2,18 @@ package org.tallyring.shardserver.coordination;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Checks a ZooKeeper server with the {@code srvr} command, which waits for no disk and no quorum.
@@ -20,13 +28,45 @@ final class ServerProbe {
     SILENT
   }
 
+  static final Executor THREADS =
+      Executors.newCachedThreadPool(
+          new ThreadFactoryBuilder().setDaemon(true).setNameFormat("zookeeper-probe-%d").build());
+
+  private static final int TIMEOUT_MILLIS = 3_000;
+  private static final long MIN_REUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
+  private static final long MAX_REUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private static final Map<InetSocketAddress, CompletableFuture<Status>> RECENT =
+      new ConcurrentHashMap<>();
+
   private ServerProbe() {}
 
-  /** Blocks. A server that does not allow the command counts as serving. */
-  static Status check(InetSocketAddress server, int timeoutMillis) {
+  /**
+   * A probe can cost a TLS handshake. So all sessions of a process share one, and reuse its result
+   * the longer it took.
+   */
+  static CompletableFuture<Status> check(InetSocketAddress server) {
+    CompletableFuture<Status> result = new CompletableFuture<>();
+    CompletableFuture<Status> recent = RECENT.putIfAbsent(server, result);
+    if (recent != null) {
+      return recent.copy();
+    }
+    THREADS.execute(
+        () -> {
+          long start = System.nanoTime();
+          result.complete(send(server));
+          LockSupport.parkNanos(
+              Math.min(MAX_REUSE_NANOS, MIN_REUSE_NANOS + 2 * (System.nanoTime() - start)));
+          RECENT.remove(server);
+        });
+    return result.copy();
+  }
+
+  /** A server that does not allow the command counts as serving. */
+  private static Status send(InetSocketAddress server) {
     try (Socket socket = new Socket()) {
-      socket.connect(server, timeoutMillis);
-      socket.setSoTimeout(timeoutMillis);
+      socket.connect(server, TIMEOUT_MILLIS);
+      socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.setTcpNoDelay(true);
       Socket stream = ZooKeeperTls.secureIfEnabled(socket, server);
       stream.getOutputStream().write("srvr".getBytes(US_ASCII));
@@ -36,7 +76,7 @@ final class ServerProbe {
           : Status.SERVING;
     } catch (SocketTimeoutException e) {
       return Status.SILENT;
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException e) {
       return Status.UNAVAILABLE;
     }
   }

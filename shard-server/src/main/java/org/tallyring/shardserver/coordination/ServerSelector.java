@@ -1,16 +1,14 @@
 package org.tallyring.shardserver.coordination;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.tallyring.shardserver.coordination.ServerProbe.THREADS;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -38,11 +36,16 @@ public final class ServerSelector implements HostProvider {
 
   private static final Logger log = LoggerFactory.getLogger(ServerSelector.class);
 
-  /** The interval and the timeout of heartbeats. */
+  /** The interval and the shortest timeout of heartbeats. */
   private static final int HEARTBEAT_MILLIS = 250;
 
-  private static final int PROBE_TIMEOUT_MILLIS = 500;
-  private static final int POLL_MILLIS = 50;
+  /** Applied per heartbeat, for a half-life of 9 s. */
+  private static final double LATENCY_DECAY = 0.98;
+
+  /** Also the initial value, because a JVM that has just started is slow. */
+  private static final int MAX_LATENCY_MILLIS = 1_500;
+
+  private static final int POLL_MILLIS = 20;
 
   /** Covers a leader election. */
   private static final int SEARCH_MILLIS = 1_500;
@@ -53,17 +56,13 @@ public final class ServerSelector implements HostProvider {
    */
   private static final int SEARCHES = 3;
 
-  /** Limits the reconnects of an overloaded machine, on which any server can seem silent. */
-  private static final int HOLD_MILLIS = 5_000;
-
-  private static final Executor THREADS =
-      Executors.newCachedThreadPool(
-          new ThreadFactoryBuilder().setDaemon(true).setNameFormat("zookeeper-probe-%d").build());
-
   private final HostProvider servers;
   private final AtomicInteger attempts = new AtomicInteger();
   private volatile @Nullable InetSocketAddress selected;
   private volatile @Nullable InetSocketAddress connected;
+
+  /** The longest recent latency of a heartbeat. Confined to the monitoring thread. */
+  private double latencyMillis = MAX_LATENCY_MILLIS;
 
   public ServerSelector(HostProvider servers) {
     this.servers = servers;
@@ -91,33 +90,44 @@ public final class ServerSelector implements HostProvider {
         () -> {
           while (alive.getAsBoolean()) {
             try {
-              Thread.sleep(leaveIfSilent(session) ? HOLD_MILLIS : HEARTBEAT_MILLIS);
+              leaveIfSilent(session);
             } catch (IOException | InterruptedException | RuntimeException e) {
               log.debug("Cannot check the ZooKeeper connection", e);
-              LockSupport.parkNanos(MILLISECONDS.toNanos(HEARTBEAT_MILLIS));
             }
+            LockSupport.parkNanos(MILLISECONDS.toNanos(HEARTBEAT_MILLIS));
           }
         });
   }
 
-  private boolean leaveIfSilent(ZooKeeper session) throws IOException, InterruptedException {
+  private void leaveIfSilent(ZooKeeper session) throws IOException, InterruptedException {
     InetSocketAddress server = connected;
     if (server == null) {
-      return false;
+      return;
     }
+    long timeout = Math.max(HEARTBEAT_MILLIS, (long) latencyMillis);
+    long start = System.nanoTime();
     CountDownLatch response = heartbeat(session);
     // A heartbeat also waits behind the session's writes, so only the probe is evidence.
-    if (response.await(HEARTBEAT_MILLIS, MILLISECONDS)
-        || ServerProbe.check(server, PROBE_TIMEOUT_MILLIS) != Status.SILENT
-        || response.getCount() == 0
-        || !server.equals(connected)) {
-      return false;
+    boolean leave =
+        !response.await(timeout, MILLISECONDS)
+            && ServerProbe.check(server)
+                    .completeOnTimeout(Status.SILENT, 2 * timeout, MILLISECONDS)
+                    .join()
+                == Status.SILENT
+            && response.getCount() > 0
+            && search().filter(other -> !other.equals(server)).isPresent()
+            && response.getCount() > 0
+            && server.equals(connected);
+    double elapsedMillis = (System.nanoTime() - start) / 1e6;
+    latencyMillis =
+        Math.max(latencyMillis * LATENCY_DECAY, Math.min(elapsedMillis, MAX_LATENCY_MILLIS));
+    if (!leave) {
+      return;
     }
     log.info("The ZooKeeper server {} does not respond; selecting another.", server);
     session.getTestable().closeSocket();
     // The client notices the closed socket only when it sends.
     var unused = heartbeat(session);
-    return true;
   }
 
   private static CountDownLatch heartbeat(ZooKeeper session) {
@@ -151,7 +161,7 @@ public final class ServerSelector implements HostProvider {
           () -> {
             InetSocketAddress server = servers.next(0);
             while (!found.isDone()) {
-              if (ServerProbe.check(server, SEARCH_MILLIS) == Status.SERVING) {
+              if (ServerProbe.check(server).join() == Status.SERVING) {
                 found.complete(Optional.of(server));
               }
               LockSupport.parkNanos(MILLISECONDS.toNanos(POLL_MILLIS));
