@@ -9,7 +9,9 @@ import type { ClientOptions } from "./options.js";
 
 const CONNECT_TIMEOUT = 3_000;
 const ATTEMPT_TIMEOUT = 10_000;
-const PROBE: Request = { path: "/livez" };
+const PROBE: Request = { path: "/healthz" };
+/** The results of a probe, worst first. */
+const [SILENT, INCOMPLETE, COMPLETE] = [0, 1, 2];
 const PROBE_AFTER = 500;
 const PROBE_TIMEOUT = 1_000;
 /** Below the server's idle timeout, so that no request is sent on a connection that is closing. */
@@ -34,6 +36,8 @@ export interface Document {
   applied?: number;
   duplicate?: number;
   in_doubt?: number;
+  ranges_included?: number;
+  ranges_total?: number;
   rows?: { index: number; outcome: string; reason?: string; message?: string }[];
 }
 
@@ -119,15 +123,20 @@ export class Transport {
     return stall && performance.now() - stall.time < ATTEMPT_TIMEOUT ? stall.server : undefined;
   }
 
-  /** Moves to a server that responds to a probe, if this one does not. */
+  /** Moves to a healthier server, if this one is silent or cut off from shards. */
   async #leave(server: URL): Promise<boolean> {
-    const responds = async (probed: URL): Promise<boolean> => {
-      const probe = this.#attempt(probed, PROBE, AbortSignal.timeout(PROBE_TIMEOUT));
-      return Boolean((await probe.catch(() => undefined))?.status);
+    const probe = async (probed: URL): Promise<number> => {
+      const reply = await this.#attempt(probed, PROBE, AbortSignal.timeout(PROBE_TIMEOUT)).catch(() => undefined);
+      if (!reply?.status) {
+        return SILENT;
+      }
+      const partial = reply.document.ranges_included !== reply.document.ranges_total;
+      return partial || reply.status >= 500 ? INCOMPLETE : COMPLETE;
     };
-    if ((this.#stalled() ?? server) === server && !(await responds(server))) {
+    const own = (this.#stalled() ?? server) === server ? await probe(server) : COMPLETE;
+    if (own < COMPLETE) {
       for (const [index, other] of this.#servers.entries()) {
-        if (other !== server && (await responds(other))) {
+        if (other !== server && (await probe(other)) > own) {
           this.#current = index;
           this.#lastStall = { server, time: performance.now() };
           return true;

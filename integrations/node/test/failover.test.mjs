@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { accept, connect, disconnect, fakeServer, hang, respond } from "./fake-server.mjs";
 
 const CLUSTER = "tallyring-cluster-id";
-const withoutProbes = (server) => server.requests.filter(({ target }) => target !== "/livez");
+const withoutProbes = (server) => server.requests.filter(({ target }) => target !== "/healthz");
 
 test("a write leaves a frozen server, and does not return", async (t) => {
   const frozen = await fakeServer(t, [hang]);
@@ -17,6 +17,16 @@ test("a write leaves a frozen server, and does not return", async (t) => {
     [first.identity, first.identity],
   );
   assert.deepEqual([later, failures], [[], []]);
+});
+
+test("a write leaves a server that is cut off from shards", async (t) => {
+  const isolated = await fakeServer(t, [hang, respond(200, { ranges_included: 3, ranges_total: 8 })]);
+  const other = await fakeServer(t, [accept]);
+  const { client, failures } = connect(t, { address: [isolated.address, other.address] });
+  client.record("clicks", "a");
+  await client.flush();
+  assert.equal(other.requests[0].target, "/healthz");
+  assert.deepEqual([withoutProbes(other).length, failures], [1, []]);
 });
 
 for (const [condition, probe] of Object.entries({ "its server responds": accept, "all servers stall": hang })) {

@@ -47,10 +47,10 @@ class Handler(BaseHTTPRequestHandler):
     disable_nagle_algorithm = True
 
     def respond(self):
-        if self.path == "/livez":
+        if self.path == "/healthz":
             self.server.probed.release()
             self.server.resumed.wait(TIMEOUT if self.server.frozen else 0)
-            self.send_error(404)
+            self.reply(200, {"ranges_included": self.server.ranges, "ranges_total": 8})
             return
         content = self.rfile.read(int(self.headers.get("content-length", 0)))
         url = urlsplit(self.path)
@@ -69,7 +69,9 @@ class Handler(BaseHTTPRequestHandler):
         if reply is LOSE_RESPONSE or reply is STAY_SILENT:
             self.close_connection = True
             return
-        status, document, *headers = reply or (200, {"applied": len(body or ()), "duplicate": 0})
+        self.reply(*(reply or (200, {"applied": len(body or ()), "duplicate": 0})))
+
+    def reply(self, status, document, *headers):
         content = (document if isinstance(document, str) else json.dumps(document)).encode()
         self.send_response(status)
         for header in [("content-length", len(content)), *headers]:
@@ -96,6 +98,7 @@ class FakeServer(ThreadingHTTPServer):
         self.received = threading.Semaphore(0)
         self.probed = threading.Semaphore(0)
         self.frozen = False
+        self.ranges = 8
         self.resumed = threading.Event()
         self.resumed.set()
         threading.Thread(target=self.serve_forever, args=(0.005,), daemon=True).start()

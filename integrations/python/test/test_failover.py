@@ -29,6 +29,13 @@ class FailoverTest(ClientTestCase):
         self.assertEqual([each.identity for each in self.other.requests], [first.identity] * 2)
         self.assertEqual(self.failures, [])
 
+    def test_a_write_leaves_a_server_that_is_cut_off_from_shards(self):
+        client = self.pair(frozen=False)
+        self.server.ranges = 3
+        client.record("clicks", "a")
+        self.flush(client)
+        self.assertEqual((self.other.keys(), self.failures), (["a"], []))
+
     @mock.patch("tallyring._transport._PROBE_TIMEOUT", TIMEOUT)
     def test_a_slow_query_stays_on_its_server(self):
         self.assert_stays(self.pair(frozen=False))

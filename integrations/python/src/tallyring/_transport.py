@@ -30,6 +30,8 @@ _CONNECT_TIMEOUT = 3.0
 # Detects a silent connection. An aggregator gives up on a request after the same time.
 _ATTEMPT_TIMEOUT = 10.0
 _PROBE_TIMEOUT = 1.0
+# The results of a probe, worst first.
+_SILENT, _INCOMPLETE, _COMPLETE = range(3)
 _MAX_RETRY_AFTER = 60.0
 # Does not consume numbers from a generator that the application has seeded.
 _random = random.SystemRandom()
@@ -223,23 +225,25 @@ class Transport:
         return server if monotonic() - time < _ATTEMPT_TIMEOUT else None
 
     def _leave(self, server: Server) -> bool:
-        """Moves to a server that responds to a probe, if this one does not."""
-        if self._stalled() in (None, server) and not self._responds(server):
+        """Moves to a healthier server, if this one is silent or cut off from shards."""
+        if self._stalled() in (None, server) and (own := self._probe(server)) < _COMPLETE:
             for index, other in enumerate(self._servers):
-                if other != server and self._responds(other):
+                if other != server and self._probe(other) > own:
                     self._current, self._last_stall = index, (server, monotonic())
                     return True
         return False
 
-    def _responds(self, server: Server) -> bool:
+    def _probe(self, server: Server) -> int:
         try:
             tls = self._tls_context() if server.tls else None
             with closing(self._open(server, tls, monotonic() + _PROBE_TIMEOUT)) as http:
-                http.request("GET", "/livez")
-                http.getresponse().read()
+                http.request("GET", "/healthz")
+                reply = http.getresponse()
+                health = _parse(bytearray(reply.read()))
         except (OSError, HTTPException, ValueError):
-            return False
-        return True
+            return _SILENT
+        partial_view = health.get("ranges_included") != health.get("ranges_total")
+        return _INCOMPLETE if partial_view or reply.status >= 500 else _COMPLETE
 
     def _close_idle(self, server: Server) -> None:
         while http := self._reuse(server):
