@@ -88,8 +88,20 @@ final class ReplicaRecovery implements AutoCloseable {
     AutoRecoveryMain last = running;
     running = null;
     if (last != null) {
+      interruptElection();
       last.shutdown();
     }
+  }
+
+  /**
+   * On every bookie but the auditor, BookKeeper's election blocks the thread on which it queues its
+   * shutdown, and it waits 10 s before it interrupts that thread.
+   */
+  private void interruptElection() {
+    String name = "AuditorElector-" + conf.getBookieId();
+    Thread.getAllStackTraces().keySet().stream()
+        .filter(candidate -> candidate.getName().equals(name))
+        .forEach(Thread::interrupt);
   }
 
   @Override
