@@ -47,6 +47,13 @@ public final class ReroutedBookKeeper extends BookKeeper {
     return callback instanceof PendingAddOp append ? append.ensemble : List.of();
   }
 
+  /** Whether an entry's ack quorum can do without one replica. Call it like {@link #ensembleOf}. */
+  public static boolean toleratesFailure(WriteCallback callback) {
+    return callback instanceof PendingAddOp append
+        && append.lh.getLedgerMetadata().getWriteQuorumSize()
+            > append.lh.getLedgerMetadata().getAckQuorumSize();
+  }
+
   /**
    * Writes an entry of a closed ledger to a bookie that is not in its ensemble.
    *

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -45,6 +46,9 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
 
   /** The interval at which suspects are probed and their ledgers evacuated. */
   private static final long REVIEW_MILLIS = 1_000;
+
+  /** How long a recovery without a spare waits for the ack quorum after one replica has failed. */
+  private static final long ACK_QUORUM_SECONDS = 5;
 
   private static final long HEARTBEAT_MILLIS = 250;
 
@@ -105,6 +109,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
     private final BookieId bookie;
     private final List<BookieId> ensemble;
     private final boolean recovery;
+    private final boolean dispensable;
     private final Executor executor;
     private final IntConsumer callback;
 
@@ -112,11 +117,13 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
         BookieId bookie,
         List<BookieId> ensemble,
         boolean recovery,
+        boolean dispensable,
         Executor executor,
         IntConsumer callback) {
       this.bookie = bookie;
       this.ensemble = ensemble;
       this.recovery = recovery;
+      this.dispensable = dispensable;
       this.executor = executor;
       this.callback = callback;
     }
@@ -128,7 +135,24 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
       } else {
         detector.responded(bookie);
       }
-      complete(code);
+      if (!wouldAbortRecovery(code)) {
+        complete(code);
+      } else if (inFlight.remove(this)) {
+        CompletableFuture.delayedExecutor(ACK_QUORUM_SECONDS, TimeUnit.SECONDS, executor)
+            .execute(() -> callback.accept(code));
+      }
+    }
+
+    /**
+     * Without a spare, BookKeeper aborts at the first failure, even if the other replicas would
+     * complete the entry. A dead bookie always fails before they respond.
+     */
+    private boolean wouldAbortRecovery(int code) {
+      return recovery
+          && dispensable
+          && code != BKException.Code.OK
+          && code != BKException.Code.ClientClosedException
+          && !detector.hasSpare(ensemble, placement.writable());
     }
 
     boolean shouldAbandon() {
@@ -172,6 +196,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
             address,
             ReroutedBookKeeper.ensembleOf(callback),
             (options & BookieProtocol.FLAG_RECOVERY_ADD) != 0,
+            ReroutedBookKeeper.toleratesFailure(callback),
             executor,
             code -> callback.writeComplete(code, ledgerId, entryId, address, context));
     inFlight.add(write);

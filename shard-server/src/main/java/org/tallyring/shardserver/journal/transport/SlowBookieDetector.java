@@ -183,7 +183,11 @@ final class SlowBookieDetector {
   synchronized boolean shouldReplaceInRecovery(
       BookieId bookie, List<BookieId> ensemble, Set<BookieId> writable) {
     return ensemble.stream().filter(this::shouldAvoid).toList().equals(List.of(bookie))
-        && writable.stream().anyMatch(spare -> !ensemble.contains(spare) && !shouldAvoid(spare));
+        && hasSpare(ensemble, writable);
+  }
+
+  synchronized boolean hasSpare(List<BookieId> ensemble, Set<BookieId> writable) {
+    return writable.stream().anyMatch(spare -> !ensemble.contains(spare) && !shouldAvoid(spare));
   }
 
   /** Whether an ensemble has a suspect or unwritable member, and enough other bookies exist. */
