@@ -1,6 +1,7 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -9,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,6 +19,7 @@ import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.DecidingWrites;
 import org.tallyring.systemtests.chaos.Fault;
 import org.tallyring.systemtests.chaos.GeneratedTraffic;
+import org.tallyring.systemtests.chaos.IdleTenants;
 import org.tallyring.systemtests.chaos.MixedTraffic;
 import org.tallyring.systemtests.chaos.PartialRequests;
 import org.tallyring.systemtests.chaos.ReplayedTraffic;
@@ -31,9 +34,8 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /**
- * Injects random faults for a configurable time. Run by the Maven profile {@code soak}, with {@code
- * chaos.duration}, {@code chaos.count}, {@code tally.seed}, {@code chaos.calm}, {@code
- * chaos.faults}, {@code chaos.rate} and {@code chaos.traffic}.
+ * Injects random faults for a configurable time. Run by the Maven profile {@code soak}, with the
+ * properties in {@code docs/internals/fault-testing.md}.
  */
 @Tag(Tier.SOAK)
 final class LongChaosIT {
@@ -68,7 +70,8 @@ final class LongChaosIT {
                 });
       }
     }
-    try (ProcessCluster cluster = ProcessCluster.startWithEnsemble(processes, directories);
+    try (ProcessCluster cluster = start(directories);
+        IdleTenants tenants = new IdleTenants(cluster.aggregators(), seed);
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load = Workload.on(cluster, NAMESPACE, journal, traffic(seed), seed, rate);
         PartialRequests partial = new PartialRequests(cluster.api(), seed);
@@ -77,19 +80,43 @@ final class LongChaosIT {
       run.quietPeriod(quietPeriod);
       run.gapMargin(GAP_MARGIN);
       long end = System.nanoTime() + duration.toNanos();
-      while (System.nanoTime() < end && run.faults() < count) {
+      BooleanSupplier continues = () -> System.nanoTime() < end && run.faults() < count;
+      String first = System.getProperty("chaos.first", "");
+      if (!first.isEmpty()) {
+        Fault.parse(first).stream()
+            .takeWhile(next -> continues.getAsBoolean())
+            .forEach(run::inject);
+      }
+      while (continues.getAsBoolean()) {
         Duration left = Duration.ofNanos(end - System.nanoTime());
         run.inject(
             faults, left.compareTo(COMPARISON_INTERVAL) < 0 ? left : COMPARISON_INTERVAL, count);
-        run.compare("during the run");
-        load.start();
+        if (continues.getAsBoolean()) {
+          run.compare("during the run");
+          load.start();
+        }
       }
-      assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
-      partial.finish();
-      deciding.finish();
+      List<String> differences = run.finish();
+      assertAll(
+          () -> assertThat(differences).as("differences (seed %d)", seed).isEmpty(),
+          partial::finish,
+          deciding::finish,
+          tenants::finish);
     } finally {
       disks.forEach(SmallDisk::close);
     }
+  }
+
+  private static ProcessCluster start(Map<String, Path> directories) {
+    String layout = System.getProperty("chaos.layout", "nodes");
+    int ranges = Integer.getInteger("chaos.ranges", ProcessCluster.RANGES);
+    return switch (layout) {
+      case "nodes" -> ProcessCluster.startNodes(processes, directories, ranges);
+      case "roles" -> ProcessCluster.startWithEnsemble(processes, directories, ranges);
+      default ->
+          throw new IllegalArgumentException(
+              "chaos.layout: " + layout + " (expected: nodes or roles)");
+    };
   }
 
   private static Traffic traffic(long seed) {

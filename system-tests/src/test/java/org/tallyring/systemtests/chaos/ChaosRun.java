@@ -59,6 +59,7 @@ public final class ChaosRun implements AutoCloseable {
   private long lost;
 
   private long doubled;
+  private int checkedOutages;
 
   /**
    * Creates a run. The load must already be running.
@@ -81,7 +82,7 @@ public final class ChaosRun implements AutoCloseable {
     stage = new Stage(cluster, load, disks, random);
     stage.recover();
     alerts = new AlertCheck(cluster);
-    health = new OutageCheck(cluster.api(), load::now);
+    health = new OutageCheck(cluster.aggregators(), load::now);
     Figures.print(
         "before the first fault: worst write gap %d ms", load.gaps().takeWorst().millis());
   }
@@ -106,6 +107,10 @@ public final class ChaosRun implements AutoCloseable {
 
   /** Injects a fault and waits until the cluster has recovered. */
   public void inject(Fault fault) {
+    if (!stage.allows(fault)) {
+      throw new IllegalArgumentException(
+          "fault: " + fault.text() + " (expected: one that is possible here)");
+    }
     if (!quietPeriod.isZero()) {
       stage.awaitBalanced(quietPeriod);
       load.gaps().takeWorst();
@@ -116,6 +121,7 @@ public final class ChaosRun implements AutoCloseable {
     long failedBefore = load.failedReads();
     long stale = load.staleReads();
     stage.takeFaultDuration();
+    Figures.print("fault %d at %s: %s", faults() + 1, at, fault.text());
     try {
       fault.inject(stage);
       stage.recover();
@@ -131,14 +137,24 @@ public final class ChaosRun implements AutoCloseable {
               .formatted(fault.text(), at, gap.since(startNanos), bound));
     }
     Figures.print(
-        "%s at %s: %d ms, worst write gap %s, reads: %d succeeded, %d failed, %d stale",
+        "%s at %s: %d ms, worst write gap %s, bound %d ms, reads: %d succeeded, %d failed, %d stale",
         fault.text(),
         at,
         (load.now() - startNanos) / 1_000_000,
         gap.since(startNanos),
+        bound,
         load.successfulReads() - succeededBefore,
         load.failedReads() - failedBefore,
         load.staleReads() - stale);
+    checkOutages();
+  }
+
+  private void checkOutages() {
+    List<WriteGaps.Gap> outages = load.gaps().outages();
+    health
+        .unreported(outages.subList(checkedOutages, outages.size()))
+        .forEach(gap -> report("health did not report a write gap of " + gap.since(0)));
+    checkedOutages = outages.size();
   }
 
   /**
@@ -153,7 +169,6 @@ public final class ChaosRun implements AutoCloseable {
         .gapsMillis
         .add((now - startNanos) / 1_000_000);
     lost = Math.max(lost, load.acknowledgedIn(Arrays.stream(silent)));
-    load.wrongReads().forEach(this::report);
     printSummary(faults(), load.acknowledged());
     return new AssertionError(
         "fault: %s, seed %d, ranges without a recent acknowledgement: %s"
@@ -202,6 +217,7 @@ public final class ChaosRun implements AutoCloseable {
    */
   public Verdict compare(String when) {
     load.settle();
+    long startNanos = load.now();
     Verdict verdict =
         Oracle.compare(journal, new ClusterCounts(load.client(), cluster.api(), namespace));
     verdict.differences().forEach(difference -> report(when + ": " + difference));
@@ -213,8 +229,13 @@ public final class ChaosRun implements AutoCloseable {
       report(when + ": " + verdict.rejected() + " increments rejected (expected: none)");
     }
     Figures.print(
-        "%s: compared %d increments: in doubt %d, lost %d, doubled %d",
-        when, verdict.increments(), verdict.inDoubt(), verdict.lost(), verdict.doubled());
+        "%s: compared %d increments in %d ms: in doubt %d, lost %d, doubled %d",
+        when,
+        verdict.increments(),
+        (load.now() - startNanos) / 1_000_000,
+        verdict.inDoubt(),
+        verdict.lost(),
+        verdict.doubled());
     return verdict;
   }
 
@@ -233,7 +254,7 @@ public final class ChaosRun implements AutoCloseable {
     stage.killCluster();
     cluster.startAll();
     Verdict after = compare("after the restart");
-    load.wrongReads().forEach(this::report);
+    differences.addAll(load.wrongReads());
     faultStats.forEach(
         (fault, stats) ->
             Figures.print(
@@ -244,7 +265,7 @@ public final class ChaosRun implements AutoCloseable {
         load.successfulReads(), load.failedReads(), load.successfulShardReads());
     List<WriteGaps.Gap> outages = load.gaps().outages();
     List<WriteGaps.Gap> unreported = health.unreported(outages);
-    unreported.forEach(gap -> report("health did not report a write gap of " + gap.since(0)));
+    checkOutages();
     Figures.print(
         "alerts: %d crossings; write outages of a range: %d, not reported by health: %d",
         alerts.crossings(), outages.size(), unreported.size());

@@ -7,10 +7,8 @@ import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Table;
 import java.time.Duration;
 import java.util.List;
-import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -47,7 +45,7 @@ public final class DecidingWrites implements AutoCloseable {
   private final Random random;
   private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
   private final ScheduledFuture<?> running;
-  private final Queue<String> differences = new ConcurrentLinkedQueue<>();
+  private final Differences differences = new Differences();
 
   // Confined to the thread.
   private final Table<String, String, Long> expected = HashBasedTable.create();
@@ -153,15 +151,14 @@ public final class DecidingWrites implements AutoCloseable {
   private void expect(String write, Object outcome, CompletableFuture<?> future) {
     CompletableFuture<?> checked =
         future.handle(
-            (actual, failure) ->
-                outcome.equals(actual)
-                    || differences.add(
-                        write
-                            + ": "
-                            + (failure == null ? actual : failure)
-                            + " (expected: "
-                            + outcome
-                            + ")"));
+            (actual, failure) -> {
+              if (!outcome.equals(actual)) {
+                differences.add(
+                    "%s: %s (expected: %s)"
+                        .formatted(write, failure == null ? actual : failure, outcome));
+              }
+              return outcome;
+            });
     outcomes = CompletableFuture.allOf(outcomes, checked);
   }
 
@@ -169,7 +166,7 @@ public final class DecidingWrites implements AutoCloseable {
   public void finish() {
     assertThat(running.cancel(false)).as("the writes were still running").isTrue();
     CompletableFuture.runAsync(() -> outcomes.join(), thread).join();
-    assertThat(differences).isEmpty();
+    assertThat(differences.first()).isEmpty();
     expected
         .rowMap()
         .forEach(

@@ -132,7 +132,7 @@ public enum Fault {
   CUT_SHARD_FROM_ZOOKEEPER(
       6,
       stage -> {
-        stage.links().zookeeper(stage.anyShard()).cut();
+        stage.links().zookeeper(stage.anyShard()).forEach(Link::cut);
         stage.hold(stage.randomDuration(Duration.ofSeconds(3), Duration.ofSeconds(10)));
       }),
   /**
@@ -251,7 +251,12 @@ public enum Fault {
         String controller = stage.controller();
         stage.scaleOut();
         stage.kill(controller);
-      });
+      }),
+  /** Kills a node: a voter, a bookie, a shard and an aggregator. */
+  KILL_MACHINE(20, stage -> stage.failMachine(stage::kill)),
+  FREEZE_MACHINE(20, stage -> stage.failMachine(stage::pause)),
+  /** Partitions a node from the other nodes and from the clients. */
+  PARTITION_MACHINE(20, stage -> stage.failMachine(stage::cutOffNode));
 
   private final int weight;
   private final Consumer<Stage> action;

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -11,7 +13,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.tallyring.systemtests.driver.ClusterApi;
 
-/** Polls the aggregator's health, to find write outages that it did not report in time. */
+/**
+ * Polls the aggregators' health, to find write outages that none reported in time. A failed poll
+ * counts as a report only if no aggregator is reachable.
+ */
 final class OutageCheck implements AutoCloseable {
 
   private static final long POLL_MILLIS = 500;
@@ -19,31 +24,38 @@ final class OutageCheck implements AutoCloseable {
   /** The times at which health reported an outage, on the load's clock. */
   private final NavigableSet<Long> reports = new ConcurrentSkipListSet<>();
 
-  private final ScheduledExecutorService polls = Executors.newSingleThreadScheduledExecutor();
+  private final Set<ClusterApi> reachable = ConcurrentHashMap.newKeySet();
+  private final ScheduledExecutorService polls;
 
-  OutageCheck(ClusterApi aggregator, LongSupplier clock) {
-    var unused =
-        polls.scheduleWithFixedDelay(
-            () -> {
-              if (!isServing(aggregator)) {
-                reports.add(clock.getAsLong());
-              }
-            },
-            0,
-            POLL_MILLIS,
-            TimeUnit.MILLISECONDS);
+  OutageCheck(List<ClusterApi> aggregators, LongSupplier clock) {
+    // A frozen aggregator blocks its thread.
+    polls = Executors.newScheduledThreadPool(aggregators.size());
+    for (ClusterApi aggregator : aggregators) {
+      var unused =
+          polls.scheduleWithFixedDelay(
+              () -> {
+                if (reportsOutage(aggregator)) {
+                  reports.add(clock.getAsLong());
+                }
+              },
+              0,
+              POLL_MILLIS,
+              TimeUnit.MILLISECONDS);
+    }
   }
 
-  private static boolean isServing(ClusterApi aggregator) {
+  private boolean reportsOutage(ClusterApi aggregator) {
     try {
-      // The status alone would not do: missing replicas also degrade it.
       JsonNode health = aggregator.get("/healthz").body();
-      return !health.path("status").asText().equals("not_serving")
-          && !health.has("ranges_unwritable")
-          && !health.has("out_of_touch")
-          && health.path("ranges_included").equals(health.path("ranges_total"));
+      reachable.add(aggregator);
+      // The status alone would not do: missing replicas also degrade it.
+      return health.path("status").asText().equals("not_serving")
+          || health.has("ranges_unwritable")
+          || health.has("out_of_touch")
+          || !health.path("ranges_included").equals(health.path("ranges_total"));
     } catch (UncheckedIOException unreachable) {
-      return false;
+      reachable.remove(aggregator);
+      return reachable.isEmpty();
     }
   }
 

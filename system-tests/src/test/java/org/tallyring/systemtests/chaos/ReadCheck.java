@@ -1,7 +1,6 @@
 package org.tallyring.systemtests.chaos;
 
 import java.util.List;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -13,13 +12,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
  */
 final class ReadCheck {
 
-  private static final int MAX_DESCRIPTIONS = 30;
-
   private final AtomicLongArray sent;
   private final AtomicLongArray acknowledged;
   private final AtomicLong stale = new AtomicLong();
-  private final AtomicLong wrong = new AtomicLong();
-  private final ConcurrentLinkedQueue<String> descriptions = new ConcurrentLinkedQueue<>();
+  private final Differences wrong = new Differences();
 
   ReadCheck(int cells) {
     sent = new AtomicLongArray(cells);
@@ -54,10 +50,7 @@ final class ReadCheck {
     if (count < atLeast) {
       stale.incrementAndGet();
     }
-    if (wrong.incrementAndGet() <= MAX_DESCRIPTIONS) {
-      descriptions.add(
-          "read of %s: %d (expected: %d..%d)".formatted(description, count, atLeast, atMost));
-    }
+    wrong.add("read of %s: %d (expected: %d..%d)".formatted(description, count, atLeast, atMost));
   }
 
   /** The number of reads that missed an acknowledged increment. */
@@ -67,6 +60,6 @@ final class ReadCheck {
 
   /** Describes the first wrong reads. */
   List<String> descriptions() {
-    return List.copyOf(descriptions);
+    return wrong.first();
   }
 }

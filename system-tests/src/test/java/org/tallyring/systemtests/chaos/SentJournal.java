@@ -7,11 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.HashMap;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A write-ahead file of the increments that the driver sends, and of their outcomes.
@@ -87,13 +86,19 @@ public final class SentJournal implements AutoCloseable {
   /** Passes each increment and its outcome to the reader, in send order. */
   void read(BiConsumer<Sent, Outcome> reader) {
     flush();
-    Map<Long, String> markers = new HashMap<>();
+    // An hour has millions of increments, and a long GC pause in this JVM would stall every link.
+    BitSet counted = new BitSet();
+    BitSet inDoubt = new BitSet();
+    BitSet rejected = new BitSet();
+    Map<String, BitSet> idsByMarker = Map.of("=", counted, "?", inDoubt, "-", rejected);
     lines(
         columns -> {
-          if (!columns[0].equals("+")) {
-            markers.merge(Long.valueOf(columns[1]), columns[0], String::concat);
+          BitSet ids = idsByMarker.get(columns[0]);
+          if (ids != null) {
+            ids.set(Integer.parseInt(columns[1]));
           }
         });
+    rejected.andNot(inDoubt);
     lines(
         columns -> {
           if (columns[0].equals("+")) {
@@ -104,7 +109,9 @@ public final class SentJournal implements AutoCloseable {
                     columns[3],
                     Long.parseLong(columns[4]),
                     Long.parseLong(columns[5]));
-            reader.accept(sent, outcome(markers.get(sent.id())));
+            int id = Math.toIntExact(sent.id());
+            Outcome unacknowledged = rejected.get(id) ? Outcome.REJECTED : Outcome.IN_DOUBT;
+            reader.accept(sent, counted.get(id) ? Outcome.COUNTED : unacknowledged);
           }
         });
   }
@@ -119,13 +126,6 @@ public final class SentJournal implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  private static Outcome outcome(@Nullable String markers) {
-    if (markers == null || (markers.indexOf('?') >= 0 && markers.indexOf('=') < 0)) {
-      return Outcome.IN_DOUBT;
-    }
-    return markers.indexOf('=') >= 0 ? Outcome.COUNTED : Outcome.REJECTED;
   }
 
   @Override

@@ -15,6 +15,8 @@ import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.cluster.ClusterLinks;
 import org.tallyring.systemtests.cluster.ProcessCluster;
+import org.tallyring.systemtests.driver.Figures;
+import org.tallyring.systemtests.proxy.Link;
 
 /** The operations that faults perform on a running cluster under load. */
 final class Stage {
@@ -49,12 +51,33 @@ final class Stage {
     return switch (fault) {
       case DISK_FULL, CACHE_DISK_FULL -> !disks.isEmpty();
       case WIPE_CACHES, CORRUPT_CACHES -> CacheFile.isReachable();
-      case KILL_ZOOKEEPER_LEADER,
-          CUT_FOLLOWER_FROM_LEADER,
+      case CUT_FOLLOWER_FROM_LEADER,
           CUT_LEADER_FROM_FOLLOWERS,
           CUT_SHARD_FROM_PEERS,
           CUT_SHARDS_ONE_WAY ->
           cluster.zookeepers().size() > 1;
+      case KILL_ZOOKEEPER_LEADER -> cluster.zookeepers().size() > 1 && !cluster.isOfNodes();
+      case KILL_MACHINE, FREEZE_MACHINE, PARTITION_MACHINE -> cluster.isOfNodes();
+      // On nodes, these are impossible or the same as another fault.
+      case KILL_SHARD,
+          KILL_CONTROLLER,
+          KILL_SHARDS_BUT_ONE,
+          KILL_STANDBY_AND_OWNER,
+          KILL_AGGREGATOR,
+          KILL_BOOKIE,
+          KILL_ZOOKEEPER,
+          KILL_SHARD_AND_BOOKIE,
+          KILL_BOOKIE_WITHOUT_ZOOKEEPER,
+          KILL_SHARD_AND_ZOOKEEPER,
+          PAUSE_SHARD,
+          PAUSE_BOOKIE,
+          PAUSE_ZOOKEEPER,
+          ROLLING_RESTART_OF_BOOKIES,
+          SCALE_OUT,
+          SCALE_IN,
+          SCALE_OUT_AND_KILL_BOOKIE,
+          SCALE_OUT_AND_KILL_CONTROLLER ->
+          !cluster.isOfNodes();
       default -> true;
     };
   }
@@ -68,7 +91,7 @@ final class Stage {
   }
 
   List<String> bookies() {
-    return cluster.names().stream().filter(name -> name.startsWith("bookie")).toList();
+    return cluster.bookies();
   }
 
   String anyShard() {
@@ -91,11 +114,34 @@ final class Stage {
 
   /** Waits for a controller and returns its name. */
   String controller() {
-    await("a controller")
+    return await("a controller")
         .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(() -> shards().contains(cluster.api().topology().getController()));
-    return cluster.api().topology().getController();
+        .until(() -> cluster.api().topology().getController(), shards()::contains);
+  }
+
+  /**
+   * Fails a node for 4 to 15 s, and then until the other two have acknowledged writes to all
+   * ranges. Half of the victims have ZooKeeper's leader.
+   *
+   * @param failure takes the name of the node's shard
+   */
+  void failMachine(Consumer<String> failure) {
+    String leader = shards().get(cluster.zookeepers().indexOf(zookeeperLeader()));
+    String victim = random.nextBoolean() ? leader : any(peersOf(leader));
+    Figures.print(
+        "failing the node of %s; ZooKeeper's leader is with %s, the controller is %s",
+        victim, leader, controller());
+    failure.accept(victim);
+    hold(randomDuration(Duration.ofSeconds(4), Duration.ofSeconds(15)));
+    long held = load.now();
+    await("writes to all ranges without the node of " + victim)
+        .atMost(TIMEOUT)
+        .until(() -> load.gaps().allAcknowledgedSince(held));
+  }
+
+  void cutOffNode(String shard) {
+    links().cutOffNode(shard, cluster.zookeeperOf(shard));
   }
 
   String zookeeperLeader() {
@@ -108,7 +154,7 @@ final class Stage {
     String shard =
         any(shards().stream().filter(name -> !cluster.zookeeperOf(name).equals(leader)).toList());
     // An earlier fault may have moved the shard to another server. A reset brings it back.
-    links().zookeeper(shard).reset();
+    links().zookeeper(shard).forEach(Link::reset);
     awaitBalanced(RECONNECT_DELAY);
     return cluster.zookeeperOf(shard);
   }
@@ -302,7 +348,7 @@ final class Stage {
     paused.clear();
     long begin = load.now();
     cluster.launchAll();
-    shards().forEach(shard -> cluster.role(shard).awaitOutput(shard + " is ready", TIMEOUT));
+    cluster.awaitShardsStarted();
     faultDuration = faultDuration.plusNanos(load.now() - begin);
     cluster.awaitComplete();
     long complete = load.now();

@@ -23,7 +23,7 @@ record Target(
 
   static Target of(ProcessCluster cluster) {
     List<String> servers = new ArrayList<>(cluster.shardAddresses());
-    servers.add(cluster.address());
+    servers.addAll(cluster.aggregatorAddresses());
     return new Target(
         servers,
         cluster.possibleShardAddresses(),

@@ -12,10 +12,13 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.systemtests.proxy.Link;
 
@@ -27,7 +30,7 @@ import org.tallyring.systemtests.proxy.Link;
  * configuration. A bookie advertises one host name, which each JVM resolves through its own hosts
  * file: to 127.0.0.1 for the bookie, and to the shard's loopback address for a shard. Clients in
  * this JVM reach a shard through an HTTP proxy, which needs no extra address. Shards can reach each
- * other in the same way.
+ * other in the same way. All roles of a node use the links of its shard.
  */
 public final class ClusterLinks implements AutoCloseable {
 
@@ -38,11 +41,12 @@ public final class ClusterLinks implements AutoCloseable {
   private final EnsemblePorts zookeepers;
   private final Map<String, Integer> bookiePorts;
   private final ZooKeeperLinks betweenZookeepers;
-  private final Map<String, Link> toZookeeper = new ConcurrentHashMap<>();
+  private final Map<String, List<Link>> toZookeeper = new ConcurrentHashMap<>();
   private final Map<String, List<Link>> toBookies = new ConcurrentHashMap<>();
   private final Map<String, Link> fromClients = new ConcurrentHashMap<>();
   private final Map<String, Link> toPeers = new ConcurrentHashMap<>();
   private final Map<String, Integer> shardPorts = new ConcurrentHashMap<>();
+  private final Map<String, List<Integer>> nodePorts = new ConcurrentHashMap<>();
   private final Map<Integer, Integer> proxyOfPort = new ConcurrentHashMap<>();
   private final @Nullable ProxySelector previousSelector = ProxySelector.getDefault();
 
@@ -78,10 +82,27 @@ public final class ClusterLinks implements AutoCloseable {
       return;
     }
     InetAddress address = address(number);
-    toZookeeper.put(shard, Link.toFirstOf(address, zookeepers.clientPortsFrom(number)));
-    List<Link> bookies = new ArrayList<>();
-    bookiePorts.values().forEach(port -> bookies.add(Link.to(address, port)));
-    toBookies.put(shard, bookies);
+    toZookeeper.put(shard, List.of(Link.toFirstOf(address, zookeepers.clientPortsFrom(number))));
+    toBookies.put(shard, linksTo(address, bookiePorts.values()));
+    addClientLink(shard, shardPort);
+  }
+
+  /** Creates a node's links. It chooses among all voters, and reaches its own bookie directly. */
+  void addNode(String shard, int number, int shardPort, int aggregatorPort) {
+    List<Integer> otherBookies = new ArrayList<>(bookiePorts.values());
+    int ownBookie = otherBookies.remove(number - 1);
+    toBookies.put(shard, linksTo(address(number), otherBookies));
+    toZookeeper.put(shard, linksTo(address(number), zookeepers.clientPortsFrom(number)));
+    addClientLink(shard, shardPort);
+    proxyOfPort.put(aggregatorPort, clients(shard).port());
+    nodePorts.put(shard, List.of(shardPort, ownBookie, zookeepers.clientPort(number)));
+  }
+
+  private static List<Link> linksTo(InetAddress address, Collection<Integer> ports) {
+    return ports.stream().map(port -> Link.to(address, port)).toList();
+  }
+
+  private void addClientLink(String shard, int shardPort) {
     Link clients = Link.ofHttpProxy();
     fromClients.put(shard, clients);
     proxyOfPort.put(shardPort, clients.port());
@@ -106,11 +127,13 @@ public final class ClusterLinks implements AutoCloseable {
   }
 
   /**
-   * The {@code host:port} of the shard's ZooKeeper link. In an ensemble it leads to the shard's
+   * The shard's {@code zookeeper.connect}. A separate shard has one link, which leads to its
    * preferred server, and to another only while that one is down.
    */
-  String zookeeperOf(int number) {
-    return address(number).getHostAddress() + ":" + zookeepers.clientPortsFrom(number).get(0);
+  String zookeeperOf(String shard, int number) {
+    return zookeeper(shard).stream()
+        .map(link -> address(number).getHostAddress() + ":" + link.port())
+        .collect(Collectors.joining(","));
   }
 
   public ZooKeeperLinks betweenZookeepers() {
@@ -128,6 +151,16 @@ public final class ClusterLinks implements AutoCloseable {
   /** The JVM option that resolves the peers of a ZooKeeper server. */
   String zookeeperHostsOption(int number) {
     return hostsOption("hosts-zookeeper-" + number, betweenZookeepers.addressesFor(number));
+  }
+
+  /** The JVM option that resolves the bookies and voters for a node. */
+  String nodeHostsOption(int number) {
+    Map<String, String> addresses = new LinkedHashMap<>(betweenZookeepers.addressesFor(number));
+    bookiePorts
+        .keySet()
+        .forEach(bookie -> addresses.put(host(bookie), address(number).getHostAddress()));
+    addresses.put(host("bookie-" + number), "127.0.0.1");
+    return hostsOption("hosts-" + number, addresses);
   }
 
   private String hostsOption(String name, Map<String, String> addresses) {
@@ -154,7 +187,7 @@ public final class ClusterLinks implements AutoCloseable {
   }
 
   /** Between a shard and ZooKeeper. */
-  public Link zookeeper(String shard) {
+  public List<Link> zookeeper(String shard) {
     return link(toZookeeper, shard);
   }
 
@@ -173,6 +206,24 @@ public final class ClusterLinks implements AutoCloseable {
     link(toPeers, from).cut(link(shardPorts, to));
   }
 
+  /** Partitions a node from the other nodes and the clients. Its roles still reach each other. */
+  public void cutOffNode(String shard, String voter) {
+    betweenZookeepers.cutOff(voter);
+    clients(shard).cut();
+    for (String other : nodePorts.keySet()) {
+      if (!other.equals(shard)) {
+        cutConnections(shard, other);
+        cutConnections(other, shard);
+      }
+    }
+  }
+
+  private void cutConnections(String from, String to) {
+    Stream.of(zookeeper(from), bookies(from), List.of(link(toPeers, from)))
+        .flatMap(List::stream)
+        .forEach(link -> link(nodePorts, to).forEach(link::cut));
+  }
+
   private static <L> L link(Map<String, L> links, String shard) {
     L link = links.get(shard);
     if (link == null) {
@@ -184,7 +235,7 @@ public final class ClusterLinks implements AutoCloseable {
 
   public void heal() {
     betweenZookeepers.heal();
-    toZookeeper.values().forEach(Link::heal);
+    toZookeeper.values().forEach(links -> links.forEach(Link::heal));
     toBookies.values().forEach(links -> links.forEach(Link::heal));
     fromClients.values().forEach(Link::heal);
     toPeers.values().forEach(Link::heal);
@@ -194,7 +245,7 @@ public final class ClusterLinks implements AutoCloseable {
   public void close() {
     ProxySelector.setDefault(previousSelector);
     betweenZookeepers.close();
-    toZookeeper.values().forEach(Link::close);
+    toZookeeper.values().forEach(links -> links.forEach(Link::close));
     toBookies.values().forEach(links -> links.forEach(Link::close));
     fromClients.values().forEach(Link::close);
     toPeers.values().forEach(Link::close);

@@ -44,10 +44,11 @@ public final class ClusterSecurity {
       settings.put("tls.cert", files.certificate());
       settings.put("tls.key", files.key());
       settings.put("tls.ca", files.authority());
-      if (command.equals("shard-server") || command.equals("aggregator")) {
+      boolean hasShard = command.equals("shard-server") || command.equals("node");
+      if (hasShard || command.equals("aggregator")) {
         settings.put("auth.callers", files.callers());
       }
-      if (command.equals("shard-server")) {
+      if (hasShard) {
         settings.put("tls.storage", true);
         settings.put("zookeeper.login", files.zookeeperLogin());
       }

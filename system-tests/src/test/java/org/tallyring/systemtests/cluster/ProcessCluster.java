@@ -21,6 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.BookieState;
+import org.tallyring.proto.v1.ListBookiesRequest;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
@@ -34,6 +36,9 @@ import org.tallyring.testkit.Tier;
 /**
  * A multi-process cluster: one or three ZooKeeper servers, three bookies, initially three shards,
  * and an aggregator. Each entry has two replicas, so one bookie may fail. Not thread-safe.
+ *
+ * <p>In a cluster of nodes, the process {@code node-N} runs {@code zookeeper-N}, {@code bookie-N},
+ * {@code shard-N} and an aggregator.
  */
 public final class ProcessCluster implements AutoCloseable {
 
@@ -61,8 +66,9 @@ public final class ProcessCluster implements AutoCloseable {
    * cores on JIT compilation.
    */
   private static final List<String> JVM_OPTIONS =
-      List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+      List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
+  private static final int[] AGGREGATOR_OFFSETS = {0, 7, 8};
   private static final int ZOOKEEPER_OFFSET = 20;
   private static final int FIRST_BOOKIE_OFFSET = 21;
   private static final int METRICS_OFFSET = 30;
@@ -77,7 +83,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   private final Processes processes;
   private final int port;
-  private final ClusterApi api;
+  private final List<ClusterApi> aggregators = new ArrayList<>();
   private final @Nullable ClusterLinks links;
   private final Map<String, Path> directories;
   private final int ranges;
@@ -92,6 +98,8 @@ public final class ProcessCluster implements AutoCloseable {
   /** Appended to {@code zookeeper.connect}. */
   private String chroot = "";
 
+  private boolean ofNodes;
+
   private ProcessCluster(
       Processes processes,
       int zookeeperServers,
@@ -104,7 +112,7 @@ public final class ProcessCluster implements AutoCloseable {
     this.processes = processes;
     this.directories = Map.copyOf(directories);
     this.ranges = ranges;
-    int[] offsets = {0, 1, 2, 3, 4, 5, 6, 20, 21, 22, 23, 31, 32, 33, 34, 35, 36};
+    int[] offsets = {0, 1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 22, 23, 31, 32, 33, 34, 35, 36};
     port =
         Ports.base(
             IntStream.concat(
@@ -118,7 +126,6 @@ public final class ProcessCluster implements AutoCloseable {
         zookeeperServers > 1
             ? ClusterSecurity.create(processes.directory().resolve("security"), hosts())
             : ClusterSecurity.NONE;
-    api = new ClusterApi(address(), security.credentials());
     Map<String, Integer> bookiePorts = new LinkedHashMap<>();
     for (int i = 1; i <= BOOKIES; i++) {
       bookiePorts.put("bookie-" + i, bookiePort(i));
@@ -164,8 +171,18 @@ public final class ProcessCluster implements AutoCloseable {
    * servers. The shards prefer different servers.
    */
   public static ProcessCluster startWithEnsemble(
-      Processes processes, Map<String, Path> directories) {
-    return start(processes, 3, true, directories, RANGES);
+      Processes processes, Map<String, Path> directories, int ranges) {
+    return start(processes, 3, true, directories, ranges);
+  }
+
+  /** Starts three nodes, each with a voter, with security and links. */
+  public static ProcessCluster startNodes(
+      Processes processes, Map<String, Path> directories, int ranges) {
+    ProcessCluster cluster = new ProcessCluster(processes, SHARDS, true, directories, ranges);
+    cluster.ofNodes = true;
+    cluster.define();
+    cluster.startAll();
+    return cluster;
   }
 
   /** Starts a cluster that runs an earlier release. */
@@ -204,24 +221,19 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   private void define() {
+    aggregatorAddresses()
+        .forEach(address -> aggregators.add(new ClusterApi(address, security.credentials())));
+    if (ofNodes) {
+      zookeepers.numbers().forEach(this::defineNode);
+      return;
+    }
     zookeepers.numbers().forEach(this::defineZookeeper);
     for (int i = 1; i <= BOOKIES; i++) {
-      String name = "bookie-" + i;
       define(
           "bookie",
-          name,
+          "bookie-" + i,
           links == null ? List.of() : List.of(links.hostsOption(0)),
-          Map.of(
-              "bookie.id",
-              name,
-              "bookie.host",
-              links == null ? "127.0.0.1" : ClusterLinks.host(name),
-              "bookie.port",
-              bookiePort(i),
-              "bookie.data-dir",
-              dataOf(name),
-              "zookeeper.connect",
-              zookeepers.connectString() + chroot));
+          bookieSettings(i));
     }
     for (int i = 1; i <= SHARDS; i++) {
       defineShard(i);
@@ -233,40 +245,87 @@ public final class ProcessCluster implements AutoCloseable {
         Map.of("aggregator.port", port, "aggregator.seeds", String.join(",", shardAddresses())));
   }
 
+  private void defineNode(int number) {
+    String name = "node-" + number;
+    String shard = "shard-" + number;
+    int aggregatorPort = port + AGGREGATOR_OFFSETS[number - 1];
+    links().addNode(shard, number, port + number, aggregatorPort);
+    Map<String, Object> settings = zookeeperSettings(number);
+    settings.putAll(bookieSettings(number));
+    settings.putAll(shardSettings(number));
+    settings.put("node.id", name);
+    settings.put("node.port", aggregatorPort);
+    settings.put("node.data-dir", dataOf(name));
+    List<String> jvmOptions = new ArrayList<>(links().peerOptions(shard));
+    jvmOptions.add(links().nodeHostsOption(number));
+    // Otherwise class loading causes full collections while a restarted node recovers its ranges.
+    jvmOptions.add("-XX:MetaspaceSize=256m");
+    define("node", name, jvmOptions, settings);
+  }
+
+  private Map<String, Object> bookieSettings(int number) {
+    String name = "bookie-" + number;
+    return Map.of(
+        "bookie.id",
+        name,
+        "bookie.host",
+        links == null ? "127.0.0.1" : ClusterLinks.host(name),
+        "bookie.port",
+        bookiePort(number),
+        "bookie.data-dir",
+        dataOf(name),
+        "zookeeper.connect",
+        zookeepers.connectString() + chroot);
+  }
+
   private void defineZookeeper(int number) {
-    String name = zookeepers.names().get(number - 1);
+    List<String> jvmOptions =
+        zookeepers.servers() > 1 ? List.of(links().zookeeperHostsOption(number)) : List.of();
+    define("zookeeper", zookeepers().get(number - 1), jvmOptions, zookeeperSettings(number));
+  }
+
+  private Map<String, Object> zookeeperSettings(int number) {
     Map<String, Object> settings = new LinkedHashMap<>();
-    settings.put("zookeeper.data-dir", dataOf(name));
+    settings.put("zookeeper.data-dir", dataOf(zookeepers().get(number - 1)));
     settings.put("zookeeper.port", zookeepers.clientPort(number));
-    List<String> jvmOptions = List.of();
-    if (links != null && zookeepers.servers() > 1) {
+    if (zookeepers.servers() > 1) {
       settings.put("zookeeper.id", number);
       settings.put("zookeeper.servers", zookeepers.peers());
       // The test looks up the leader over a plaintext connection.
       settings.put("tls.optional", true);
       settings.put("tls.servers", "required");
-      jvmOptions = List.of(links.zookeeperHostsOption(number));
     }
-    define("zookeeper", name, jvmOptions, settings);
+    return settings;
   }
 
   private void defineShard(int number) {
     String name = "shard-" + number;
-    String zookeeper = zookeepers.connectString() + chroot;
     List<String> jvmOptions = new ArrayList<>();
     if (links != null) {
       links.add(name, number, port + number);
-      zookeeper = links.zookeeperOf(number);
       jvmOptions.add(links.hostsOption(number));
       if (zookeepers.servers() > 1) {
         jvmOptions.addAll(links.peerOptions(name));
       }
     }
-    Map<String, Object> settings = new LinkedHashMap<>();
-    settings.put("cluster.ranges", ranges);
+    Map<String, Object> settings = shardSettings(number);
+    settings.put("metrics.port", port + METRICS_OFFSET + number);
     if (zookeepers.servers() > 1) {
       settings.put("zookeeper.session-timeout", ENSEMBLE_SESSION_TIMEOUT);
     }
+    define("shard-server", name, jvmOptions, settings);
+  }
+
+  private Map<String, Object> shardSettings(int number) {
+    String name = "shard-" + number;
+    Map<String, Object> settings = new LinkedHashMap<>();
+    settings.put("shard.id", name);
+    settings.put("shard.port", port + number);
+    settings.put("cluster.ranges", ranges);
+    settings.put("controller.expected-members", SHARDS);
+    settings.put(
+        "zookeeper.connect",
+        links == null ? zookeepers.connectString() + chroot : links.zookeeperOf(name, number));
     if (links != null) {
       // A range gets a few KiB/s. Small limits make faults overlap snapshots and segment rolls.
       settings.put("journal.snapshot-bytes", 64 << 10);
@@ -280,19 +339,7 @@ public final class ProcessCluster implements AutoCloseable {
       // records, so a smaller size would saturate ZooKeeper before any fault.
       settings.put("journal.roll-bytes", 256 << 10);
     }
-    settings.putAll(
-        Map.of(
-            "shard.id",
-            name,
-            "shard.port",
-            port + number,
-            "zookeeper.connect",
-            zookeeper,
-            "controller.expected-members",
-            SHARDS,
-            "metrics.port",
-            port + METRICS_OFFSET + number));
-    define("shard-server", name, jvmOptions, settings);
+    return settings;
   }
 
   private void define(
@@ -308,6 +355,7 @@ public final class ProcessCluster implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     List<String> options = new ArrayList<>(JVM_OPTIONS);
+    options.add(ofNodes ? "-Xmx1g" : "-Xmx256m");
     options.addAll(jvmOptions);
     roles.put(name, new Role(command, options, config));
   }
@@ -318,7 +366,7 @@ public final class ProcessCluster implements AutoCloseable {
     awaitComplete();
   }
 
-  /** As {@link #startAll}, but waits only for ZooKeeper and the bookies. */
+  /** As {@link #startAll}, but waits only for separate ZooKeeper servers and bookies. */
   public void launchAll() {
     running.values().removeIf(process -> !process.isAlive());
     List<String> missing = roles.keySet().stream().filter(name -> !isRunning(name)).toList();
@@ -333,6 +381,17 @@ public final class ProcessCluster implements AutoCloseable {
     missing.stream()
         .filter(name -> !coordinators.contains(name) && !bookies.contains(name))
         .forEach(this::launch);
+  }
+
+  /** Waits until every shard has registered, which it does before it recovers any range. */
+  public void awaitShardsStarted() {
+    for (String shard : shards()) {
+      // A node's own "is ready" comes only after the recovery.
+      await(shard + " to start")
+          .atMost(START_TIMEOUT)
+          .failFast("a process ended", this::hasProcessEnded)
+          .until(() -> role(shard).stderr().contains(shard + " is listening"));
+    }
   }
 
   private void launch(String name) {
@@ -423,7 +482,23 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** The shards that belong to the cluster, running or not. */
   public List<String> shards() {
-    return roles.keySet().stream().filter(name -> name.startsWith("shard")).toList();
+    return namesOf("shard");
+  }
+
+  /** The bookies, running or not. */
+  public List<String> bookies() {
+    return namesOf("bookie");
+  }
+
+  private List<String> namesOf(String role) {
+    return roles.keySet().stream()
+        .map(name -> name.replace("node", role))
+        .filter(name -> name.startsWith(role))
+        .toList();
+  }
+
+  public boolean isOfNodes() {
+    return ofNodes;
   }
 
   /** The ZooKeeper servers, running or not. */
@@ -431,7 +506,7 @@ public final class ProcessCluster implements AutoCloseable {
     return zookeepers.names();
   }
 
-  /** The ZooKeeper server that a shard prefers. It uses another only if that one was down. */
+  /** The ZooKeeper server that a separate shard prefers, or the voter in a shard's node. */
   public String zookeeperOf(String shard) {
     int number = Integer.parseInt(shard.substring("shard-".length()));
     return zookeepers.names().get((number - 1) % zookeepers.servers());
@@ -464,7 +539,21 @@ public final class ProcessCluster implements AutoCloseable {
         .atMost(BALANCE_TIMEOUT)
         .failFast("a process ended", this::hasProcessEnded)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(() -> isComplete(api.topology()));
+        .until(
+            () ->
+                aggregators.stream().allMatch(api -> isComplete(api.topology()))
+                    && (!ofNodes || isStorageComplete()));
+  }
+
+  /** A resumed node can serve ranges before its voter and its bookie are back. */
+  private boolean isStorageComplete() {
+    return zookeepers.numbers().map(zookeepers::clientPort).allMatch(ZooKeeperStatus::isInQuorum)
+        && api()
+            .admin()
+            .listBookies(ListBookiesRequest.getDefaultInstance())
+            .getBookiesList()
+            .stream()
+            .allMatch(bookie -> bookie.getState() == BookieState.BOOKIE_STATE_WRITABLE);
   }
 
   private boolean isComplete(Topology topology) {
@@ -490,10 +579,11 @@ public final class ProcessCluster implements AutoCloseable {
 
   /**
    * Returns a process by name, such as {@code zookeeper} ({@code zookeeper-1} in an ensemble),
-   * {@code bookie-1}, {@code shard-1} or {@code aggregator}.
+   * {@code bookie-1}, {@code shard-1} or {@code aggregator}. The name of a role in a node selects
+   * that node.
    */
   public TallyProcess role(String name) {
-    TallyProcess process = running.get(name);
+    TallyProcess process = running.get(ofNodes ? name.replaceFirst("[a-z]+", "node") : name);
     if (process == null) {
       throw new IllegalArgumentException(
           "role: " + name + " (expected: one of " + running.keySet() + ")");
@@ -501,7 +591,15 @@ public final class ProcessCluster implements AutoCloseable {
     return process;
   }
 
-  /** The aggregator, {@code host:port}. */
+  /** The {@code host:port} of each aggregator. */
+  public List<String> aggregatorAddresses() {
+    return IntStream.of(AGGREGATOR_OFFSETS)
+        .limit(ofNodes ? SHARDS : 1)
+        .mapToObj(offset -> "127.0.0.1:" + (port + offset))
+        .toList();
+  }
+
+  /** The first aggregator, {@code host:port}. */
   public String address() {
     return "127.0.0.1:" + port;
   }
@@ -513,7 +611,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** The {@code host:port} of every possible shard, running or not. */
   public List<String> possibleShardAddresses() {
-    return IntStream.rangeClosed(1, MAX_SHARDS)
+    return IntStream.rangeClosed(1, ofNodes ? SHARDS : MAX_SHARDS)
         .mapToObj(number -> "127.0.0.1:" + (port + number))
         .toList();
   }
@@ -544,7 +642,11 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   public ClusterApi api() {
-    return api;
+    return aggregators.get(0);
+  }
+
+  public List<ClusterApi> aggregators() {
+    return List.copyOf(aggregators);
   }
 
   /** Runs CLI commands against this cluster. */
@@ -554,7 +656,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    api.close();
+    aggregators.forEach(ClusterApi::close);
     if (links != null) {
       links.close();
     }

@@ -15,13 +15,22 @@ final class ZooKeeperStatus {
 
   /** Whether the server on this loopback port is the leader; false if it does not respond. */
   static boolean isLeader(int port) {
+    return reports(port, "Mode: leader");
+  }
+
+  /** Whether the server is the leader or a follower. */
+  static boolean isInQuorum(int port) {
+    return reports(port, "Mode: ");
+  }
+
+  private static boolean reports(int port, String text) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), TIMEOUT_MILLIS);
       socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
       String response =
           new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-      return response.lines().anyMatch("Mode: leader"::equals);
+      return response.contains(text);
     } catch (IOException unreachable) {
       return false;
     }
