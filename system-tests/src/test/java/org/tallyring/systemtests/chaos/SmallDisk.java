@@ -1,5 +1,6 @@
 package org.tallyring.systemtests.chaos;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -15,6 +16,9 @@ public final class SmallDisk implements AutoCloseable {
    * bookie that is killed repeatedly collects little garbage: it filled 512 MiB in 40 minutes.
    */
   private static final String SIZE = "1536m";
+
+  /** More than a bookie writes while its disk is resized. */
+  private static final int BALLAST_BYTES = 24 << 20;
 
   private static final int CHUNK_BYTES = 1 << 16;
 
@@ -46,8 +50,12 @@ public final class SmallDisk implements AutoCloseable {
     return directory.resolve("ballast");
   }
 
-  /** Uses up all free space. */
+  /**
+   * Uses up all free space. It shrinks the disk first, because writing a gigabyte takes seconds.
+   */
   void fill() {
+    File disk = directory.toFile();
+    resize(Long.toString(disk.getTotalSpace() - disk.getUsableSpace() + BALLAST_BYTES));
     byte[] chunk = new byte[CHUNK_BYTES];
     try (OutputStream out = Files.newOutputStream(ballast())) {
       while (true) {
@@ -61,7 +69,19 @@ public final class SmallDisk implements AutoCloseable {
   /** Frees the space that {@link #fill} used. */
   void empty() {
     try {
-      Files.deleteIfExists(ballast());
+      if (Files.deleteIfExists(ballast())) {
+        resize(SIZE);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void resize(String size) {
+    try {
+      if (run("mount", "-o", "remount,size=" + size, directory.toString()) != 0) {
+        throw new IOException("cannot resize " + directory + " to " + size);
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
