@@ -36,6 +36,9 @@ public interface RangeJournals extends AutoCloseable {
    */
   JournalFollower follow(int rangeId, String owner, JournalReplay replay, Executor executor);
 
+  /** Runs a listener after each change of the bookies that leaves enough for a new segment. */
+  default void onBookiesAvailable(Runnable listener) {}
+
   /** Sets the newest storage format that every live shard reads. */
   default void allowFormat(int format) {}
 

@@ -74,6 +74,14 @@ final class LostRanges {
     backingOff.clear();
   }
 
+  /** Retries soon instead of after the pending delay, because the cause has probably ended. */
+  void restartBackoff() {
+    delayMillis = FIRST_DELAY_MILLIS;
+    if (!backingOff.isEmpty()) {
+      var unused = scheduler.schedule(retry, delayMillis, TimeUnit.MILLISECONDS);
+    }
+  }
+
   /** Resets the delay, because other ranges are likely to open too. */
   void opened() {
     delayMillis = FIRST_DELAY_MILLIS;

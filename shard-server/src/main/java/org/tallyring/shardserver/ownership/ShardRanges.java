@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -129,6 +130,8 @@ public final class ShardRanges {
         new Standbys(
             shardId, journals, this::newRange, memory, clock, loops.replayer(), scheduler, meters);
     meters.ranges(this::countIn);
+    // Asynchronous, because the caller is a metadata thread that must not wait for this lock.
+    journals.onBookiesAvailable(() -> ForkJoinPool.commonPool().execute(this::retryEarly));
   }
 
   /** Opens what the view assigns to this shard and is not held, releases the rest. */
@@ -408,6 +411,12 @@ public final class ShardRanges {
     arriving.remove(range);
     if (!closed) {
       lost.add(range.rangeId(), range.state() == RangeState.FENCED);
+    }
+  }
+
+  private synchronized void retryEarly() {
+    if (!closed) {
+      lost.restartBackoff();
     }
   }
 

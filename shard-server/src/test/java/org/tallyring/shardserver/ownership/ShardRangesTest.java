@@ -189,6 +189,12 @@ final class ShardRangesTest {
   /** Fails until it is told to open. */
   private final class StubbornJournals implements RangeJournals {
     private volatile boolean open;
+    Runnable bookiesAvailable = () -> {};
+
+    @Override
+    public void onBookiesAvailable(Runnable listener) {
+      bookiesAvailable = listener;
+    }
 
     @Override
     public CompletableFuture<RangeJournal> open(
@@ -232,6 +238,25 @@ final class ShardRangesTest {
     stubborn.open = false;
     loseOnAppend(range);
     assertThat(scheduler.take().delayMillis()).isEqualTo(100);
+  }
+
+  @Test
+  void returningBookiesEndTheBackoff() throws InterruptedException {
+    StubbornJournals stubborn = new StubbornJournals();
+    ShardRanges ranges = ranges(1, stubborn);
+    ranges.reconcile(view(List.of(ME)));
+    for (int i = 0; i < 6; i++) {
+      scheduler.take().task().run();
+    }
+    assertThat(scheduler.take().delayMillis()).isEqualTo(5_000);
+
+    stubborn.open = true;
+    stubborn.bookiesAvailable.run();
+
+    ManualScheduler.Scheduled retry = scheduler.take();
+    assertThat(retry.delayMillis()).isEqualTo(100);
+    retry.task().run();
+    serving(ranges, 0);
   }
 
   @Test

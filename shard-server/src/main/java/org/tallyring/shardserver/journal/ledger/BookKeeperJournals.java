@@ -3,9 +3,11 @@ package org.tallyring.shardserver.journal.ledger;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -62,6 +64,7 @@ public final class BookKeeperJournals implements RangeJournals {
   private final SharedLedgerReader sharedLedgerReader;
   private final ConcurrencyLimiter replays = new ConcurrencyLimiter(MAX_CONCURRENT_REPLAYS);
   private final Set<BookKeeperJournal> journals = ConcurrentHashMap.newKeySet();
+  private final List<Runnable> bookieListeners = new CopyOnWriteArrayList<>();
   private final LongAdder appendedBytes = new LongAdder();
 
   private final ScheduledExecutorService watch =
@@ -131,6 +134,14 @@ public final class BookKeeperJournals implements RangeJournals {
   private void bookiesChanged() {
     journals.forEach(BookKeeperJournal::bookiesChanged);
     sharedLedgers.bookiesChanged();
+    if (bookies.quorum().isPresent()) {
+      bookieListeners.forEach(Runnable::run);
+    }
+  }
+
+  @Override
+  public void onBookiesAvailable(Runnable listener) {
+    bookieListeners.add(listener);
   }
 
   private void evacuate(Predicate<WriteHandle> affected) {

@@ -12,6 +12,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
@@ -118,7 +119,10 @@ final class BookieLossTest {
                 () ->
                     assertThatThrownBy(() -> owner.reopen())
                         .hasMessageContaining("1 of 3 bookies writable"));
+        CompletableFuture<Void> available = new CompletableFuture<>();
+        journals.onBookiesAvailable(() -> available.complete(null));
         cluster.startBookie("bookie-2");
+        await().until(available::isDone);
         await().ignoreExceptions().until(() -> owner.reopen().equals(owner.acknowledged));
       }
     }
