@@ -1,6 +1,8 @@
 package org.tallyring.benchmarks.redis;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.tallyring.load.Outcomes;
 
@@ -10,7 +12,17 @@ import org.tallyring.load.Outcomes;
  */
 final class Pipeline implements AutoCloseable {
 
+  /** Waits without a timeout for two durable replicas, as three nodes do. */
+  private static final byte[] WAITAOF = RespConnection.encode("WAITAOF", "1", "1", "0");
+
+  /**
+   * Precedes {@link #WAITAOF}, which alone polls a replica before its fsync, and then waits up to a
+   * second for the next report.
+   */
+  private static final byte[] WAIT = RespConnection.encode("WAIT", "1", "0");
+
   private final RespConnection connection;
+  private final boolean replicated;
   private final IncrementTemplate template;
   private final int replies;
   private final Outcomes outcomes;
@@ -31,6 +43,7 @@ final class Pipeline implements AutoCloseable {
    * Creates a pipeline.
    *
    * @param depth the maximum number of increments in flight
+   * @param replicated whether one {@code WAITAOF} acknowledges all increments in flight
    * @param acknowledged the counter of successful increments
    */
   Pipeline(
@@ -38,9 +51,11 @@ final class Pipeline implements AutoCloseable {
       Recipe recipe,
       String scriptHash,
       int depth,
+      boolean replicated,
       Outcomes outcomes,
       LongAdder acknowledged) {
     this.connection = connection;
+    this.replicated = replicated;
     this.template = new IncrementTemplate(recipe, scriptHash);
     this.replies = recipe.replies();
     this.outcomes = outcomes;
@@ -62,7 +77,7 @@ final class Pipeline implements AutoCloseable {
     sampled[slot] = isSampled;
     sent++;
     connection.write(template.with(member, event));
-    if (due.length == 1) {
+    if (due.length == 1 && !replicated) {
       connection.flush();
     }
   }
@@ -70,30 +85,55 @@ final class Pipeline implements AutoCloseable {
   /** Flushes the buffer and reads the replies that have arrived. */
   void idle() throws IOException {
     connection.flush();
-    while (completed < sent && connection.hasReply()) {
-      completeOldest();
+    while (!replicated && completed < sent && connection.hasReply()) {
+      completeOldest(readError());
     }
   }
 
   /** Waits until at most {@code maxInFlight} increments are in flight. */
   void awaitAtMost(int maxInFlight) throws IOException {
+    if (replicated) {
+      awaitReplica();
+      return;
+    }
     connection.flush();
     while (sent - completed > maxInFlight) {
-      completeOldest();
+      completeOldest(readError());
     }
   }
 
-  private void completeOldest() throws IOException {
-    int slot = (int) (completed % due.length);
-    String error = null;
+  private void awaitReplica() throws IOException {
+    connection.write(WAIT);
+    connection.write(WAITAOF);
+    connection.flush();
+    List<String> errors = new ArrayList<>();
+    while (errors.size() < sent - completed) {
+      errors.add(readError());
+    }
+    connection.reply(); // of WAIT
+    String reply = connection.reply();
+    if (reply.startsWith("-")) {
+      throw new IOException("WAITAOF, which needs Redis 7.2 or later, failed: " + reply);
+    }
+    errors.forEach(this::completeOldest);
+  }
+
+  /** Reads the replies to one increment. Returns an empty string if none is an error. */
+  private String readError() throws IOException {
+    String error = "";
     for (int i = 0; i < replies; i++) {
       String reply = connection.reply();
       if (reply.startsWith("-")) {
         error = reply;
       }
     }
+    return error;
+  }
+
+  private void completeOldest(String error) {
+    int slot = (int) (completed % due.length);
     completed++;
-    if (error != null) {
+    if (!error.isEmpty()) {
       outcomes.failed(error.substring(1).split(" ", 2)[0], 0, ranks[slot], true);
       return;
     }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.load.CallStyle;
 import org.tallyring.load.Clock;
@@ -19,6 +20,7 @@ import org.tallyring.load.LoadReport;
 import org.tallyring.load.LoadRun;
 import org.tallyring.load.Outcomes;
 import org.tallyring.load.ReadPlan;
+import org.tallyring.load.ServerFigures;
 import org.tallyring.load.TallyringLoad;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.StandaloneProcess;
@@ -43,6 +45,9 @@ public final class RedisComparison implements Callable<Integer> {
   private static final int PIPELINE_DEPTH = 1_000;
 
   private static final int SAMPLING = 100;
+
+  private static final String NODES_USAGE =
+      "--nodes works only with --scenarios callers_always, pipelined_always or idempotent_always";
 
   @Option(
       names = "--tally-jar",
@@ -144,6 +149,12 @@ public final class RedisComparison implements Callable<Integer> {
       description = "Where both keep their data. Default: where temporary files are.")
   private @Nullable Path data;
 
+  @Option(
+      names = "--nodes",
+      paramLabel = "HOST:PORT",
+      description = "Compare this running cluster with a Redis that has two replicas.")
+  private @Nullable String nodes;
+
   private final PrintStream out = System.out;
 
   /** The launcher script reports whether stderr is a terminal, which Java 17 cannot detect. */
@@ -160,6 +171,13 @@ public final class RedisComparison implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (nodes != null
+        && scenarios.stream()
+            .anyMatch(
+                each ->
+                    each.style() == CallStyle.UNARY || each.fsync() != RedisServer.Fsync.ALWAYS)) {
+      throw new IllegalArgumentException(NODES_USAGE);
+    }
     for (Scenario scenario : scenarios) {
       List<LoadReport> ours = new ArrayList<>();
       List<LoadReport> theirs = new ArrayList<>();
@@ -205,13 +223,16 @@ public final class RedisComparison implements Callable<Integer> {
 
   /** The cluster to start. */
   StandaloneProcess.Settings cluster(String heap, int ranges) {
+    if (nodes != null) {
+      throw new IllegalArgumentException(NODES_USAGE);
+    }
     return new StandaloneProcess.Settings(
         tallyJar.toAbsolutePath(), heap, List.of(), shards, ranges, false, data);
   }
 
   /** Starts Redis with {@code members} members in each sorted set. */
   RedisServer redis(RedisServer.Fsync fsync, int members) throws IOException, InterruptedException {
-    return RedisServer.start(redisServer, fsync, members, data);
+    return RedisServer.start(redisServer, fsync, members, nodes == null ? 0 : 2, data);
   }
 
   LoadProgress progress() {
@@ -219,21 +240,29 @@ public final class RedisComparison implements Callable<Integer> {
   }
 
   private LoadReport tallyring(Scenario scenario) throws IOException, InterruptedException {
-    try (StandaloneProcess cluster = StandaloneProcess.start(cluster())) {
-      Destination destination =
-          new Destination(
-              cluster.address(),
-              LoadCredentials.NOBODY,
-              "default",
-              List.of("clicks"),
-              scenario.style() == CallStyle.UNARY ? connections : 1,
-              scenario.style(),
-              1,
-              false);
-      return new TallyringLoad(
-              plan(scenario, true), destination, new ReadPlan(0, 0, 0, 1), false, false)
-          .run(cluster.accounts(Credentials.NONE), progress);
+    if (nodes != null) {
+      return tallyring(scenario, nodes, () -> new ServerFigures(null, null, null));
     }
+    try (StandaloneProcess cluster = StandaloneProcess.start(cluster())) {
+      return tallyring(scenario, cluster.address(), cluster.accounts(Credentials.NONE));
+    }
+  }
+
+  private LoadReport tallyring(Scenario scenario, String address, Supplier<ServerFigures> usage)
+      throws InterruptedException {
+    Destination destination =
+        new Destination(
+            address,
+            LoadCredentials.NOBODY,
+            "default",
+            List.of("clicks"),
+            scenario.style() == CallStyle.UNARY ? connections : 1,
+            scenario.style(),
+            1,
+            false);
+    return new TallyringLoad(
+            plan(scenario, true), destination, new ReadPlan(0, 0, 0, 1), false, false)
+        .run(usage, progress);
   }
 
   LoadReport redis(Scenario scenario) throws IOException, InterruptedException {

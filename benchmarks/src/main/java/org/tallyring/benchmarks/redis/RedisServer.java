@@ -3,6 +3,7 @@ package org.tallyring.benchmarks.redis;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ final class RedisServer implements AutoCloseable {
 
   private final ServerProcess process;
   private final int port;
+  private final List<RedisServer> replicas = new ArrayList<>();
 
   private RedisServer(ServerProcess process, int port) {
     this.process = process;
@@ -35,12 +37,14 @@ final class RedisServer implements AutoCloseable {
   }
 
   /**
-   * Starts a server, preloads every member into every set, then sets the fsync policy.
+   * Starts a server and its replicas, preloads every member into every set, then sets the fsync
+   * policy.
    *
    * @param program the path or name of {@code redis-server}
    * @param parent the parent of its data directory; null for the system's temporary directory
    */
-  static RedisServer start(String program, Fsync fsync, int members, @Nullable Path parent)
+  static RedisServer start(
+      String program, Fsync fsync, int members, int replicas, @Nullable Path parent)
       throws IOException, InterruptedException {
     int port = FreePorts.find(0);
     Path directory = ServerProcess.directory(parent);
@@ -59,6 +63,8 @@ final class RedisServer implements AutoCloseable {
             "yes",
             "--appendfsync",
             "no",
+            "--repl-diskless-sync-delay",
+            "0",
             "--auto-aof-rewrite-percentage",
             "0");
     RedisServer server =
@@ -66,9 +72,19 @@ final class RedisServer implements AutoCloseable {
             ServerProcess.start(command, directory, "Ready to accept connections", START_TIMEOUT),
             port);
     try (RespConnection connection = server.connect()) {
+      for (int i = 0; i < replicas; i++) {
+        server.replicas.add(start(program, fsync, 0, 0, parent));
+        try (RespConnection replica = server.replicas.get(i).connect()) {
+          replica.call("REPLICAOF", "127.0.0.1", Integer.toString(port));
+        }
+      }
       fill(connection, members);
+      String all = Integer.toString(replicas);
+      if (!connection.call("WAIT", all, Long.toString(START_TIMEOUT.toMillis())).equals(all)) {
+        throw new IOException("Redis's replicas did not catch up within " + START_TIMEOUT);
+      }
       connection.call("CONFIG", "SET", "appendfsync", fsync.name().toLowerCase(Locale.ROOT));
-    } catch (IOException | RuntimeException failure) {
+    } catch (IOException | InterruptedException | RuntimeException failure) {
       server.close();
       throw failure;
     }
@@ -95,17 +111,22 @@ final class RedisServer implements AutoCloseable {
     return RespConnection.to(port);
   }
 
+  boolean isReplicated() {
+    return !replicas.isEmpty();
+  }
+
   ServerProcess process() {
     return process;
   }
 
-  /** The CPU time that the process has used, in nanoseconds. */
+  /** The CPU time that the server and its replicas have used, in nanoseconds. */
   double cpuNanos() {
-    return process.cpuNanos();
+    return process.cpuNanos() + replicas.stream().mapToDouble(RedisServer::cpuNanos).sum();
   }
 
   @Override
   public void close() {
     process.close();
+    replicas.forEach(RedisServer::close);
   }
 }

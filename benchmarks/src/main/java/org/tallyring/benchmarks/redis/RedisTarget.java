@@ -55,7 +55,13 @@ final class RedisTarget implements Target {
     for (int i = 0; i < connections; i++) {
       target.pipelines.add(
           new Pipeline(
-              server.connect(), scenario.recipe(), hash, depth, outcomes, target.acknowledged));
+              server.connect(),
+              scenario.recipe(),
+              hash,
+              depth,
+              server.isReplicated(),
+              outcomes,
+              target.acknowledged));
     }
     return target;
   }

@@ -72,18 +72,21 @@ final class RespConnection implements Closeable {
   }
 
   /**
-   * Reads the next reply: a status, integer or bulk string, or an error with its leading minus
-   * sign.
+   * Reads the next reply: a status, integer, bulk string or pair, or an error with its leading
+   * minus sign.
    *
-   * @throws IOException if the connection is lost, or the reply is an array
+   * @throws IOException if the connection is lost, or the reply is another array
    */
   String reply() throws IOException {
     String line = line();
+    if (line.equals("*2")) {
+      return reply() + " " + reply();
+    }
     return switch (line.charAt(0)) {
       case '+', ':' -> line.substring(1);
       case '-' -> line;
       case '$' -> bulk(Integer.parseInt(line.substring(1)));
-      default -> throw new IOException("reply: " + line + " (expected: no array)");
+      default -> throw new IOException("reply: " + line + " (expected: a scalar or a pair)");
     };
   }
 

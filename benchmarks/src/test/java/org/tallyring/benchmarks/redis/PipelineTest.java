@@ -49,7 +49,7 @@ final class PipelineTest {
   }
 
   private Pipeline pipeline(Recipe recipe, int depth) {
-    return new Pipeline(connection, recipe, "hash", depth, outcomes, acknowledged);
+    return new Pipeline(connection, recipe, "hash", depth, false, outcomes, acknowledged);
   }
 
   private void sendReplies(String replies) throws IOException {
@@ -140,6 +140,20 @@ final class PipelineTest {
 
     assertThat(acknowledged.sum()).isZero();
     assertThat(outcomes.errors()).isEqualTo(Map.of("OOM", 1L));
+  }
+
+  @Test
+  void withReplicasOnlyWaitaofAcknowledges() throws IOException {
+    Pipeline pipeline =
+        new Pipeline(connection, Recipe.SCRIPTED, "hash", 2, true, outcomes, acknowledged);
+    sendReplies(":1\r\n:1\r\n:2\r\n*2\r\n:1\r\n:2\r\n:1\r\n:1\r\n-ERR unknown command\r\n");
+    for (int event = 0; event < 3; event++) {
+      pipeline.send(MEMBER, 1, event, 0, false);
+    }
+    pipeline.idle();
+
+    assertThatThrownBy(() -> pipeline.awaitAtMost(0)).hasMessageContaining("Redis 7.2");
+    assertThat(acknowledged.sum()).isEqualTo(2);
   }
 
   @Test
