@@ -67,8 +67,7 @@ final class LauncherIT {
   @Test
   void tallyHeapKeepsTheOtherFlagsAndAServerAlwaysExitsOnOutOfMemory() throws Exception {
     assertThat(launchShard("TALLY_HEAP", "4g"))
-        .containsSubsequence(
-            "-XX:Tier4InvocationThreshold", "-Xmx4g", "-XX:+ExitOnOutOfMemoryError")
+        .containsSubsequence("-XX:MaxInlineLevel", "-Xmx4g", "-XX:+ExitOnOutOfMemoryError")
         .doesNotContainPattern("-Xmx4g.*-Xmx");
     assertThat(launchShard("TALLY_JAVA_OPTS", "-Xmx2g"))
         .startsWith("-Xmx2g -XX:+ExitOnOutOfMemoryError");
@@ -76,11 +75,23 @@ final class LauncherIT {
         .isEqualTo("tally: TALLY_HEAP: 4 (expected: a size such as 512m or 4g)\n");
   }
 
-  /** The output of the launcher, with a JVM that prints its arguments. */
+  @Test
+  void eachJavaVersionGetsOnlyTheFlagsThatItSupports() throws Exception {
+    String sampling = "-XX:PerfDataSamplingInterval";
+    String unsafe = "--sun-misc-unsafe-memory-access=allow";
+    assertThat(launchShard("17.0.1", "TALLY_HEAP", "1g")).contains(sampling).doesNotContain(unsafe);
+    assertThat(launchShard("25", "TALLY_HEAP", "1g")).contains(unsafe).doesNotContain(sampling);
+  }
+
   private String launchShard(String variable, String value) throws Exception {
+    return launchShard("17.0.1", variable, value);
+  }
+
+  /** The output of the launcher, with a JVM that prints its arguments. */
+  private String launchShard(String java, String variable, String value) throws Exception {
     assertThat(write("java/bin/java", "#!/bin/sh\necho \"$@\"\n").toFile().setExecutable(true))
         .isTrue();
-    write("java/release", "JAVA_VERSION=\"17.0.1\"\n");
+    write("java/release", "JAVA_VERSION=\"" + java + "\"\n");
     write("tally.jar", "");
     write("lib/any.jar", "");
     String script = Files.readString(Path.of("../deploy/bin/tally"));
