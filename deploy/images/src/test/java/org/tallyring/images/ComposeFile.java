@@ -24,7 +24,11 @@ final class ComposeFile {
   }
 
   static ComposeFile read() {
-    return new ComposeFile(document("compose.yaml"));
+    return read("compose.yaml");
+  }
+
+  static ComposeFile read(String name) {
+    return new ComposeFile(document(name));
   }
 
   /** Applies {@code open.yaml}, which disables TLS and authentication. */

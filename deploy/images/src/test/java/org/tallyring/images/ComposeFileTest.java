@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ComposeFileTest {
@@ -44,26 +45,32 @@ final class ComposeFileTest {
     assertThat(file.containers()).hasSize(13);
   }
 
-  @Test
-  void usesTheImageOfThisVersion() {
+  @ParameterizedTest
+  @ValueSource(strings = {"nodes.yaml", "compose.yaml"})
+  void usesTheImageOfThisVersion(String name) {
+    ComposeFile file = ComposeFile.read(name);
     assertThat(file.services().values().stream().map(service -> service.path("image").asText()))
         .contains("tallyring:" + BuildFiles.version())
         .allMatch(image -> image.matches("[a-z/]+:v?[0-9].*"), "has a version");
   }
 
-  @Test
-  void publishesPortsOnLoopbackOnly() {
+  @ParameterizedTest
+  @CsvSource({"nodes.yaml, 5", "compose.yaml, 4"})
+  void publishesPortsOnLoopbackOnly(String name, int ports) {
+    ComposeFile file = ComposeFile.read(name);
     List<String> published = new ArrayList<>();
     file.services()
         .values()
         .forEach(service -> published.addAll(ComposeFile.texts(service.path("ports"))));
 
-    assertThat(published).hasSize(4).allMatch(port -> port.startsWith("127.0.0.1:"));
+    assertThat(published).hasSize(ports).allMatch(port -> port.startsWith("127.0.0.1:"));
     assertThat(published).extracting(port -> port.split(":", -1)[1]).doesNotHaveDuplicates();
   }
 
-  @Test
-  void mountsExistAndEachVolumeHasOneWriter() {
+  @ParameterizedTest
+  @ValueSource(strings = {"nodes.yaml", "compose.yaml"})
+  void mountsExistAndEachVolumeHasOneWriter(String name) {
+    ComposeFile file = ComposeFile.read(name);
     List<String> volumes = new ArrayList<>();
     for (JsonNode service : file.services().values()) {
       for (String mount : ComposeFile.texts(service.path("volumes"))) {
@@ -119,9 +126,10 @@ final class ComposeFileTest {
 
   /** Each target must have the scheme and port of the process's readiness check. */
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void prometheusScrapesEveryProcess(boolean isSecure) throws IOException {
-    ComposeFile compose = isSecure ? file : ComposeFile.readOpen();
+  @ValueSource(strings = {"nodes.yaml", "compose.yaml", "open.yaml"})
+  void prometheusScrapesEveryProcess(String name) throws IOException {
+    ComposeFile compose =
+        name.equals("open.yaml") ? ComposeFile.readOpen() : ComposeFile.read(name);
     String config = compose.mounts("prometheus").get("/etc/prometheus/prometheus.yml");
     String text = Files.readString(ComposeFile.folder().resolve(config));
     List<String> targets = new ArrayList<>();

@@ -12,7 +12,7 @@ final class SystemdUnitsTest {
 
   /** ProtectSystem=strict mounts every disk read-only, whatever the configuration names. */
   @ParameterizedTest
-  @ValueSource(strings = {"bookie", "zookeeper", "shard"})
+  @ValueSource(strings = {"node", "bookie", "zookeeper", "shard"})
   void aServerMayStoreItsDataOnAnotherDisk(String role) throws IOException {
     Path unit =
         BuildFiles.deploy().resolve("archive/src/debian/systemd/tallyring-" + role + "@.service");

@@ -30,9 +30,7 @@ final class GrowingPageIT {
     Map<String, String> environment = new HashMap<>(S3Server.CREDENTIALS);
     environment.put("S3_ENDPOINT", s3.endpoint());
     environment.put("PATH", BuildPaths.root().resolve("deploy/bin") + ":" + System.getenv("PATH"));
-    environment.put(
-        "PORT",
-        Integer.toString(Ports.base(0, 1, 2, 3, 20, 120, 130, 140, 200, 301, 302, 303, 400)));
+    environment.put("PORT", Integer.toString(Ports.base(0, 1, 2, 3, 20, 120, 130, 200)));
     // The small head gives the standalone history files.
     environment.put(
         "TALLY_JAVA_OPTS",
