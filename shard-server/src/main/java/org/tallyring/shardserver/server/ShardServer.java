@@ -286,12 +286,25 @@ public final class ShardServer implements AutoCloseable {
     replicas.start(() -> starting.follow(coordination.watch().view()));
     usageSampler.start();
     clocks.start(scheduler);
-    var unused =
-        scheduler.scheduleWithFixedDelay(() -> checkWrites(starting), 1, 1, TimeUnit.SECONDS);
-    var unusedMaintenance =
-        scheduler.scheduleWithFixedDelay(ranges::maintain, 10, 10, TimeUnit.SECONDS);
+    repeat(() -> checkWrites(starting), Duration.ofSeconds(1));
+    repeat(ranges::maintain, Duration.ofSeconds(10));
     watchSecurityFiles();
     log.info("{} is listening on {}:{}", settings.shardId(), settings.host(), port);
+  }
+
+  /** Runs a task periodically. The scheduler would silently cancel it after an exception. */
+  private void repeat(Runnable task, Duration interval) {
+    Runnable guarded =
+        () -> {
+          try {
+            task.run();
+          } catch (RuntimeException e) {
+            log.error("{}: a periodic task failed, and will run again", settings.shardId(), e);
+          }
+        };
+    var unused =
+        scheduler.scheduleWithFixedDelay(
+            guarded, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private Member withCurrentState(Member fixed) {
@@ -351,11 +364,7 @@ public final class ShardServer implements AutoCloseable {
         .warning(settings.host())
         .ifPresent(warning -> log.warn("{}: {}", settings.shardId(), warning));
     if (security.isFromFiles()) {
-      scheduler.scheduleWithFixedDelay(
-          this::reloadSecurityFiles,
-          Credentials.READ_EVERY.toSeconds(),
-          Credentials.READ_EVERY.toSeconds(),
-          TimeUnit.SECONDS);
+      repeat(this::reloadSecurityFiles, Credentials.READ_EVERY);
     }
   }
 
