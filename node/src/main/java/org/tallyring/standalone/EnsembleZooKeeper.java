@@ -44,6 +44,12 @@ public final class EnsembleZooKeeper implements AutoCloseable {
    */
   private static final int NEW_LEADER_SECONDS = 10;
 
+  /**
+   * The same after this server's start, when the other servers may be starting too, and pause to
+   * load classes.
+   */
+  private static final int START_SECONDS = 60;
+
   /** ZooKeeper's initLimit: how long a follower may take to connect and sync with the leader. */
   private static final int INIT_LIMIT_MILLIS = 10_000;
 
@@ -67,6 +73,8 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   }
 
   private final class Peer extends QuorumPeer {
+    private final long createdAt = System.nanoTime();
+
     private Peer() throws SaslException {}
 
     @Override
@@ -83,7 +91,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
         serving.complete(null);
         if (follower != null) {
           Socket leader = follower.getSocket();
-          CompletableFuture.delayedExecutor(NEW_LEADER_SECONDS, TimeUnit.SECONDS)
+          long age = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - createdAt);
+          CompletableFuture.delayedExecutor(
+                  Math.max(NEW_LEADER_SECONDS, START_SECONDS - age), TimeUnit.SECONDS)
               .execute(() -> shortenTimeout(leader));
         }
       }
