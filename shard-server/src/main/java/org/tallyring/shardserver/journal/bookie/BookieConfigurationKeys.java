@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.journal.bookie;
 
 import java.net.InetSocketAddress;
-import org.apache.bookkeeper.bookie.SortedLedgerStorage;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 import org.tallyring.shardserver.journal.placement.ZonePlacement;
@@ -90,7 +89,7 @@ final class BookieConfigurationKeys {
     conf.setJournalRemovePagesFromCache(false);
     conf.setJournalMaxMemorySizeMb(32);
     // Needs no native library, unlike the RocksDB storage.
-    conf.setLedgerStorageClass(SortedLedgerStorage.class.getName());
+    conf.setLedgerStorageClass(GuardedLedgerStorage.class.getName());
     // Less than half of the smallest G1 region (1 MiB). The default 4 MiB chunk is a humongous
     // allocation, which is rounded up to whole regions and can itself trigger a collection.
     conf.setProperty("skipListArenaChunkSize", 256 << 10);
