@@ -9,6 +9,7 @@ import org.apache.bookkeeper.zookeeper.ZooKeeperWatcherBase;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.coordination.ServerSelector;
 
 /**
@@ -25,6 +26,9 @@ public final class FailoverZooKeeperClient extends ZooKeeperClient {
   /** Assigned by {@link #createConnection}, which the superclass's constructor calls. */
   @SuppressWarnings("NullAway.Init")
   private ServerSelector firstSelector;
+
+  /** The latest session after the first. Confined to the reconnecting thread. */
+  private @Nullable ZooKeeper replacement;
 
   /** Starts to connect; see {@link #waitForConnection}. */
   public FailoverZooKeeperClient(String servers, ZooKeeperWatcherBase watcher, RetryPolicy retries)
@@ -58,9 +62,16 @@ public final class FailoverZooKeeperClient extends ZooKeeperClient {
     return new ClientCnxn(chroot, firstSelector, sessionTimeout, config, events, socket, readOnly);
   }
 
+  /**
+   * During an outage, the superclass calls this once per timeout and closes none of the results.
+   */
   @Override
   protected ZooKeeper createZooKeeper() throws IOException {
-    return ServerSelector.connect(
-        servers, watcher.getZkSessionTimeOut(), watcher, new ZKClientConfig());
+    if (replacement == null || !replacement.getState().isAlive()) {
+      replacement =
+          ServerSelector.connect(
+              servers, watcher.getZkSessionTimeOut(), watcher, new ZKClientConfig());
+    }
+    return replacement;
   }
 }

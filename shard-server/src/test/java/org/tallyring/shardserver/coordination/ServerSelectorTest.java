@@ -2,6 +2,7 @@ package org.tallyring.shardserver.coordination;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
 import java.util.Optional;
@@ -9,11 +10,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.stats.NullStatsLogger;
+import org.apache.bookkeeper.zookeeper.BoundExponentialBackoffRetryPolicy;
+import org.apache.bookkeeper.zookeeper.ZooKeeperWatcherBase;
 import org.apache.curator.test.TestingServer;
+import org.apache.zookeeper.FailoverZooKeeperClient;
+import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -66,6 +72,42 @@ final class ServerSelectorTest {
       } finally {
         first.heal();
         second.heal();
+        session.close();
+      }
+    }
+  }
+
+  @Test
+  void aLongOutageLeaksNoSessions(@TempDir Path directory) throws Exception {
+    Semaphore attempts = new Semaphore(0);
+    ZooKeeperWatcherBase watcher =
+        new ZooKeeperWatcherBase(1_000, false) {
+          @Override
+          public void waitForConnection() throws KeeperException, InterruptedException {
+            attempts.release();
+            super.waitForConnection();
+          }
+        };
+    try (TestingServer server = LocalZooKeeper.start(directory)) {
+      server.stop();
+      ZooKeeper session =
+          new FailoverZooKeeperClient(
+              server.getConnectString(), watcher, new BoundExponentialBackoffRetryPolicy(0, 0, 0));
+      try {
+        session.getTestable().injectSessionExpiration();
+        assertThat(attempts.tryAcquire(3, 1, MINUTES)).isTrue();
+
+        server.restart();
+
+        await().until(() -> session.getState().isConnected());
+        String sender = ".*SendThread\\(.*:" + server.getPort() + "\\)";
+        await()
+            .untilAsserted(
+                () ->
+                    assertThat(Thread.getAllStackTraces().keySet())
+                        .filteredOn(thread -> thread.getName().matches(sender))
+                        .hasSize(1));
+      } finally {
         session.close();
       }
     }
