@@ -48,7 +48,7 @@ public final class ShardRanges {
 
   /**
    * Rebuilding a range is CPU-intensive, and would delay the last step of another hand-off while
-   * its producers wait.
+   * its producers wait. An unwritable range is exempt, because its producers already wait.
    */
   private static final int MAX_CONCURRENT_HAND_OFFS = 1;
 
@@ -220,7 +220,8 @@ public final class ShardRanges {
         held.put(rangeId, range);
         var unused = open(range).thenRun(() -> opened(range));
       }
-    } else if (incoming.size() + arriving.size() < MAX_CONCURRENT_HAND_OFFS) {
+    } else if (incoming.size() + arriving.size() < MAX_CONCURRENT_HAND_OFFS
+        || requireNonNull(view.members().get(owner)).getUnwritableRangesList().contains(rangeId)) {
       OwnedRange range = reserve(rangeId, record);
       if (range == null) {
         return;

@@ -646,6 +646,25 @@ final class ShardRangesTest {
   }
 
   @Test
+  void anUnwritableRangeWaitsForNoOtherHandOff() throws InterruptedException {
+    servedByOther(4);
+    ShardRanges ranges = ranges(4, journals);
+    ClusterView view = view(List.of(ME, ME, ME, ME), BOTH);
+    ranges.reconcile(view);
+    assertThat(requests.take().rangeId()).isZero();
+    TreeMap<String, Member> members = new TreeMap<>(view.members());
+    members.computeIfPresent(
+        OTHER, (id, member) -> member.toBuilder().addUnwritableRanges(2).build());
+
+    ranges.reconcile(
+        ClusterView.of(
+            view.config(), members, List.of(), view.assignment(), view.ranges(), new TreeMap<>()));
+
+    assertThat(inState("following")).isEqualTo(2);
+    assertThat(requests.take().rangeId()).isEqualTo(2);
+  }
+
+  @Test
   void aFailedFollowerRestartsWhileTheOwnerKeepsServing() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     RangeRecord whole = store.record(0);
