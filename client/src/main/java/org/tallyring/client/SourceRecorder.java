@@ -1,20 +1,26 @@
 package org.tallyring.client;
 
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.client.recording.Recorder;
 import org.tallyring.client.recording.Row;
 import org.tallyring.client.recording.SourceSection;
+import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.topology.name.KeyRules;
@@ -147,6 +153,32 @@ public final class SourceRecorder implements AutoCloseable {
     return known == null ? SourceSection.NOTHING : known.countedEverywhere(metric);
   }
 
+  /**
+   * Queries the highest position of each part in any range. Earlier records may be uncounted, so do
+   * not resume from it. It decreases only after a rollback, a restore, an undo or the {@linkplain
+   * #wasDeleted deletion} of the metric.
+   *
+   * @param metric null for any metric
+   */
+  public Map<String, Long> highestPositions(@Nullable String metric) {
+    Map<String, Long> highest = new HashMap<>();
+    for (SourcePosition range : send(reader, source).getPositionsList()) {
+      if (metric == null || range.getByMetricCount() == 0) {
+        highest.merge(range.getPart(), range.getPosition(), Math::max);
+      }
+      range.getByMetricList().stream()
+          .filter(each -> each.getMetric().equals(metric))
+          .forEach(each -> highest.merge(range.getPart(), each.getPosition(), Math::max));
+    }
+    return highest;
+  }
+
+  /** Queries whether a metric, or any if it is null, was ever deleted with its positions. */
+  public boolean wasDeleted(@Nullable String metric) {
+    var deleted = definition().getDeletedMetricsMap();
+    return metric == null ? !deleted.isEmpty() : deleted.containsKey(metric);
+  }
+
   /** Whether the source had any position for a metric when the cluster was last queried. */
   public boolean hasCounted(String metric) {
     return parts.values().stream().anyMatch(part -> part.hasCounted(metric));
@@ -226,6 +258,16 @@ public final class SourceRecorder implements AutoCloseable {
   /** Replaces the section of a part, which determines how its rows are sent. */
   void replace(String part, SourceSection section) {
     parts.put(part, section);
+  }
+
+  NamespaceDefinition definition() {
+    GetNamespaceResponse response =
+        new Namespaces(reader)
+            .call(
+                "get_namespace",
+                AdminServiceStub::getNamespace,
+                GetNamespaceRequest.newBuilder().setName(reader.namespace()).build());
+    return response.getNamespace();
   }
 
   Row checked(Increment increment) {

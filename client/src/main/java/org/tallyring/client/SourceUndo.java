@@ -12,10 +12,7 @@ import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.GetNamespaceRequest;
-import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.MetricDefinition;
-import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ResetUndoneSourceRequest;
 import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 
@@ -73,7 +70,7 @@ public final class SourceUndo implements AutoCloseable {
     List<CountedRows> counted =
         parts.values().stream().flatMap(part -> part.concerned().stream()).toList();
     Set<String> names = counted.stream().map(CountedRows::getMetric).collect(Collectors.toSet());
-    for (MetricDefinition metric : definition().getMetricsList()) {
+    for (MetricDefinition metric : recorder.definition().getMetricsList()) {
       if (names.contains(metric.getName())
           && (metric.hasMorris()
               || metric.hasHeavyHitters()
@@ -153,19 +150,9 @@ public final class SourceUndo implements AutoCloseable {
 
   private RowResolver metrics() {
     if (metrics == null) {
-      metrics = new RowResolver(definition());
+      metrics = new RowResolver(recorder.definition());
     }
     return metrics;
-  }
-
-  private NamespaceDefinition definition() {
-    GetNamespaceResponse response =
-        new Namespaces(reader)
-            .call(
-                "get_namespace",
-                AdminServiceStub::getNamespace,
-                GetNamespaceRequest.newBuilder().setName(reader.namespace()).build());
-    return response.getNamespace();
   }
 
   private TallyringException cannotUndo(String why) {

@@ -67,6 +67,11 @@ final class SourcesIT extends TopicCases {
     return broker;
   }
 
+  @Override
+  Path dataDirectory() {
+    return processes.directory().resolve("data");
+  }
+
   @AfterAll
   static void closeCluster() {
     if (cluster != null) {

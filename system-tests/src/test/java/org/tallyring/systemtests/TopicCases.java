@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -16,13 +17,16 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.commons.io.file.PathUtils;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -32,6 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.kafka.PartitionProgress;
 import org.tallyring.kafka.TopicReader;
 import org.tallyring.kafka.TopicSettings;
 import org.tallyring.kafka.TopicStart;
@@ -52,6 +57,8 @@ abstract class TopicCases {
 
   abstract KafkaBroker broker();
 
+  abstract Path dataDirectory();
+
   /** An in-process reader that counts each record's value as a key. */
   private final class Reader implements AutoCloseable {
 
@@ -60,13 +67,21 @@ abstract class TopicCases {
     final CompletableFuture<Void> running;
 
     Reader(String name, TopicStart start, Map<String, String> properties) {
+      this(name, start, properties, key -> Increment.of("clicks", key));
+    }
+
+    Reader(
+        String name,
+        TopicStart start,
+        Map<String, String> properties,
+        Function<String, Increment> mapping) {
       client = TallyringClient.builder().servers(cluster().address()).namespace(name).build();
       client.namespaces().create(name, List.of("clicks"));
       topic =
           TopicReader.open(
               client,
               new TopicSettings(broker().address(), name, name, start, properties),
-              message -> Increment.of("clicks", new String(message.value(), ISO_8859_1)));
+              message -> mapping.apply(new String(message.value(), ISO_8859_1)));
       running = CompletableFuture.runAsync(topic::run, task -> new Thread(task, name).start());
       until(() -> running.isDone() || !topic.progress().isEmpty());
     }
@@ -207,6 +222,101 @@ abstract class TopicCases {
       until(() -> reader.topic.progress().get(0).lag() == 0);
     }
     assertThat(total("cut", "clicks")).isEqualTo(1_300);
+  }
+
+  /** Sends records, and runs a new reader until it has committed the offset {@code end}. */
+  private TopicReader sendAndRead(String name, int records, long end) {
+    send(name, 0, records);
+    try (Reader reader = new Reader(name, TopicStart.BEGINNING, Map.of())) {
+      until(() -> reader.topic.progress().get(0).equals(new PartitionProgress(0, end, 0)));
+      return reader.topic;
+    }
+  }
+
+  @Test
+  void newAndRunningReadersRereadAfterARollbackOfTheDataDirectory() throws IOException {
+    for (String name : List.of("stopped", "running")) {
+      createTopic(name, 1);
+      sendAndRead(name, 40, 40);
+    }
+    Path copy = dataDirectory().resolveSibling("older");
+    cluster().process().pause();
+    PathUtils.copyDirectory(dataDirectory(), copy);
+    cluster().process().resume();
+    sendAndRead("stopped", 40, 80);
+    sendAndRead("running", 40, 80);
+
+    // Holds the reader between its check and its write, so that only the shard can detect the loss.
+    CompletableFuture<Boolean> held = new CompletableFuture<>();
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+    try (Reader reader =
+        new Reader(
+            "running",
+            TopicStart.BEGINNING,
+            Map.of(),
+            key -> {
+              if (key.equals("p1")) {
+                held.complete(true);
+                released.join();
+              }
+              return Increment.of("clicks", key);
+            })) {
+      try {
+        send("running", 0, 1);
+        awaitTotal("running", "clicks", 81);
+        send("running", 0, 1, i -> "p1");
+        until(held::isDone);
+        cluster().process().kill9();
+        PathUtils.deleteDirectory(dataDirectory());
+        Files.move(copy, dataDirectory());
+        cluster().restart();
+        awaitTotal("running", "clicks", 40);
+      } finally {
+        released.complete(true);
+      }
+      awaitTotal("running", "clicks", 82);
+      assertThat(reader.running).isNotDone();
+    }
+    sendAndRead("stopped", 40, 120);
+
+    assertThat(total("running", "clicks")).isEqualTo(82);
+    assertThat(total("stopped", "clicks")).isEqualTo(120);
+  }
+
+  @Test
+  void aResetARejectionAndADeletedMetricCauseNoReread() throws Exception {
+    createTopic("kept", 1);
+    sendAndRead("kept", 10, 10);
+    try (Admin admin = broker().admin()) {
+      admin
+          .alterConsumerGroupOffsets(
+              "kept", Map.of(new TopicPartition("kept", 0), new OffsetAndMetadata(20)))
+          .all()
+          .get();
+    }
+    assertThat(sendAndRead("kept", 10, 20).counted()).isZero();
+    assertThat(sendAndRead("kept", 10, 30).counted()).isEqualTo(10);
+
+    send("kept", 0, 5);
+    try (Reader overflowing =
+        new Reader(
+            "kept",
+            TopicStart.BEGINNING,
+            Map.of(),
+            key -> Increment.builder("clicks", key).delta(Long.MAX_VALUE).build())) {
+      awaitCommitted("kept", "kept", 35);
+      assertThat(overflowing.topic.counted()).isZero();
+    }
+    assertThat(sendAndRead("kept", 5, 40).counted()).isEqualTo(5);
+
+    try (TallyringClient client = TallyringClient.builder().servers(cluster().address()).build()) {
+      client.namespaces().createMetric("kept", "other");
+      client.namespaces().deleteMetric("kept", "clicks");
+      client.namespaces().createMetric("kept", "clicks");
+      client.namespaces().deleteMetric("kept", "other");
+    }
+    awaitTotal("kept", "clicks", 0);
+    assertThat(sendAndRead("kept", 10, 50).counted()).isEqualTo(10);
   }
 
   @Test

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param first the offset at which the group started
  * @param countsId {@link org.tallyring.client.SourceRecorder#countsId}, or {@link #UNKNOWN}
  * @param topicId null if the commit does not name its topic
+ * @param reported an offset that the cluster has reported reaching, at most {@code next}; 0 if
+ *     none. Readers of 0.4.0 discard metadata with a new field, so a commit stores it as leading
+ *     zeros of {@code from}: n zeros mean less than 2^(n-1) before {@code next}
  * @param state that of {@link RecordReading}; mutable, and shared by a partition's checkpoints
  */
 record Checkpoint(
@@ -27,12 +30,13 @@ record Checkpoint(
     long first,
     long countsId,
     @Nullable String topicId,
+    long reported,
     Map<String, String> state) {
 
   static final long UNKNOWN = 0;
 
   private static final Pattern METADATA =
-      Pattern.compile("counts=(-?\\d+) from=(\\d+)(?: topic=(\\S+))?((?: \\w+:\\w*)*)");
+      Pattern.compile("counts=(-?\\d+) from=(0{0,64})(\\d+)(?: topic=(\\S+))?((?: \\w+:\\w*)*)");
 
   /** Brokers accept 4,096 bytes of metadata by default. */
   private static final int MAX_STATE_ENTRIES = 100;
@@ -43,7 +47,7 @@ record Checkpoint(
       long first,
       long countsId,
       @Nullable String topicId) {
-    this(next, leaderEpoch, first, countsId, topicId, new LinkedHashMap<>());
+    this(next, leaderEpoch, first, countsId, topicId, 0, new LinkedHashMap<>());
   }
 
   static Checkpoint startingAt(long offset, String topicId) {
@@ -60,17 +64,20 @@ record Checkpoint(
     Matcher metadata = METADATA.matcher(commit.metadata());
     try {
       if (metadata.matches()) {
+        // An offset reset may retain the metadata, but has no leader epoch.
+        int zeros = commit.leaderEpoch().isPresent() ? metadata.group(2).length() : 0;
         return new Checkpoint(
             commit.offset(),
             commit.leaderEpoch(),
-            Long.parseLong(metadata.group(2)),
+            Long.parseLong(metadata.group(3)),
             Long.parseLong(metadata.group(1)),
-            metadata.group(3),
+            metadata.group(4),
+            zeros == 0 ? 0 : Math.max(1, commit.offset() + 1 - (1L << (zeros - 1))),
             new LinkedHashMap<>(
                 Splitter.on(' ')
                     .omitEmptyStrings()
                     .withKeyValueSeparator(':')
-                    .split(metadata.group(4))));
+                    .split(metadata.group(5))));
       }
     } catch (IllegalArgumentException malformed) {
       // Another application wrote this metadata.
@@ -86,6 +93,9 @@ record Checkpoint(
         "counts="
             + countsId
             + " from="
+            + "0"
+                .repeat(
+                    reported == 0 ? 0 : Long.SIZE + 1 - Long.numberOfLeadingZeros(next - reported))
             + first
             + (topicId == null ? "" : " topic=" + topicId)
             + state.entrySet().stream()
@@ -95,11 +105,23 @@ record Checkpoint(
   }
 
   Checkpoint at(long offset, Optional<Integer> epoch) {
-    return new Checkpoint(offset, epoch, Math.min(first, offset), countsId, topicId, state);
+    return new Checkpoint(
+        offset,
+        epoch,
+        Math.min(first, offset),
+        countsId,
+        topicId,
+        Math.min(reported, offset),
+        state);
+  }
+
+  Checkpoint withReported(long offset) {
+    return new Checkpoint(
+        next, leaderEpoch, first, countsId, topicId, Math.min(next, offset), state);
   }
 
   Checkpoint withTopicId(String id) {
-    return new Checkpoint(next, leaderEpoch, first, countsId, id, state);
+    return new Checkpoint(next, leaderEpoch, first, countsId, id, reported, state);
   }
 
   /**
@@ -113,7 +135,7 @@ record Checkpoint(
   /** Adopts the current counts id, and rewinds to {@link #first} if the counts were replaced. */
   Checkpoint forCounts(long currentCountsId) {
     return isInvalidatedBy(currentCountsId)
-        ? new Checkpoint(first, Optional.empty(), first, currentCountsId, topicId, state)
-        : new Checkpoint(next, leaderEpoch, first, currentCountsId, topicId, state);
+        ? new Checkpoint(first, Optional.empty(), first, currentCountsId, topicId, 0, state)
+        : new Checkpoint(next, leaderEpoch, first, currentCountsId, topicId, reported, state);
   }
 }

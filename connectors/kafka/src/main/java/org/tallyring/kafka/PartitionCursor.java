@@ -130,8 +130,14 @@ final class PartitionCursor {
 
   /** Makes {@link #rewind} return to the group's start, because counted records were lost. */
   void invalidate() {
-    settled = settled.at(settled.first(), Optional.empty());
+    settled = settled.at(settled.first(), Optional.empty()).withReported(0);
     uncommitted = true;
+  }
+
+  /** Stores {@link Checkpoint#reported} for the next commit. */
+  void setReported(long offset) {
+    read = read.withReported(offset);
+    recorded = recorded.withReported(offset);
   }
 
   /** Rewinds to the last checkpoint that is known to be counted. */
@@ -149,6 +155,10 @@ final class PartitionCursor {
     }
     settled = recorded;
     return uncommitted ? settled : null;
+  }
+
+  boolean isUncommitted() {
+    return uncommitted;
   }
 
   void committed() {

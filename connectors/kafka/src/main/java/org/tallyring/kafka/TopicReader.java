@@ -41,8 +41,9 @@ import org.tallyring.proto.v1.ErrorReason;
  * cluster, and with any number of readers.
  *
  * <p>The cluster stores up to which offset it has counted each partition ({@link SourceRecorder}).
- * The group's commits only say where to resume, and are never ahead of what is counted. So every
- * failure has the same remedy: read again from the last offsets that are certainly counted.
+ * The group's commits only say where to resume, and are ahead of what is counted only after a
+ * restore or a rollback, which {@link Checkpoint} reveals. So every failure has the same remedy:
+ * read again from the last offsets that are certainly counted.
  *
  * <p>{@link #run} does everything on one thread; any thread may call the other methods.
  */
@@ -75,6 +76,7 @@ public final class TopicReader implements AutoCloseable {
   private volatile boolean stopped;
 
   private GroupStart start;
+  private boolean mustCheckPositions;
   private long committedAt = System.nanoTime();
   private long checkedAt = System.nanoTime();
 
@@ -121,8 +123,7 @@ public final class TopicReader implements AutoCloseable {
     TopicAdmin admin = new TopicAdmin(settings);
     try {
       TopicSource source =
-          new TopicSource(
-              client, settings.topic(), admin.topicId(OPEN_TIMEOUT), options.assignedTimes());
+          new TopicSource(client, settings.topic(), admin.topicId(OPEN_TIMEOUT), options);
       String former = options.formerGroup();
       if (former != null && !admin.isAuthorizedFor(settings.group())) {
         logger.warn(
@@ -132,7 +133,7 @@ public final class TopicReader implements AutoCloseable {
         return new TopicReader(settings.inGroup(former), reading, admin, source, Map.of());
       }
       Map<TopicPartition, OffsetAndMetadata> inherited =
-          former != null && source.hasCounted(options.metric()) ? admin.commits(former) : Map.of();
+          former != null && source.hasCounted() ? admin.commits(former) : Map.of();
       return new TopicReader(settings, reading, admin, source, inherited);
     } catch (RuntimeException failure) {
       admin.close();
@@ -222,6 +223,7 @@ public final class TopicReader implements AutoCloseable {
       logger.warn("{}: {}. Retrying", settings.topic(), reason);
     }
     problem = reason;
+    mustCheckPositions = true;
     seekAll();
     LockSupport.parkNanos(RETRY_DELAY.toNanos());
   }
@@ -244,7 +246,11 @@ public final class TopicReader implements AutoCloseable {
         return;
       }
     }
-    if (positionNewPartitions() || (source.isOpen() && rewindIfReplaced()) || !record(messages)) {
+    boolean check = (due || mustCheckPositions) && source.tryOpen();
+    if (positionNewPartitions()
+        || (source.isOpen() && rewindIfReplaced())
+        || (check && rewindIfRolledBack())
+        || !record(messages)) {
       seekAll();
     }
   }
@@ -261,6 +267,7 @@ public final class TopicReader implements AutoCloseable {
     Set<TopicPartition> added = new HashSet<>(consumer.assignment());
     added.removeAll(cursors.keySet());
     if (!added.isEmpty()) {
+      mustCheckPositions = true;
       start
           .of(consumer, added)
           .forEach(
@@ -315,6 +322,30 @@ public final class TopicReader implements AutoCloseable {
           "{}: the counts were replaced. Reading again what may be missing", settings.topic());
     }
     return replaced;
+  }
+
+  /** Updates the reported positions. Returns whether it rewound, because the cluster lost one. */
+  private boolean rewindIfRolledBack() {
+    Map<Integer, Long> ends = source.ends();
+    for (Map.Entry<TopicPartition, PartitionCursor> each : cursors.entrySet()) {
+      long end = ends.getOrDefault(each.getKey().partition(), 0L);
+      if (end < each.getValue().position().reported()) {
+        if (!source.isExplainedByDeletion(end, !mustCheckPositions)) {
+          logger.warn("{}: the counts were rolled back. Reading again", each.getKey());
+          // The open recorder would skip the records that it knows as counted.
+          source.close();
+          cursors.values().forEach(PartitionCursor::invalidate);
+          cursors.values().forEach(PartitionCursor::rewind);
+          return true;
+        }
+        logger.warn(
+            "{}: counted offsets are missing, and a metric was deleted. To count them again, reset the group's offsets",
+            each.getKey());
+      }
+      each.getValue().setReported(end);
+    }
+    mustCheckPositions = false;
+    return false;
   }
 
   private boolean switchToRecreatedTopic() {
@@ -386,6 +417,11 @@ public final class TopicReader implements AutoCloseable {
   private void settle() {
     committedAt = System.nanoTime();
     source.flush();
+    if (source.isOpen()
+        && cursors.values().stream().anyMatch(PartitionCursor::isUncommitted)
+        && rewindIfRolledBack()) {
+      seekAll();
+    }
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
     cursors.forEach(
         (partition, cursor) -> {

@@ -1,7 +1,9 @@
 package org.tallyring.kafka;
 
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -28,16 +30,18 @@ final class TopicSource {
   private final String topic;
   private final boolean assignedTimes;
   private final Set<String> warnedMetrics = new HashSet<>();
+  private final @Nullable String metric;
   private String topicId;
 
   /** The open recorder, and the totals of those that were closed. */
   private volatile State state = new State(null, 0, 0);
 
-  TopicSource(TallyringClient client, String topic, String topicId, boolean assignedTimes) {
+  TopicSource(TallyringClient client, String topic, String topicId, ReaderOptions options) {
     this.client = client;
     this.topic = topic;
     this.topicId = topicId;
-    this.assignedTimes = assignedTimes;
+    assignedTimes = options.assignedTimes();
+    metric = options.metric();
   }
 
   String topicId() {
@@ -79,10 +83,28 @@ final class TopicSource {
     }
   }
 
-  /** Whether the namespace has counted a metric from the topic; any metric if it is null. */
-  boolean hasCounted(@Nullable String metric) {
+  /** Whether the namespace has counted the metric from the topic; any metric if it is null. */
+  boolean hasCounted() {
     return tryOpen()
         && (metric == null ? !recorder().parts().isEmpty() : recorder().hasCounted(metric));
+  }
+
+  /** Queries the offset after the highest counted record, by partition. */
+  Map<Integer, Long> ends() {
+    Map<Integer, Long> ends = new HashMap<>();
+    for (var part : recorder().highestPositions(metric).entrySet()) {
+      ends.merge(Integer.valueOf(part.getKey().split("\\+", 2)[0]), part.getValue() + 1, Math::max);
+    }
+    return ends;
+  }
+
+  /**
+   * Whether the deletion of a metric can have lowered a partition's end to this offset.
+   *
+   * @param periodic whether the check is one of many, and so may see a deletion in only some ranges
+   */
+  boolean isExplainedByDeletion(long end, boolean periodic) {
+    return (metric == null || end == 0 || periodic) && recorder().wasDeleted(metric);
   }
 
   /** Queries the parts that the cluster knows now. */
