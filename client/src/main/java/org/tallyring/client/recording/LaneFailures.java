@@ -50,9 +50,13 @@ final class LaneFailures {
 
   /** Fails a removed batch. If it is from a source, the queued batches fail too. */
   void fail(Batch batch, TallyringException cause) {
-    results.fail(batch, cause);
     if (batch.columns.hasSourcePositions()) {
-      stopSource(cause);
+      // First, because failing the batch releases a flush, which must see that the source stopped.
+      results.stopSource(cause);
+      results.fail(batch, cause);
+      stop(cause);
+    } else {
+      results.fail(batch, cause);
     }
   }
 
@@ -71,10 +75,10 @@ final class LaneFailures {
       if (!batch.timedOut && batch.startedAt - startedBy <= 0) {
         TallyringException timeout =
             TallyringException.inDoubt("sent, but no definite response arrived " + limit);
-        results.timeOut(batch, timeout);
         if (batch.columns.hasSourcePositions()) {
           results.stopSource(timeout);
         }
+        results.timeOut(batch, timeout);
       }
     }
     while (batches.hasUnsent() && batches.unsent().element().startedAt - startedBy <= 0) {

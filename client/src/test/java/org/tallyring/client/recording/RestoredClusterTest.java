@@ -88,6 +88,21 @@ final class RestoredClusterTest {
     assertThat(harness.recorder.broken()).isNotNull();
   }
 
+  @ParameterizedTest
+  @CsvSource({"NONE", "ANSWER_LOST"})
+  void aSourceStopsBeforeAFailedFlushCompletes(Fault fault) {
+    read(0);
+    harness.cluster.ledger(harness.cluster.rangeOf("a")).rollBack();
+    harness.cluster.faults(request -> fault);
+    harness.recorder.recordFrom(part, 1, Row.of("clicks", "a".getBytes(UTF_8)));
+    var stoppedAtFlush =
+        harness.recorder.flush().thenApply(done -> harness.recorder.broken() != null);
+
+    harness.advance(Duration.ofMinutes(3));
+
+    assertThat(stoppedAtFlush).isCompletedWithValue(true);
+  }
+
   @Test
   void aSourceContinuesAfterItsSessionHasExpired() {
     read(0);
