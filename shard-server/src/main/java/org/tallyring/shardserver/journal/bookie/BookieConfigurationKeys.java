@@ -6,7 +6,6 @@ import org.tallyring.shardserver.journal.placement.BookieZone;
 import org.tallyring.shardserver.journal.placement.ZonePlacement;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 import org.tallyring.shardserver.journal.transport.BookieTls;
-import org.tallyring.shardserver.journal.transport.ResilientMetadataDriver;
 
 /**
  * Configures BookKeeper for a small bookie: about 35 threads, tens of megabytes of memory, and disk
@@ -46,8 +45,7 @@ final class BookieConfigurationKeys {
   private static void identity(ServerConfiguration conf, BookieSettings settings) {
     conf.setMetadataServiceUri(BookKeeperClient.metadataUri(settings.zooKeeper()));
     conf.setZkTimeout((int) settings.zooKeeperSessionTimeout().toMillis());
-    conf.setZkRetryBackoffStartMs(ResilientMetadataDriver.RETRY_BACKOFF_MILLIS);
-    conf.setZkRetryBackoffMaxMs(ResilientMetadataDriver.RETRY_BACKOFF_MILLIS);
+
     conf.setBookieId(settings.id());
     conf.setJournalDirName(settings.directory().resolve("journal").toString());
     conf.setLedgerDirNames(new String[] {settings.directory().resolve("ledgers").toString()});

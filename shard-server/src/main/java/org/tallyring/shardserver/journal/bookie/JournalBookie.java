@@ -17,7 +17,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
 import org.apache.bookkeeper.bookie.BookieImpl;
-import org.apache.bookkeeper.bookie.BookieResources;
 import org.apache.bookkeeper.bookie.CompactableLedgerStorage;
 import org.apache.bookkeeper.common.component.LifecycleComponentStack;
 import org.apache.bookkeeper.conf.ServerConfiguration;
@@ -25,12 +24,12 @@ import org.apache.bookkeeper.discover.RegistrationManager;
 import org.apache.bookkeeper.meta.LayoutManager;
 import org.apache.bookkeeper.meta.LedgerManagerFactory;
 import org.apache.bookkeeper.meta.MetadataBookieDriver;
+import org.apache.bookkeeper.meta.exceptions.MetadataException;
 import org.apache.bookkeeper.meta.zk.ZKMetadataDriverBase;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.BookieClient;
 import org.apache.bookkeeper.server.EmbeddedServer;
 import org.apache.bookkeeper.server.conf.BookieConfiguration;
-import org.apache.bookkeeper.stats.NullStatsLogger;
 import org.apache.zookeeper.KeeperException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -171,12 +170,12 @@ public final class JournalBookie implements AutoCloseable {
    * Connects to ZooKeeper. Each attempt lasts up to the session timeout. It retries because an
    * ensemble whose servers start together needs time to form a quorum.
    */
-  private static MetadataBookieDriver connect(ServerConfiguration conf) throws BookieException {
+  private static MetadataBookieDriver connect(ServerConfiguration conf) throws MetadataException {
     long deadline = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
     while (true) {
       try {
-        return BookieResources.createMetadataDriver(conf, NullStatsLogger.INSTANCE);
-      } catch (BookieException e) {
+        return new BookieMetadataDriver(conf);
+      } catch (MetadataException e) {
         if (!isConnectionLoss(e) || System.nanoTime() - deadline >= 0) {
           throw e;
         }

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.bookkeeper.conf.AbstractConfiguration;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.discover.RegistrationClient;
 import org.apache.bookkeeper.meta.MetadataClientDriver;
@@ -18,6 +19,7 @@ import org.apache.bookkeeper.zookeeper.RetryPolicy;
 import org.apache.bookkeeper.zookeeper.ZooKeeperWatcherBase;
 import org.apache.zookeeper.FailoverZooKeeperClient;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +32,7 @@ public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
    * The backoff before a ZooKeeper request is retried. BookKeeper's default is the session timeout,
    * which would prolong every outage by as much.
    */
-  public static final int RETRY_BACKOFF_MILLIS = 250;
+  private static final int RETRY_BACKOFF_MILLIS = 250;
 
   private static final long REFRESH_MILLIS = 2_000;
 
@@ -51,6 +53,13 @@ public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
       Optional<Object> context)
       throws MetadataException {
     timer = scheduler;
+    super.initialize(configuration, scheduler, stats, Optional.of(connect(configuration)));
+    ownZKHandle = true;
+    return this;
+  }
+
+  /** Opens the session for a client's or a bookie's driver, within the session timeout. */
+  public static ZooKeeper connect(AbstractConfiguration<?> configuration) throws MetadataException {
     RetryPolicy retries =
         new BoundExponentialBackoffRetryPolicy(
             RETRY_BACKOFF_MILLIS,
@@ -64,12 +73,14 @@ public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
               servers, new ZooKeeperWatcherBase(configuration.getZkTimeout(), false), retries);
       // With a supplied client, the driver reads the path from this key instead of the URI.
       configuration.setProperty("zkLedgersRootPath", resolveZkLedgersRootPath(configuration));
-      super.initialize(configuration, scheduler, stats, Optional.of(client));
-      ownZKHandle = true;
-      client.waitForConnection();
-      return this;
+      try {
+        client.waitForConnection();
+        return client;
+      } catch (KeeperException | InterruptedException e) {
+        client.close();
+        throw e;
+      }
     } catch (IOException | KeeperException | InterruptedException e) {
-      close();
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
