@@ -99,14 +99,23 @@ final class SourcesTest {
 
   @Test
   void skipsPositionsThatAreAlreadyCounted() {
-    try (RecorderHarness harness = new RecorderHarness(RANGES, 1)) {
-      SourceSection half = section(9, 9, 9, 9);
+    try (RecorderHarness harness = new RecorderHarness(1, 1)) {
+      for (int position = 0; position < 10; position++) {
+        read(harness.recorder, section(SourceSection.NOTHING), position);
+      }
+      harness.advance(Duration.ofSeconds(1));
+      // The cluster reports no duplicate while it rejects every batch.
+      harness.cluster.faults(request -> Fault.OVERLOADED);
+      SourceSection half = section(9);
       for (int position = 0; position < 20; position++) {
         read(harness.recorder, half, position);
       }
       harness.advance(Duration.ofSeconds(1));
-      assertThat(applied(harness)).isEqualTo(LongStream.rangeClosed(11, 20).boxed().toList());
       assertThat(harness.recorder.totals().duplicate()).isEqualTo(10);
+
+      harness.cluster.faults(request -> Fault.NONE);
+      harness.advance(Duration.ofSeconds(10));
+      assertThat(applied(harness)).isEqualTo(upTo(20));
     }
   }
 
