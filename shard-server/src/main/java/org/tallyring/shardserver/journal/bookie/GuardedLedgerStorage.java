@@ -7,6 +7,7 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.zip.CRC32C;
 import org.apache.bookkeeper.bookie.BookieException;
+import org.apache.bookkeeper.bookie.LockedEntryLogger;
 import org.apache.bookkeeper.bookie.SortedLedgerStorage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +34,10 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
 
   /** The last replayed entry, if it looks torn. Confined to the starting thread. */
   private @Nullable ByteBuf withheld;
+
+  public GuardedLedgerStorage() {
+    super(LockedEntryLogger.newStorage());
+  }
 
   @Override
   public long addEntry(ByteBuf entry) throws IOException {

@@ -1,0 +1,61 @@
+package org.apache.bookkeeper.bookie;
+
+import io.netty.buffer.ByteBufAllocator;
+import java.io.IOException;
+import org.apache.bookkeeper.conf.ServerConfiguration;
+import org.apache.bookkeeper.meta.LedgerManager;
+import org.apache.bookkeeper.stats.StatsLogger;
+
+/**
+ * Rolls the entry log under the lock that appends hold. It is in BookKeeper's package, because the
+ * methods that it overrides are package-private. Thread-safe.
+ *
+ * <p>BookKeeper rolls without that lock after a memtable flush and before a checkpoint, while
+ * compaction appends and rolls too. A log then grows after readers have cached its final size, or
+ * its index is written into the middle of an entry.
+ */
+public final class LockedEntryLogger extends DefaultEntryLogger {
+
+  LockedEntryLogger(
+      ServerConfiguration conf,
+      LedgerDirsManager directories,
+      EntryLogListener listener,
+      StatsLogger stats,
+      ByteBufAllocator allocator)
+      throws IOException {
+    super(conf, directories, listener, stats, allocator);
+  }
+
+  /** Creates the storage below a {@link SortedLedgerStorage}, with this logger. */
+  public static InterleavedLedgerStorage newStorage() {
+    return new InterleavedLedgerStorage() {
+      @Override
+      void initializeWithEntryLogListener(
+          ServerConfiguration conf,
+          LedgerManager ledgers,
+          LedgerDirsManager directories,
+          LedgerDirsManager indexes,
+          EntryLogListener listener,
+          StatsLogger stats,
+          ByteBufAllocator allocator)
+          throws IOException {
+        var logger = new LockedEntryLogger(conf, directories, listener, stats, allocator);
+        initializeWithEntryLogger(conf, ledgers, directories, indexes, logger, stats);
+      }
+    };
+  }
+
+  @Override
+  void prepareSortedLedgerStorageCheckpoint(long flushedBytes) throws IOException {
+    synchronized (getEntryLogManager()) {
+      super.prepareSortedLedgerStorageCheckpoint(flushedBytes);
+    }
+  }
+
+  @Override
+  boolean commitEntryMemTableFlush() throws IOException {
+    synchronized (getEntryLogManager()) {
+      return super.commitEntryMemTableFlush();
+    }
+  }
+}
