@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
@@ -34,6 +35,7 @@ final class ReadCall<A> {
   private final ShardChannels channels;
   private final EventLoop loop;
   private final StallDetector stalls;
+  private final Consumer<String> demote;
   private final Backoff backoff;
   private final Supplier<List<String>> candidates;
   private final Attempt<A> attempt;
@@ -48,6 +50,7 @@ final class ReadCall<A> {
   private @Nullable String lastError;
 
   /**
+   * @param demote takes each server that fails or lacks ranges
    * @param candidates the addresses to try, in order; evaluated before each attempt
    * @param attemptTimeout the timeout per attempt, so that an unreachable server cannot use up the
    *     whole deadline
@@ -56,6 +59,7 @@ final class ReadCall<A> {
       ShardChannels channels,
       EventLoop loop,
       StallDetector stalls,
+      Consumer<String> demote,
       Backoff backoff,
       Supplier<List<String>> candidates,
       Duration deadline,
@@ -64,6 +68,7 @@ final class ReadCall<A> {
     this.channels = channels;
     this.loop = loop;
     this.stalls = stalls;
+    this.demote = demote;
     this.backoff = backoff;
     this.candidates = candidates;
     this.attempt = attempt;
@@ -117,6 +122,9 @@ final class ReadCall<A> {
         new StreamObserver<>() {
           @Override
           public void onNext(A value) {
+            if (ServerOrder.lacksRanges(value)) {
+              demote.accept(address);
+            }
             result.complete(value);
           }
 
@@ -156,6 +164,7 @@ final class ReadCall<A> {
           TallyringException.definite(reason, ShardChannels.textOf(failure), failure));
       return;
     }
+    demote.accept(address);
     // An attempt just before the deadline times out whatever is wrong, and would hide the cause.
     if (lastError == null || code != Status.Code.DEADLINE_EXCEEDED) {
       lastError = address + ": " + ShardChannels.textOf(failure);

@@ -3,6 +3,7 @@ package org.tallyring.client;
 import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -56,6 +57,7 @@ final class Reader implements AutoCloseable {
   private final ShardChannels channels;
   private final EventLoop loop;
   private final StallDetector stalls;
+  private final ServerOrder order = new ServerOrder();
   private final Executor callbacks;
   private final RandomGenerator random;
   private final Set<Runnable> cancellations = ConcurrentHashMap.newKeySet();
@@ -171,6 +173,7 @@ final class Reader implements AutoCloseable {
         channels,
         loop,
         stalls,
+        this::demote,
         new Backoff(FIRST_DELAY, MAX_DELAY, random),
         candidates,
         timeout,
@@ -178,13 +181,20 @@ final class Reader implements AutoCloseable {
         attempt);
   }
 
+  private void demote(String address) {
+    if (feed.seeds().contains(address)) {
+      order.demote(address);
+    }
+  }
+
   private <R> CompletableFuture<R> start(ReadRequest<R, ?> request, Duration timeout) {
     Arguments.requirePositive("timeout", timeout);
     ByteString key = request.key();
+    Comparator<String> preference = order.snapshot();
     return start(
         request,
         call(
-            () -> key == null ? feed.seeds() : shardsFor(key),
+            () -> key == null ? feed.seeds().stream().sorted(preference).toList() : shardsFor(key),
             timeout,
             request.attemptLimit(),
             request.call()));

@@ -5,6 +5,7 @@ import io.grpc.Context;
 import io.grpc.Context.CancellableContext;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,9 +21,9 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.error.Errors;
 
 /**
- * Subscribes to a stream of results, and resubscribes at the next server when it breaks or its
- * server stalls. State is confined to the client's loop, except for the newest result, which waits
- * for the listener.
+ * Subscribes to a stream of results, and resubscribes at the next server when it breaks, or when
+ * its server stalls or keeps lacking ranges. State is confined to the client's loop, except for the
+ * newest result, which waits for the listener.
  *
  * @param <R> a message of the stream
  * @param <A> a result
@@ -37,6 +38,9 @@ final class Watch<R, A> {
    */
   record Subscription<R, A>(
       BiConsumer<Channel, StreamObserver<R>> call, Function<R, Optional<A>> reading) {}
+
+  /** Limits the rate of moves while all servers lack ranges. */
+  private static final Duration INCOMPLETE_TIMEOUT = Duration.ofSeconds(2);
 
   private final Subscription<R, A> subscription;
   private final List<String> servers;
@@ -104,7 +108,8 @@ final class Watch<R, A> {
     stalls.monitor(address, servers, () -> !ended.isDone() && !context.isCancelled(), this::cancel);
     try {
       context.run(
-          () -> subscription.call().accept(channels.channel(address), new ResponseObserver()));
+          () ->
+              subscription.call().accept(channels.channel(address), new ResponseObserver(context)));
     } catch (IllegalStateException closed) {
       close();
     }
@@ -112,6 +117,19 @@ final class Watch<R, A> {
 
   /** Receives the messages of one call, on the transport thread. */
   private final class ResponseObserver implements StreamObserver<R> {
+    private final CancellableContext context;
+    private volatile boolean incomplete;
+
+    ResponseObserver(CancellableContext context) {
+      this.context = context;
+    }
+
+    private void leaveIfIncomplete() {
+      if (incomplete) {
+        context.cancel(null);
+      }
+    }
+
     @Override
     public void onNext(R response) {
       loop.execute(
@@ -126,6 +144,12 @@ final class Watch<R, A> {
         ended.completeExceptionally(unusable);
         close();
         return;
+      }
+      if (result.isPresent() && servers.size() > 1) {
+        incomplete = ServerOrder.lacksRanges(response);
+        if (incomplete) {
+          loop.schedule(this::leaveIfIncomplete, INCOMPLETE_TIMEOUT);
+        }
       }
       // If a result was already pending, its callback delivers this one too.
       if (result.isPresent() && newest.getAndSet(result.get()) == null) {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.ManualLoop;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -86,6 +87,28 @@ final class StalledServerTest {
     assertThat(results).containsExactly("first", "second");
   }
 
+  @Test
+  void readsLeaveAServerThatLacksRanges() {
+    first.partition();
+    readFor(0);
+    readFor(0);
+    readFor(0);
+    second.partition();
+    readFor(0);
+    readFor(0);
+
+    assertThat(results).containsExactly("first", "second", "second", "second", "first");
+  }
+
+  @Test
+  void aWatchLeavesAServerThatLacksRanges() {
+    first.partition();
+    var unused = reader.watch(calls.watch(), result -> results.addAll(result.notes()));
+    loop.advance(Duration.ofMinutes(1));
+
+    assertThat(results).containsExactly("first", "second");
+  }
+
   private void readFor(int seconds) {
     var unused =
         reader
@@ -97,7 +120,7 @@ final class StalledServerTest {
   /** Responds with its name. */
   private final class Aggregator extends QueryServiceGrpc.QueryServiceImplBase implements Executor {
     private final List<Runnable> held = new ArrayList<>();
-    private final QueryResponse response;
+    private QueryResponse response;
     private final Server server;
     private Duration delay = Duration.ZERO;
     private boolean frozen;
@@ -114,6 +137,13 @@ final class StalledServerTest {
       } else {
         loop.execute(task);
       }
+    }
+
+    void partition() {
+      response =
+          response.toBuilder()
+              .setLabel(AnswerLabel.newBuilder().setRangesTotal(8).setRangesIncluded(3))
+              .build();
     }
 
     void thaw() {
