@@ -33,6 +33,8 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           new Noise(QUORUM + "QuorumPeerConfig", "is relative"),
           // The first proposal of each epoch.
           new Noise(QUORUM + "Learner", "0000001 expected 0x"),
+          // A follower joins late or empty, and gets a snapshot instead.
+          new Noise("org.apache.zookeeper.server.ZKDatabase", "Unable to find proposals"),
           // Each accompanies a warning with the reason, or a shutdown.
           new Noise(QUORUM + "QuorumPeer", "PeerState set to LOOKING"),
           new Noise(QUORUM + "QuorumPeer", "main thread exited"),
