@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
+import org.apache.zookeeper.server.quorum.FastLeaderElection;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig.ConfigException;
@@ -143,6 +144,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     // Closing a TLS connection to a silent peer can block the thread that elects or pings.
     System.setProperty("zookeeper.learner.closeSocketAsync", "true");
     System.setProperty("zookeeper.leader.closeSocketAsync", "true");
+    // A server that starts an election late learns a better vote only when it is repeated. With the
+    // default backoff, that took up to 10 s.
+    System.setProperty(FastLeaderElection.MAX_NOTIFICATION_INTERVAL, "300");
     for (ZooKeeperPeer peer : peers) {
       if (peer.id() == id) {
         requireFree(peer.host(), peer.quorumPort());

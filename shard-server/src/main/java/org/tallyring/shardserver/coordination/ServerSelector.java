@@ -50,14 +50,18 @@ public final class ServerSelector implements HostProvider {
   /** Covers a leader election. */
   private static final int SEARCH_MILLIS = 1_500;
 
+  /** The searches that may fail before the first attempt at any server. Later attempts get one. */
+  private static final int SEARCHES = 3;
+
   /**
    * Later attempts use ZooKeeper's own order and backoff, because a server that is up can still
    * reject the session.
    */
-  private static final int SEARCHES = 3;
+  private static final int SELECTIONS = 5;
 
   private final HostProvider servers;
-  private final AtomicInteger attempts = new AtomicInteger();
+  private final AtomicInteger failedSearches = new AtomicInteger();
+  private final AtomicInteger selections = new AtomicInteger();
   private volatile @Nullable InetSocketAddress selected;
   private volatile @Nullable InetSocketAddress connected;
 
@@ -141,8 +145,11 @@ public final class ServerSelector implements HostProvider {
     boolean wasConnected = connected != null;
     connected = null;
     Optional<InetSocketAddress> serving = Optional.empty();
-    while (serving.isEmpty() && size() > 1 && attempts.getAndIncrement() < SEARCHES) {
-      serving = search();
+    if (size() > 1 && selections.get() < SELECTIONS) {
+      do {
+        serving = search();
+      } while (serving.isEmpty() && failedSearches.incrementAndGet() < SEARCHES);
+      serving.ifPresent(server -> selections.incrementAndGet());
     }
     InetSocketAddress next = serving.orElseGet(() -> servers.next(spinDelay));
     if (wasConnected && serving.isPresent()) {
@@ -174,7 +181,8 @@ public final class ServerSelector implements HostProvider {
   @Override
   public void onConnected() {
     servers.onConnected();
-    attempts.set(0);
+    failedSearches.set(0);
+    selections.set(0);
     connected = selected;
   }
 
