@@ -23,6 +23,9 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
    */
   private record Noise(String logger, String text) {}
 
+  /** Anchors a text at the end of the message. */
+  private static final String END = "\n";
+
   private static final String QUORUM = "org.apache.zookeeper.server.quorum.";
   private static final String ELECTION_LOGGER = QUORUM + "QuorumCnxManager";
 
@@ -31,9 +34,10 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           // An ensemble's members are listed in our own file, so ZooKeeper has none to write to.
           new Noise(QUORUM + "QuorumPeer", "configFilename is null"),
           new Noise(QUORUM + "QuorumPeerConfig", "is relative"),
-          // The first proposal of each epoch.
+          // The first proposal of each epoch, and the first that a joining follower receives.
           new Noise(QUORUM + "Learner", "0000001 expected 0x"),
-          // A follower joins late or empty, and gets a snapshot instead.
+          new Noise(QUORUM + "Learner", " expected 0x1" + END),
+          // The leader sends a snapshot instead, as it does to a new voter.
           new Noise("org.apache.zookeeper.server.ZKDatabase", "Unable to find proposals"),
           // Each accompanies a warning with the reason, or a shutdown.
           new Noise(QUORUM + "QuorumPeer", "PeerState set to LOOKING"),
@@ -111,6 +115,6 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
   }
 
   private static boolean contains(@Nullable String message, String text) {
-    return message != null && message.contains(text);
+    return message != null && (message + END).contains(text);
   }
 }

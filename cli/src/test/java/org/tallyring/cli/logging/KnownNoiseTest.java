@@ -52,6 +52,19 @@ final class KnownNoiseTest {
     assertThat(new KnownNoise().decide(event)).isEqualTo(FilterReply.NEUTRAL);
   }
 
+  @Test
+  void aVoterJoinsSilentlyButAGapInItsProposalsIsLogged() {
+    String database = "org.apache.zookeeper.server.ZKDatabase";
+    String learner = "org.apache.zookeeper.server.quorum.Learner";
+
+    assertThat(decide(database, "Unable to find proposals from txnlog for zxid: 0x0", null))
+        .isEqualTo(FilterReply.DENY);
+    assertThat(decide(learner, "Got zxid 0x100000726 expected 0x1", null))
+        .isEqualTo(FilterReply.DENY);
+    assertThat(decide(learner, "Got zxid 0x100000726 expected 0x100000720", null))
+        .isEqualTo(FilterReply.NEUTRAL);
+  }
+
   private static FilterReply decide(String name, String message, @Nullable Throwable failure) {
     Logger logger = new LoggerContext().getLogger(name);
     return new KnownNoise()
