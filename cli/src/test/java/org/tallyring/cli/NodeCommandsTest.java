@@ -55,6 +55,8 @@ final class NodeCommandsTest {
       value = {
         "cluster DIR --nodes a,b|at least three hosts",
         "cluster DIR --nodes a,b,a|--nodes: a,b,a",
+        "cluster DIR --nodes a,b,A|each host once",
+        "cluster DIR --nodes localhost,127.0.0.1,127.0.0.2|each host once",
         "cluster DIR --nodes a,b,c --shards 3|--nodes cannot be used with --shards",
         "cluster DIR --nodes a,b,c --zookeepers 5|--zookeepers: 5",
         "cluster DIR --ranges 3|a power of two",
@@ -67,6 +69,13 @@ final class NodeCommandsTest {
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     assertThat(outcome.err()).contains(message);
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aLoopbackClusterRejectsARemoteNodeByName() {
+    run("init cluster DIR --nodes 127.0.0.1,127.0.0.2,127.0.0.3");
+
+    assertThat(run("init node DIR --host d").err()).contains("--host: d (expected: a loopback");
   }
 
   @Test

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
@@ -275,7 +275,13 @@ final class InitClusterCommand implements Callable<Integer> {
         throw CliException.usage(option, host, "an address that is reachable from the other hosts");
       }
     }
-    if (new HashSet<>(hosts).size() < hosts.size()) {
+    long distinct =
+        hosts.stream()
+            .map(host -> host.toLowerCase(Locale.ROOT))
+            .map(host -> host.equals("localhost") ? "127.0.0.1" : host)
+            .distinct()
+            .count();
+    if (distinct < hosts.size()) {
       throw CliException.usage(option, String.join(",", hosts), "each host once");
     }
   }

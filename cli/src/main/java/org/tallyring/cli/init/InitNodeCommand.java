@@ -62,6 +62,9 @@ final class InitNodeCommand implements Callable<Integer> {
       NavigableMap<Integer, NodeFile> nodes = nodes();
       List<String> hosts = new ArrayList<>();
       nodes.values().forEach(node -> hosts.add(node.address().host()));
+      if (hosts.stream().allMatch(ClusterLayout::isLoopback) && !ClusterLayout.isLoopback(host)) {
+        throw CliException.usage("--host", host, "a loopback address, as the other nodes have");
+      }
       hosts.add(host);
       InitClusterCommand.checkHosts("--host", hosts);
       PlannedProcess node = plan("node-" + (nodes.lastKey() + 1), nodes.lastEntry().getValue());
