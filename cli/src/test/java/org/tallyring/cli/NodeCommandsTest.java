@@ -109,6 +109,18 @@ final class NodeCommandsTest {
   }
 
   @Test
+  void anUnknownNodeMayBeRemovedAlready() throws IOException {
+    Files.writeString(directory.resolve("node.conf"), "node.id=n\nnode.host=a");
+    try (FakeCluster cluster = FakeCluster.start()) {
+      Shell.Outcome outcome = run("node remove DIR/node.conf --server " + cluster.address());
+
+      assertThat(outcome.exitCode()).isEqualTo(ExitCode.FAILED);
+      assertThat(outcome.err()).contains("n is not in the cluster", "removed already");
+      assertThat(cluster.placementCalls()).isEmpty();
+    }
+  }
+
+  @Test
   void aNodeIsNotRemovedThroughItself() throws IOException {
     try (FakeCluster cluster = FakeCluster.start()) {
       Files.writeString(

@@ -59,7 +59,13 @@ public final class NodeRemoveCommand implements Callable<Integer> {
     try (ServerConnection connection = server.connection()) {
       RangeMoves moves = new RangeMoves(console, connection, limit);
       Replication replication = new Replication(console, connection, limit);
-      long remaining = writableOthers(replication.bookies(), node);
+      List<Bookie> bookies = replication.bookies();
+      if (bookies.stream().noneMatch(bookie -> bookie.getId().equals(node.bookieId()))) {
+        throw CliException.failed(
+            "%s is not in the cluster at %s: it is removed already, has never started, or belongs to another cluster. Check --server"
+                .formatted(node.id(), server.address()));
+      }
+      long remaining = writableOthers(bookies, node);
       if (replication.isRunning(node.bookieId())) {
         requireRemovable(node, remaining);
         // The node may hold the only replica of a ledger.
