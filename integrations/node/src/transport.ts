@@ -64,7 +64,7 @@ export function backoff(failures: number): number {
   return Math.min(25 * 2 ** failures, 1_000) * (0.5 + Math.random() / 2);
 }
 
-/** Sends requests to one aggregator, and to the next after a retryable error. */
+/** Sends requests to one aggregator, and to the next after a retryable error or an incomplete result. */
 export class Transport {
   readonly #servers: URL[];
   readonly #credentials: ClientOptions;
@@ -102,7 +102,7 @@ export class Transport {
         return { status: 0, document: {}, error, retryable: false, retryAfter: 0, sent: false };
       },
     );
-    if (attempt.retryable && this.#current === index) {
+    if ((attempt.retryable || lacksRanges(attempt.document)) && this.#current === index) {
       this.#current = (index + 1) % this.#servers.length;
       if (attempt.status !== 0 && this.#servers[this.#current] === this.#stalled()) {
         this.#current = (index + 2) % this.#servers.length;
@@ -130,8 +130,7 @@ export class Transport {
       if (!reply?.status) {
         return SILENT;
       }
-      const partial = reply.document.ranges_included !== reply.document.ranges_total;
-      return partial || reply.status >= 500 ? INCOMPLETE : COMPLETE;
+      return lacksRanges(reply.document) || reply.status >= 500 ? INCOMPLETE : COMPLETE;
     };
     const own = (this.#stalled() ?? server) === server ? await probe(server) : COMPLETE;
     if (own < COMPLETE) {
@@ -262,6 +261,10 @@ function lookupAfter(failed: string | undefined): LookupFunction {
       }
     });
   };
+}
+
+function lacksRanges(document: Document): boolean {
+  return document.ranges_included !== document.ranges_total;
 }
 
 function environment(name: string): string | undefined {

@@ -40,6 +40,15 @@ for (const [condition, probe] of Object.entries({ "its server responds": accept,
   });
 }
 
+test("the query after an incomplete result uses the next server", async (t) => {
+  const partial = await fakeServer(t, [respond(200, { ranges_included: 5, ranges_total: 8 })]);
+  const complete = await fakeServer(t, [respond(200, { ranges_included: 8, ranges_total: 8 })]);
+  const { client } = connect(t, { address: [partial.address, complete.address] });
+  for (const expected of [5, 8, 8]) {
+    assert.equal((await client.total("clicks")).ranges_included, expected);
+  }
+});
+
 test("only a retry that may have counted names its cluster", async (t) => {
   const reject = (status, id) => respond(status, { applied: 0, reason: "SESSION_EXPIRED" }, { [CLUSTER]: id });
   const server = await fakeServer(t, [reject(429, "a"), disconnect, reject(400, "b"), disconnect, reject(400, "c")]);

@@ -57,6 +57,13 @@ class FailoverTest(ClientTestCase):
         self.assertEqual(total.result(), {"total": 7})
         self.assertEqual((len(self.server.requests), self.other.requests), (1, []))
 
+    def test_the_query_after_an_incomplete_result_uses_the_next_server(self):
+        client = self.pair(frozen=False)
+        self.server.resumed.set()
+        self.server.default = 200, {"ranges_included": 5, "ranges_total": 8}
+        self.other.default = 200, {"ranges_included": 8, "ranges_total": 8}
+        self.assertEqual([client.total("clicks")["ranges_included"] for _ in range(3)], [5, 8, 8])
+
     def test_only_a_retry_that_may_have_counted_names_its_cluster(self):
         nothing = {"applied": 0, "duplicate": 0, "reason": "SESSION_EXPIRED"}
         self.server.script += [(429, nothing, (CLUSTER, "a"))]

@@ -201,7 +201,7 @@ class Transport:
         gauges = reply.getheader("tallyring-gauges", "")
         self._cluster = cluster = reply.getheader("tallyring-cluster-id") or self._cluster
         response = Response(reply.status, _parse(content), retry_after, gauges, cluster)
-        if response.retryable:
+        if response.retryable or _lacks_ranges(response.document):
             self._rotate(server)
             self._rotate(self._stalled())
         return response
@@ -242,8 +242,7 @@ class Transport:
                 health = _parse(bytearray(reply.read()))
         except (OSError, HTTPException, ValueError):
             return _SILENT
-        partial_view = health.get("ranges_included") != health.get("ranges_total")
-        return _INCOMPLETE if partial_view or reply.status >= 500 else _COMPLETE
+        return _INCOMPLETE if _lacks_ranges(health) or reply.status >= 500 else _COMPLETE
 
     def _close_idle(self, server: Server) -> None:
         while http := self._reuse(server):
@@ -320,6 +319,10 @@ class Transport:
         current = self._current
         if self._servers[current] == failed:
             self._current = (current + 1) % len(self._servers)
+
+
+def _lacks_ranges(document: dict[str, Any]) -> bool:
+    return document.get("ranges_included") != document.get("ranges_total")
 
 
 def _socket(family: int, address: Address, deadline: float) -> socket.socket:
