@@ -42,6 +42,7 @@ final class FailureDetector {
   private int silentChecks;
   private boolean hasResponded;
   private boolean exited;
+  private boolean timedOut;
 
   /** The longest recent delay, decayed to {@link #respondedAt}. */
   private double delayNanos;
@@ -69,6 +70,7 @@ final class FailureDetector {
     silentChecks = 0;
     hasResponded = true;
     exited = false;
+    timedOut = false;
   }
 
   /** Records a failed connection attempt. Before its first response, the peer may be starting. */
@@ -76,14 +78,25 @@ final class FailureDetector {
     exited = hasResponded;
   }
 
-  /** Whether the peer is suspected. Call {@value #CHECKS_PER_TIMEOUT} times per minimum timeout. */
-  boolean check() {
+  /** Whether the peer has been silent for over half of the minimum timeout. */
+  boolean isLate() {
+    return !exited && silentChecks > CHECKS_PER_TIMEOUT / 2;
+  }
+
+  /**
+   * Whether the peer is suspected. Call {@value #CHECKS_PER_TIMEOUT} times per minimum timeout.
+   *
+   * @param allLate whether several peers are monitored, and all are late. The cause is then
+   *     probably a load spike, which past delays could not predict
+   */
+  boolean check(boolean allLate) {
     long timeout =
-        isWarm()
+        isWarm() && !allLate
             ? Math.min(MAX_TIMEOUT_NANOS, (long) (DELAY_FACTOR * delayNanos))
             : MAX_TIMEOUT_NANOS;
     silentChecks++;
-    return exited || silentChecks * intervalNanos > Math.max(minTimeoutNanos, timeout);
+    timedOut |= silentChecks * intervalNanos > Math.max(minTimeoutNanos, timeout);
+    return exited || timedOut;
   }
 
   private boolean isWarm() {

@@ -91,13 +91,15 @@ final class PeerMonitor implements AutoCloseable {
   private synchronized List<Long> check() {
     List<Member> monitored = Suspicions.monitoredBy(shardId, watch.view().registered());
     peers.keySet().retainAll(monitored.stream().map(Member::getIncarnation).toList());
+    boolean allLate =
+        peers.size() > 1 && peers.values().stream().allMatch(peer -> peer.detector.isLate());
     List<Long> silent = new ArrayList<>();
     for (Member member : monitored) {
       long incarnation = member.getIncarnation();
       Peer peer =
           peers.computeIfAbsent(
               incarnation, absent -> new Peer(new FailureDetector(timeout, System.nanoTime())));
-      boolean isSilent = peer.detector.check();
+      boolean isSilent = peer.detector.check(allLate);
       if (isSilent) {
         silent.add(incarnation);
       }

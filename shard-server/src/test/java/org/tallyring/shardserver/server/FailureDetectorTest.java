@@ -19,14 +19,14 @@ final class FailureDetectorTest {
 
   private void respondPromptlyFor(long seconds) {
     for (long end = millis + 1_000 * seconds; millis < end; ) {
-      assertThat(detector.check()).isFalse();
+      assertThat(detector.check(false)).isFalse();
       respondAfter(INTERVAL_MILLIS);
     }
   }
 
   private long millisUntilSuspected() {
     long silence = INTERVAL_MILLIS;
-    while (!detector.check()) {
+    while (!detector.check(false)) {
       silence += INTERVAL_MILLIS;
     }
     return silence;
@@ -38,20 +38,33 @@ final class FailureDetectorTest {
     assertThat(millisUntilSuspected()).isEqualTo(750);
 
     respondAfter(800);
-    assertThat(detector.check()).isFalse();
+    assertThat(detector.check(false)).isFalse();
+  }
+
+  @Test
+  void noSuspicionStartsWhileAllPeersAreLate() {
+    respondPromptlyFor(11);
+    assertThat(detector.isLate()).isFalse();
+    for (int i = 0; i < 20; i++) {
+      assertThat(detector.check(true)).isFalse();
+    }
+    assertThat(detector.isLate()).isTrue();
+
+    assertThat(detector.check(false)).as("another peer has responded").isTrue();
+    assertThat(detector.check(true)).as("only a response ends it").isTrue();
   }
 
   @Test
   void suspectsAtOnceAPeerThatStopsAcceptingConnections() {
     detector.refused();
-    assertThat(detector.check()).as("it has not started yet").isFalse();
+    assertThat(detector.check(false)).as("it has not started yet").isFalse();
 
     respondAfter(INTERVAL_MILLIS);
     detector.refused();
-    assertThat(detector.check()).isTrue();
+    assertThat(detector.check(false)).isTrue();
 
     respondAfter(INTERVAL_MILLIS);
-    assertThat(detector.check()).isFalse();
+    assertThat(detector.check(false)).isFalse();
   }
 
   @Test
