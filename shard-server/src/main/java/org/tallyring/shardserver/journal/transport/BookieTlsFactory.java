@@ -36,6 +36,11 @@ public final class BookieTlsFactory extends TLSContextFactory {
   public synchronized void init(
       NodeType type, AbstractConfiguration configuration, ByteBufAllocator allocator)
       throws SecurityException {
+    // A client calls this for each connection, on the threads that recover ranges. Building a
+    // context is slow, and the first one reloads changed files.
+    if (certificate != null) {
+      return;
+    }
     super.init(type, configuration, allocator);
     if (type == NodeType.Client) {
       certificate = Path.of(configuration.getString(BookieTls.CERTIFICATE_KEY));

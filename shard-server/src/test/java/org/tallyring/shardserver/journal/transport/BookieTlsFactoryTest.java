@@ -3,6 +3,7 @@ package org.tallyring.shardserver.journal.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -32,6 +33,11 @@ final class BookieTlsFactoryTest {
     SecurityHandlerFactory factory =
         SecurityProviderFactoryFactory.getSecurityProviderFactory(
             configuration.getTLSProviderFactoryClass());
+    factory.init(
+        SecurityHandlerFactory.NodeType.Client, configuration, UnpooledByteBufAllocator.DEFAULT);
+
+    // Further connections must not read the key again.
+    Files.delete(key);
     factory.init(
         SecurityHandlerFactory.NodeType.Client, configuration, UnpooledByteBufAllocator.DEFAULT);
 
