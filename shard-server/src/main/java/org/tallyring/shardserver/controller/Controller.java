@@ -65,6 +65,12 @@ public final class Controller implements Rebalancer, AutoCloseable {
 
   private static final long RETRY_MILLIS = 500;
 
+  /**
+   * How often the grace period repeats while most owners are missing. Restarting nodes restore
+   * ZooKeeper's quorum well before their shards register.
+   */
+  private static final int GRACE_EXTENSIONS = 3;
+
   /** Interval between load measurements. */
   private static final long MEASURE_MILLIS = 10_000;
 
@@ -131,11 +137,16 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private synchronized void beginGrace() {
     graceOver = false;
     int generation = ++graceGeneration;
-    run(() -> endGrace(generation), settings.rejoinGrace().toMillis());
+    run(() -> endGrace(generation, GRACE_EXTENSIONS), settings.rejoinGrace().toMillis());
   }
 
-  private synchronized void endGrace(int generation) {
-    if (generation == graceGeneration) {
+  private synchronized void endGrace(int generation, int extensions) {
+    if (generation != graceGeneration) {
+      return;
+    }
+    if (extensions > 0 && !closed && planningInput().lacksMostOwners()) {
+      run(() -> endGrace(generation, extensions - 1), settings.rejoinGrace().toMillis());
+    } else {
       graceOver = true;
       round();
     }

@@ -117,6 +117,13 @@ public record PlanningInput(
         .containsAll(current.load().keySet());
   }
 
+  /** Whether several shards that have ranges are not live, and they are the majority. */
+  boolean lacksMostOwners() {
+    Set<String> owners = current.load().keySet();
+    long missing = owners.stream().filter(id -> !view.members().containsKey(id)).count();
+    return missing > 1 && 2 * missing > owners.size();
+  }
+
   AssignmentPlan plan() {
     return AssignmentPlanner.plan(shards, draining, current);
   }

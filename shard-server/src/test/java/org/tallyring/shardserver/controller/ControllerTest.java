@@ -339,6 +339,19 @@ final class ControllerTest {
   }
 
   @Test
+  void theGracePeriodRepeatsWhileMostOwnersAreMissing() {
+    List<Process> shards = threeStableShards();
+    shards.forEach(shard -> shard.coordination.expire());
+    time.runAll();
+    shards.get(0).coordination.resume();
+    time.advance(GRACE.multipliedBy(4).minus(MOMENT));
+    assertThat(version()).isZero();
+
+    time.advance(MOMENT);
+    assertThat(owners()).containsOnly("shard-1");
+  }
+
+  @Test
   void nothingMovesIfAllShardsRejoinWithinTheGracePeriod() {
     List<Process> shards = threeStableShards();
     shards.forEach(shard -> shard.coordination.expire());
@@ -476,7 +489,7 @@ final class ControllerTest {
         shards.add(world.started("shard-last"));
       }
       shards.forEach(shard -> shard.coordination.resume());
-      world.time.advance(GRACE.multipliedBy(2));
+      world.time.advance(GRACE.multipliedBy(5));
 
       int maxRanges = (RANGES * 11 + shards.size() * 10 - 1) / (shards.size() * 10);
       assertThat(world.load().keySet())
