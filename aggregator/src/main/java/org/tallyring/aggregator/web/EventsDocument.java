@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.web;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
@@ -177,7 +179,7 @@ final class EventsDocument {
   }
 
   /** Parses label values by name. Numbers and booleans are converted to strings. */
-  private static Map<String, String> labels(String field, JsonNode labels) {
+  static Map<String, String> labels(String field, JsonNode labels) {
     if (!labels.isObject()) {
       throw bad(
           ErrorReason.ERROR_REASON_BAD_LABEL,
@@ -200,7 +202,9 @@ final class EventsDocument {
               if (violation != null) {
                 throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_LABEL, name, violation);
               }
-              values.put(label.getKey(), text);
+              // Replaces unpaired surrogates as protobuf does, so that every shard computes one
+              // fingerprint.
+              values.put(new String(label.getKey().getBytes(UTF_8), UTF_8), text);
             });
     return values;
   }
@@ -213,7 +217,7 @@ final class EventsDocument {
         : value;
   }
 
-  private static ByteString eventId(String field, JsonNode value) {
+  static ByteString eventId(String field, JsonNode value) {
     byte[] id = value.isTextual() ? EventIdRules.parse(value.textValue()) : null;
     if (id == null) {
       throw bad(
@@ -224,7 +228,7 @@ final class EventsDocument {
     return ByteString.copyFrom(id);
   }
 
-  private static ByteString key(String field, @Nullable JsonNode value) {
+  static ByteString key(String field, @Nullable JsonNode value) {
     byte[] key =
         value == null || !value.isTextual() ? null : PercentDecoder.utf8(value.textValue());
     if (key == null) {
@@ -240,7 +244,7 @@ final class EventsDocument {
     return ByteString.copyFrom(key);
   }
 
-  private static ByteString user(String field, JsonNode value) {
+  static ByteString user(String field, JsonNode value) {
     byte[] user = value.isTextual() ? PercentDecoder.utf8(value.textValue()) : null;
     if (user == null) {
       throw bad(
@@ -253,7 +257,7 @@ final class EventsDocument {
     return ByteString.copyFrom(user);
   }
 
-  private static String metric(String field, @Nullable JsonNode value) {
+  static String metric(String field, @Nullable JsonNode value) {
     if (value == null || !value.isTextual()) {
       throw bad(
           ErrorReason.ERROR_REASON_BAD_NAME,
@@ -267,7 +271,7 @@ final class EventsDocument {
     return value.textValue();
   }
 
-  private static long time(String field, JsonNode value) {
+  static long time(String field, JsonNode value) {
     boolean isNumber = value.isFloatingPointNumber() || value.isIntegralNumber();
     if (isNumber && value.canConvertToLong()) {
       // Some senders write integers with a decimal point, or fractions of a millisecond.
