@@ -1,6 +1,8 @@
 package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Iterators;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
@@ -30,12 +32,12 @@ record EventAmounts(String prefix, JsonNode event) {
     JsonNode value = field("value");
     JsonNode delta = field("delta");
     if (amounts != null) {
-      exclude("amounts", "metric", "delta", "value", "maximum", "per", "last");
+      exclude("amounts", "metric", "delta", "value", "maximum", "per", "last", "limits");
       addAmounts(amounts, increment.setDelta(0));
     } else if (value != null) {
-      exclude("value", "delta", "maximum", "per", "last");
+      exclude("value", "delta", "maximum", "per", "last", "limits");
       increment.setDelta(0).setValue(Decimals.amount(number("value", value)));
-    } else if (QUOTA.stream().anyMatch(name -> field(name) != null)) {
+    } else if (field("limits") != null || QUOTA.stream().anyMatch(name -> field(name) != null)) {
       increment.setDelta(0).setLimited(limited());
     } else if (delta != null) {
       Decimals.setDelta(increment, delta(delta));
@@ -81,8 +83,28 @@ record EventAmounts(String prefix, JsonNode event) {
   }
 
   LimitedDelta limited(BigDecimal delta) {
+    JsonNode limits = field("limits");
+    if (limits == null) {
+      return limit().toBuilder().setDelta(Decimals.amount(delta)).build();
+    }
+    exclude("limits", "maximum", "per", "last");
+    LimitedDelta.Builder limited = LimitedDelta.newBuilder().setDelta(Decimals.amount(delta));
+    if (!limits.isArray()
+        || limits.isEmpty()
+        || limits.size() > QuotaText.MAX_LIMITS
+        || !Iterables.all(limits, limit -> Iterators.all(limit.fieldNames(), QUOTA::contains))) {
+      String problem = limits + " (expected: an array of " + QuotaText.LIMITS_RULE + ")";
+      throw EventsDocument.bad(ErrorReason.ERROR_REASON_BAD_QUOTA, prefix + "limits", problem);
+    }
+    for (int i = 0; i < limits.size(); i++) {
+      limited.addLimits(new EventAmounts(prefix + "limits[" + i + "].", limits.get(i)).limit());
+    }
+    return limited.build();
+  }
+
+  private LimitedDelta limit() {
     try {
-      return QuotaText.parse(delta, text("maximum"), text("per"), text("last"));
+      return QuotaText.parse(text("maximum"), text("per"), text("last"));
     } catch (IllegalArgumentException invalid) {
       String message = prefix + invalid.getMessage();
       throw Errors.invalid(

@@ -42,7 +42,7 @@ final class EventsDocument {
   static final String REQUEST_ID_HEADER = "tallyring-request-id";
 
   private static final String FIELDS =
-      "key, metric, delta, value, amounts, time, user, event_id, labels, maximum, per, last";
+      "key, metric, delta, value, amounts, time, user, event_id, labels, maximum, per, last, limits";
 
   /** The fields of an event, for error messages. */
   static final String FORM = "{" + FIELDS + "}";
@@ -142,7 +142,8 @@ final class EventsDocument {
             "labels",
             "maximum",
             "per",
-            "last" -> {}
+            "last",
+            "limits" -> {}
         default -> {
           if (!alone || !name.equals("request_id")) {
             throw bad(

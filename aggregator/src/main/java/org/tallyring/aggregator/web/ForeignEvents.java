@@ -172,12 +172,15 @@ final class ForeignEvents {
       return path.equals("none") ? null : event.at("/" + path.replace('.', '/'));
     }
     boolean hasQuota =
-        event.hasNonNull("maximum")
-            && (event.hasNonNull("per") || event.hasNonNull("last"))
+        (isLimit(event) || isLimit(event.path("limits").path(0)))
             && !columns.changes()
             && columns.numbers().stream()
                 .noneMatch(column -> EventAmounts.QUOTA.contains(column.text()));
     return hasQuota ? event : null;
+  }
+
+  private static boolean isLimit(JsonNode object) {
+    return object.hasNonNull("maximum") && (object.hasNonNull("per") || object.hasNonNull("last"));
   }
 
   private static Map<String, String> segmentFields(JsonNode call) {

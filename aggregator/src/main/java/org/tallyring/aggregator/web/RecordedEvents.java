@@ -7,6 +7,7 @@ import com.google.common.collect.MultimapBuilder;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
@@ -24,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.recording.QuotaResults;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordResponse;
@@ -82,6 +84,10 @@ final class RecordedEvents {
       return CompletableFuture.completedFuture(
           HttpResponse.of(HttpStatus.OK, MediaType.JSON_UTF_8, reply.bytes(document)));
     }
+    long wait = longestWait(result);
+    if (wait > 0) {
+      context.addAdditionalResponseHeader(HttpHeaderNames.RETRY_AFTER, (wait + 999) / 1_000);
+    }
     return error(
         context,
         Errors.fromProto(result.getError()),
@@ -92,7 +98,24 @@ final class RecordedEvents {
               document, result.getRejected(), result.getLeftOut(), result.getInDoubt());
           addRows(document.putArray("rows"), result, sent.indexes(), partial);
           putCounts(document, result);
+          putWait(document, wait);
         });
+  }
+
+  /** Other errors have their own retry delay. */
+  private static long longestWait(RecordResponse result) {
+    return Errors.reasonOf(result.getError()) == ErrorReason.ERROR_REASON_ABOVE_MAXIMUM
+        ? result.getCountsList().stream()
+            .map(RowCount::getRetryAfterMillis)
+            .max(Long::compareUnsigned)
+            .orElse(0L)
+        : 0;
+  }
+
+  private static void putWait(ObjectNode object, long millis) {
+    if (millis != 0) {
+      object.put("retry_after_ms", millis == QuotaResults.NEVER ? null : Long.valueOf(millis));
+    }
   }
 
   /**
@@ -127,19 +150,27 @@ final class RecordedEvents {
       ArrayNode quotas = document.putArray("quotas");
       for (RowCount row : elements) {
         if (row.hasRemaining()) {
-          quotas
-              .addObject()
-              .putPOJO("count", Decimals.of(row.getCount(), row.getScale()))
-              .putPOJO("remaining", Decimals.of(row.getRemaining(), row.getScale()))
-              .put(
-                  "reset",
-                  row.hasResetTime()
-                      ? Instant.ofEpochMilli(ProtoTimes.millis(row.getResetTime())).toString()
-                      : null);
+          putQuota(quotas.addObject(), row, row.getScale());
         } else {
           quotas.addNull();
         }
       }
+    }
+  }
+
+  private static void putQuota(ObjectNode quota, RowCount row, int scale) {
+    Instant reset = Instant.ofEpochMilli(ProtoTimes.millis(row.getResetTime()));
+    quota
+        .putPOJO("count", Decimals.of(row.getCount(), scale))
+        .putPOJO("remaining", Decimals.of(row.getRemaining(), scale))
+        .put("reset", row.hasResetTime() ? reset.toString() : null);
+    putWait(quota, row.getRetryAfterMillis());
+    if (row.getLimitsCount() > 0) {
+      ArrayNode limits = quota.put("tightest", row.getTightest()).putArray("limits");
+      row.getLimitsList().forEach(limit -> putQuota(limits.addObject(), limit, scale));
+    }
+    if (!row.getWarning().isEmpty()) {
+      quota.put("warning", row.getWarning());
     }
   }
 

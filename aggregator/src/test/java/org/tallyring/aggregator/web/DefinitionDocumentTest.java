@@ -22,6 +22,7 @@ final class DefinitionDocumentTest {
       "strategy":"fixed_window"                                             | fixed_window
       "strategy":"fixed_window","bucket":"10s"                              | fixed_window 10s
       "strategy":"sliding_window","horizon":"30m"                           | sliding_window 30m
+      "strategy":"fixed_window","bucket":"10s","horizon":"1m"               | fixed_window 10s horizon 1m
       "strategy":"morris"                                                   | morris
       "strategy":"morris","base":1.02                                       | morris 1.02
       "strategy":"heavy_hitters","map_size":64                              | heavy_hitters 64

@@ -175,7 +175,8 @@ public final class RequestIdsRun implements Callable<Integer> {
   private static void check(
       RecordStreamResponse response, Outcome outcome, Map<ByteString, RowResults> expected) {
     RowResults results = expected.remove(response.getSessionId());
-    if (response.getOutcome() != outcome || !response.getResults().equals(results)) {
+    if (response.getOutcome() != outcome
+        || !response.getResults().toBuilder().clearDecisions().build().equals(results)) {
       throw new IllegalStateException(
           "response: "
               + response.toBuilder().clearTogether()

@@ -206,7 +206,8 @@ final class LogPrinter {
       Map<String, Object> details = new LinkedHashMap<>();
       putAmount(details, batch, row);
       long offset = batch.getTimeOffsetsMillisCount() == 0 ? 0 : batch.getTimeOffsetsMillis(row);
-      details.put("event_time", time(base + offset));
+      boolean limited = details.containsKey("maximum");
+      details.put("event_time", time(limited ? logged.getAcceptedAtMillis() : base + offset));
       int userLength = batch.getUserLengthsCount() == 0 ? 0 : batch.getUserLengths(row);
       // With --counted the field is always present, which simplifies parsing.
       if (userLength > 0 || detail == Detail.COUNTED) {

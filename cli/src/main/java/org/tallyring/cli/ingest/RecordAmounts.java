@@ -3,7 +3,9 @@ package org.tallyring.cli.ingest;
 import com.google.common.base.Joiner;
 import com.google.common.primitives.Booleans;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.Amounts;
@@ -12,6 +14,7 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.LimitedDelta;
 import picocli.CommandLine.Option;
 
 /** The options of {@code tally record} that give its numbers. */
@@ -56,12 +59,23 @@ final class RecordAmounts {
       description = "The sliding span of --maximum, such as 60s; at most 24h.")
   private @Nullable String last;
 
+  @Option(
+      names = "--limit",
+      paramLabel = "N/PERIOD",
+      description =
+          "A maximum for a span or window, such as 10/1s or 10000/month. Repeatable; the increment counts only if it passes all.")
+  private List<String> limits = new ArrayList<>();
+
   /** Sets the numbers of an increment, for a request with {@code major_units}. */
   void addTo(Increment.Builder increment) {
-    boolean limited = maximum != null || per != null || last != null;
+    boolean single = maximum != null || per != null || last != null;
+    if (single && !limits.isEmpty()) {
+      throw CliException.usage("--limit cannot be used with --maximum, --per or --last");
+    }
+    boolean limited = single || !limits.isEmpty();
     if (Booleans.countTrue(delta != null || limited, value != null, !amounts.isEmpty()) > 1) {
       throw CliException.usage(
-          "--value and --amount cannot be used with each other, --delta or --maximum");
+          "--value and --amount cannot be used with each other, --delta, --limit or --maximum");
     }
     if (value != null) {
       increment.setDelta(0).setValue(Decimals.amount(Amounts.number("--value", value)));
@@ -75,12 +89,28 @@ final class RecordAmounts {
                       Decimals.amount(Amounts.number("--amount", amount))));
     } else if (limited) {
       try {
-        increment.setDelta(0).setLimited(QuotaText.parse(delta(), maximum, per, last));
+        LimitedDelta.Builder quota =
+            single ? QuotaText.parse(maximum, per, last).toBuilder() : LimitedDelta.newBuilder();
+        limits.forEach(limit -> quota.addLimits(limit(limit)));
+        increment.setDelta(0).setLimited(quota.setDelta(Decimals.amount(delta())));
       } catch (IllegalArgumentException invalid) {
         throw CliException.usage("--" + invalid.getMessage());
       }
     } else {
       Decimals.setDelta(increment, delta());
+    }
+  }
+
+  private static LimitedDelta limit(String text) {
+    int slash = text.indexOf('/');
+    String period = text.substring(slash + 1);
+    boolean isSpan = period.matches("\\d.*");
+    try {
+      return QuotaText.parse(
+          text.substring(0, Math.max(0, slash)), isSpan ? null : period, isSpan ? period : null);
+    } catch (IllegalArgumentException invalid) {
+      throw CliException.usage(
+          "--limit", text, "N/SPAN such as 10/1s, or N/" + QuotaText.WINDOW_RULE);
     }
   }
 

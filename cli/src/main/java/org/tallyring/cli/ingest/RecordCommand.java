@@ -55,6 +55,7 @@ import picocli.CommandLine.Parameters;
       "  tally record sku-17 --metric views --label country=DE --label device=phone",
       "  tally record sku-17 --returning count",
       "  tally record acme --metric calls --maximum 100 --per month",
+      "  tally record acme --metric calls --limit 10/1s --limit 10000/month",
       "  tally record ada --metric lap --value 58.4",
       "  tally record acme --amount input=320 --amount output=80 --event-id c1"
     })
@@ -196,6 +197,12 @@ public final class RecordCommand implements Callable<Integer> {
       fields.put("rejected", response.getRejected());
     }
     fields.putAll(counted);
+    RowCount quota =
+        response.getCountsCount() == 0 ? RowCount.getDefaultInstance() : response.getCounts(0);
+    long wait = quota.getRetryAfterMillis();
+    if (!quota.getWarning().isEmpty()) {
+      console.note(quota.getWarning());
+    }
     switch (output.format()) {
       case TABLE -> {
         String outcome =
@@ -213,6 +220,9 @@ public final class RecordCommand implements Callable<Integer> {
                     + " "
                     + amounts);
         counted.forEach((name, value) -> line.append(", ").append(name).append(' ').append(value));
+        if (wait != 0) {
+          line.append(wait > 0 ? ", retry after " + wait + " ms" : ", never passes");
+        }
         console.out().println(line);
       }
       case TSV -> console.out().println(Joiner.on('\t').join(fields.values()));
@@ -222,6 +232,9 @@ public final class RecordCommand implements Callable<Integer> {
               json -> {
                 for (Map.Entry<String, Object> field : fields.entrySet()) {
                   json.writeObjectField(field.getKey(), field.getValue());
+                }
+                if (wait != 0) {
+                  json.writeObjectField("retry_after_ms", wait > 0 ? wait : null);
                 }
               });
     }

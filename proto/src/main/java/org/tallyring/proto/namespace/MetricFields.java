@@ -117,8 +117,11 @@ public final class MetricFields {
 
   private static MetricDefinition.Builder withStrategy(String name, DefinitionInput input) {
     String strategy = input.text("strategy");
+    if (strategy == null && StrategyParameter.HORIZON.read(input) != null) {
+      strategy = "fixed_window";
+    }
     for (StrategyParameter parameter : StrategyParameter.values()) {
-      if (!parameter.strategy.equals(strategy) && parameter.read(input) != null) {
+      if (!parameter.belongsTo(strategy) && parameter.read(input) != null) {
         throw input.invalid(parameter.text(), "requires the strategy " + parameter.strategy);
       }
     }
@@ -176,7 +179,8 @@ public final class MetricFields {
 
   /** Formats a definition, such as "morris 1.02" or "fixed_window scale 2 by country, device". */
   public static String summary(MetricDefinition metric) {
-    List<String> unnamed = DefinitionField.names(STRATEGY);
+    List<String> unnamed =
+        metric.hasFixedWindow() ? List.of("strategy", "bucket") : DefinitionField.names(STRATEGY);
     StringJoiner text = new StringJoiner(" ");
     format(metric.toBuilder().clearLabels().build())
         .forEach(
@@ -189,7 +193,7 @@ public final class MetricFields {
 
   private static List<StrategyParameter> parametersOf(String strategy) {
     return Arrays.stream(StrategyParameter.values())
-        .filter(parameter -> parameter.strategy.equals(strategy))
+        .filter(parameter -> parameter.belongsTo(strategy))
         .toList();
   }
 

@@ -84,6 +84,13 @@ public final class Namespaces {
     };
   }
 
+  /** How long a metric retains each hit; 0 if it has only buckets. */
+  public static long horizonMillis(MetricDefinition metric) {
+    return metric.hasSlidingWindow()
+        ? metric.getSlidingWindow().getHorizonMillis()
+        : metric.getFixedWindow().getHorizonMillis();
+  }
+
   /** Finds a metric by name. */
   public static Optional<MetricDefinition> metric(NamespaceDefinition namespace, String name) {
     return namespace.getMetricsList().stream()

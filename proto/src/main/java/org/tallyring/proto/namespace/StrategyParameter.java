@@ -20,7 +20,8 @@ enum StrategyParameter {
       "sliding_window",
       "horizon_millis",
       String.class,
-      "the time that hits are retained, up to 1h.",
+      "the time that hits are retained, up to 1h. Required. For fixed_window: quota spans up to"
+          + " this length are exact. Default: none.",
       "up to 1h"),
   BASE(
       "morris",
@@ -59,16 +60,17 @@ enum StrategyParameter {
     this.help = help;
   }
 
+  boolean belongsTo(@Nullable String name) {
+    return strategy.equals(name) || (this == HORIZON && "fixed_window".equals(name));
+  }
+
   String text() {
     return name().toLowerCase(Locale.ROOT);
   }
 
   DefinitionField field() {
     return new DefinitionField(
-        text(),
-        type,
-        isDuration() ? "SPAN" : "N",
-        "For " + strategy + ": " + help + (required == null ? "" : " Required."));
+        text(), type, isDuration() ? "SPAN" : "N", "For " + strategy + ": " + help);
   }
 
   /** Returns the value as the strategy's message stores it; null if it is absent. */
@@ -88,7 +90,7 @@ enum StrategyParameter {
     Object value = read(input);
     if (value != null) {
       parameters.setField(field, value);
-    } else if (required != null) {
+    } else if (required != null && !field.hasPresence()) {
       throw input.invalid(text(), "none (expected: " + required + ")");
     }
   }

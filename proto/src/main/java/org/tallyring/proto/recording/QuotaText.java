@@ -1,12 +1,14 @@
 package org.tallyring.proto.recording;
 
 import com.google.common.collect.ImmutableList;
-import java.math.BigDecimal;
+import com.google.common.collect.Lists;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.LimitedDelta;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.window.Windows;
@@ -27,21 +29,31 @@ public final class QuotaText {
   /** The names of those windows, for error messages. */
   public static final String WINDOW_RULE = "minute, hour, day, week, month or all";
 
+  /** The most limits of one increment. */
+  public static final int MAX_LIMITS = 8;
+
+  /** The form of several limits, for error messages. */
+  public static final String LIMITS_RULE =
+      "1 to " + MAX_LIMITS + " limits, each a maximum with per or last, and no other maximum";
+
+  /** A span of this many buckets includes at most 5% more time than it should. */
+  private static final int PRECISE_BUCKETS = 20;
+
   private QuotaText() {}
 
   /**
-   * Builds a limited delta for a request with {@code major_units}. The shards check the bounds.
+   * Builds a limit, without its delta, for a request with {@code major_units}. The shards check the
+   * bounds.
    *
    * @throws IllegalArgumentException with a message that starts with the name of the invalid field
    */
   public static LimitedDelta parse(
-      BigDecimal delta, @Nullable String maximum, @Nullable String per, @Nullable String last) {
+      @Nullable String maximum, @Nullable String per, @Nullable String last) {
     if (maximum == null) {
       throw invalid("maximum", "none", "a number, because per and last belong to a quota");
     }
     LimitedDelta.Builder limited =
         LimitedDelta.newBuilder()
-            .setDelta(Decimals.amount(delta))
             .setMaximum(
                 Decimals.amount(
                     Decimals.parse(maximum)
@@ -72,6 +84,10 @@ public final class QuotaText {
 
   /** For example {@code 100 per month} or {@code 5 in the last 1m}. */
   public static String format(Quota quota, int scale) {
+    if (quota.getLimitsCount() > 0) {
+      return String.join(
+          " and ", Lists.transform(quota.getLimitsList(), each -> format(each, scale)));
+    }
     return Decimals.of(quota.getMaximum(), scale)
         + switch (quota.getPer()) {
           case WINDOW_UNSPECIFIED ->
@@ -79,6 +95,20 @@ public final class QuotaText {
           case WINDOW_ALL -> " in total";
           default -> " per " + Windows.name(quota.getPer());
         };
+  }
+
+  /** Explains that a span is too short for a metric's buckets; empty if none is. */
+  public static String warning(Quota quota, MetricDefinition metric) {
+    for (Quota limit : QuotaResults.limits(quota)) {
+      long span = limit.getLastMillis();
+      if (span > Namespaces.horizonMillis(metric)
+          && span < PRECISE_BUCKETS * Namespaces.bucketWidth(metric).millis()) {
+        return ("a span of %s also counts up to %s of older calls, so it can reject callers under"
+                + " the maximum. Give metric %s a horizon that covers the span, or smaller buckets")
+            .formatted(DurationText.format(span), Namespaces.bucketWidth(metric), metric.getName());
+      }
+    }
+    return "";
   }
 
   private static IllegalArgumentException invalid(String field, String value, String rule) {

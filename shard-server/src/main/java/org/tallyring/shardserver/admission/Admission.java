@@ -69,6 +69,7 @@ public final class Admission {
             rate,
             new RowCheck(validator, dryRun, memory::checkRejection),
             this::checkRowFormat,
+            new QuotaCheck(pipeline),
             new EventIdLookupCheck(engine.history()),
             memory,
             // A definition can change counts, as a restore does, so it precedes the checks of

@@ -50,6 +50,7 @@ final class Candidate {
             .setNamespaceUid(namespace.getUid())
             .setAcceptedAtMillis(Math.max(nowMillis, journalTimeMillis))
             .setAgeMillis(format >= StorageFormat.V4 ? submission.batch().ageMillis() : 0)
+            .setAgesPlainRows(format >= StorageFormat.V5 && submission.batch().ageMillis() != 0)
             .setBatch(submission.batch().bytes())
             .build();
   }

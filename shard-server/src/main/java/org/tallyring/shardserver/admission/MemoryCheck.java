@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -140,7 +141,7 @@ final class MemoryCheck implements Check {
   private static int rowBytes(Candidate batch) {
     for (MetricDefinition metric : batch.inEffect.getMetricsList()) {
       boolean grows =
-          metric.hasSlidingWindow()
+          Namespaces.horizonMillis(metric) > 0
               || metric.hasDistinct()
               || metric.hasMorris()
               || metric.hasHeavyHitters();

@@ -30,6 +30,10 @@ final class LimitMeters {
           "tallyring_limited_increments_total",
           "Increments in batches rejected by a namespace limit");
 
+  private static final Family ABOVE_MAXIMUM =
+      new Family("tallyring_quota_rejections_total", "Increments rejected by their own maximum");
+
+  private final Map<String, Long> aboveMaximum = new ConcurrentHashMap<>();
   private final Map<LimitKey, Long> refused = new ConcurrentHashMap<>();
   private volatile ExportedNamespaces exported = ExportedNamespaces.NONE;
   private volatile List<Limited> limited = List.of();
@@ -38,9 +42,18 @@ final class LimitMeters {
   void refused(String namespace, long increments, RecordStreamResponse response) {
     String limit = Errors.metadataOf(Errors.fromProto(response.getError())).get("limit");
     if (limit != null) {
-      String label = exported.label(namespace.isEmpty() ? Namespaces.DEFAULT : namespace);
-      refused.merge(new LimitKey(label, limit), increments, Long::sum);
+      refused.merge(new LimitKey(label(namespace), limit), increments, Long::sum);
     }
+  }
+
+  void aboveMaximum(String namespace, long increments) {
+    if (increments > 0) {
+      aboveMaximum.merge(label(namespace), increments, Long::sum);
+    }
+  }
+
+  private String label(String namespace) {
+    return exported.label(namespace.isEmpty() ? Namespaces.DEFAULT : namespace);
   }
 
   void follow(ExportedNamespaces next, List<NamespaceDefinition> all, Quotas quotas) {
@@ -51,9 +64,12 @@ final class LimitMeters {
             .map(each -> new Limited(each, quotas.of(each)))
             .toList();
     refused.keySet().removeIf(key -> !next.exports(key.namespace));
+    aboveMaximum.keySet().removeIf(label -> !next.exports(label));
   }
 
   void addTo(Scrape scrape) {
+    aboveMaximum.forEach(
+        (label, count) -> scrape.add(ABOVE_MAXIMUM, scrape.labels("namespace", label), count));
     refused.forEach(
         (key, count) ->
             scrape.add(

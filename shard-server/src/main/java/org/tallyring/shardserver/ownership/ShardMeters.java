@@ -187,7 +187,9 @@ public final class ShardMeters {
     long increments = batch.increments();
     switch (response.getOutcome()) {
       case OUTCOME_APPLIED -> {
-        applied.increment(increments - response.getDuplicateRowsCount());
+        int aboveMaximum = response.getResults().getRejectedRowsCount();
+        limits.aboveMaximum(batch.namespace(), aboveMaximum);
+        applied.increment(increments - response.getDuplicateRowsCount() - aboveMaximum);
         duplicate.increment(response.getDuplicateRowsCount());
       }
       case OUTCOME_DUPLICATE -> duplicate.increment(increments);

@@ -57,8 +57,9 @@ public final class DecidingWrites implements AutoCloseable {
     api = cluster.api();
     random = new Random(seed);
     NamespaceDefinition.Builder namespace = NamespaceDefinition.newBuilder().setName(NAMESPACE);
-    Stream.of("tickets", "calls", "units", "revenue")
+    Stream.of("tickets", "units", "revenue")
         .forEach(name -> namespace.addMetricsBuilder().setName(name));
+    namespace.addMetricsBuilder().setName("calls").getFixedWindowBuilder().setHorizonMillis(60_000);
     namespace.addMetricsBuilder().setName("max").getMaxBuilder();
     namespace.addMetricsBuilder().setName("min").getMinBuilder();
     namespace.addMetricsBuilder().setName("last").getLastBuilder();

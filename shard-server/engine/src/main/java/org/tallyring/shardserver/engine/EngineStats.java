@@ -15,6 +15,7 @@ import org.tallyring.shardserver.engine.state.MetricStats;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceReport;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
+import org.tallyring.shardserver.engine.strategy.HitLog;
 
 /** The sizes and lifetime counters of a range's applied state. Confined to the range's writer. */
 public final class EngineStats {
@@ -94,9 +95,14 @@ public final class EngineStats {
       usage.add(new StateUsage(uid, name, "", StateKind.EVENT_IDS, ids.bytes(), ids.diskBytes()));
     }
     for (MetricCounts metric : namespace.metrics()) {
+      long bytes = metric.size().bytes();
+      HitLog hits = metric.retainedHits();
+      if (hits != null && metric.log() == null) {
+        usage.add(new StateUsage(uid, name, metric.name(), StateKind.HITS, hits.bytes(), 0));
+        bytes -= hits.bytes();
+      }
       usage.add(
-          new StateUsage(
-              uid, name, metric.name(), kindOf(metric), metric.size().bytes(), metric.diskBytes()));
+          new StateUsage(uid, name, metric.name(), kindOf(metric), bytes, metric.diskBytes()));
       LabelledCounts labelled = namespace.labelled(metric.name());
       if (labelled != null) {
         usage.add(

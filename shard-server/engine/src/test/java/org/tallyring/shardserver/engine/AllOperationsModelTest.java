@@ -388,10 +388,12 @@ class AllOperationsModelTest {
       MetricDefinition.Builder metric = metric(pick(METRICS.subList(0, 3)));
       MetricDefinition before = metric.build();
       switch (metric.getName().equals("sales") ? 0 : random.nextInt(7)) {
-        case 0, 1 ->
-            metric.setFixedWindow(
-                FixedWindow.newBuilder()
-                    .setBucketMillis(pick(List.of(10_000L, MINUTE, 15 * MINUTE))));
+        case 0, 1 -> {
+          long bucket = pick(List.of(10_000L, MINUTE, 15 * MINUTE));
+          long horizon = bucket <= MINUTE && random.nextBoolean() ? HOUR : 0;
+          metric.setFixedWindow(
+              FixedWindow.newBuilder().setBucketMillis(bucket).setHorizonMillis(horizon));
+        }
         case 2 -> metric.setSlidingWindow(SlidingWindow.newBuilder().setHorizonMillis(HOUR));
         case 3 -> metric.setMorris(Morris.getDefaultInstance());
         case 4 -> metric.setDistinct(Distinct.getDefaultInstance());

@@ -353,6 +353,29 @@ class AmountsModelTest {
               .min()
               .orElse(0);
       long endOfWindow = window.getKey().plus(1, window.getValue()).toInstant().toEpochMilli();
+      if (expected.getRejectedRowsList().contains(row)) {
+        long room = quota.getMaximum() - delta;
+        long passesAt =
+            quota.getLastMillis() == 0
+                ? endOfWindow
+                : counted.stream()
+                        .filter(within)
+                        .mapToLong(each -> each.time / MINUTE * MINUTE + MINUTE)
+                        .filter(
+                            from ->
+                                expected("calls", ALL, within.and(each -> each.time >= from))
+                                    <= room)
+                        .min()
+                        .orElse(0)
+                    + quota.getLastMillis()
+                    - 1;
+        IntStream.range(expected.getDecisionsCount(), row)
+            .forEach(i -> expected.addDecisionsBuilder());
+        expected
+            .addDecisionsBuilder()
+            .setRetryAfterMillis(
+                room < 0 || quota.getPer() == Window.WINDOW_ALL ? -1 : passesAt - now);
+      }
       expected
           .addCounts(expected("calls", ALL, within))
           .addResetTimesMillis(

@@ -135,14 +135,13 @@ final class AuditMessages {
 
   private static LoggedBatch batch(AcceptedBatch batch) {
     RecordBatch columns = columns(batch);
+    boolean ages = columns.getQuotaIndexesCount() == 0 || batch.getAgesPlainRows();
     return LoggedBatch.newBuilder()
         .setSessionId(batch.getSessionId())
         .setNamespaceUid(batch.getNamespaceUid())
         .setAcceptedAtMillis(batch.getAcceptedAtMillis())
-        // The producer's age has no effect before storage format 4, nor with quotas.
-        .setBatch(
-            columns.toBuilder()
-                .setAgeMillis(columns.getQuotaIndexesCount() > 0 ? 0 : batch.getAgeMillis()))
+        // The producer's age has no effect before storage format 4, nor with quotas before 5.
+        .setBatch(columns.toBuilder().setAgeMillis(ages ? batch.getAgeMillis() : 0))
         .build();
   }
 

@@ -41,6 +41,9 @@ public final class FormatGate {
       if (Values.areKeptBy(metric) || metric.getRound() != Rounding.ROUNDING_UNSPECIFIED) {
         require(StorageFormat.V4, "metric " + metric.getName());
       }
+      if (metric.getFixedWindow().hasHorizonMillis()) {
+        require(StorageFormat.V5, "the horizon of metric " + metric.getName());
+      }
     }
   }
 

@@ -280,6 +280,7 @@ public final class NamespaceEditor {
           NamespaceDefinition changed = stored.toBuilder().setMetrics(index, swapped).build();
           LabelChecks.check(changed.getMetricsList());
           LabelChecks.checkSwap(stored.getMetrics(index), swapped);
+          formats.require(changed);
           RuleChecks.check(changed);
           return changed;
         });

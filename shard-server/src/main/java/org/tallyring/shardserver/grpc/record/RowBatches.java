@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc.record;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -145,6 +146,7 @@ final class RowBatches {
         .setMaximum(limited.getMaximum().getInteger())
         .setPerValue(limited.getPerValue())
         .setLastMillis(limited.getLastMillis())
+        .addAllLimits(Lists.transform(limited.getLimitsList(), RowBatches::quotaOf))
         .build();
   }
 

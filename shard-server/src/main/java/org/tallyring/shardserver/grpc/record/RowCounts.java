@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.grpc.record;
 
 import com.google.common.collect.Iterables;
-import com.google.common.math.LongMath;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -12,11 +11,14 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
+import org.tallyring.proto.recording.QuotaResults;
 import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.RowResults;
@@ -30,12 +32,17 @@ record RowCounts(RecordRequest request, NamespaceDefinition namespace, RowOutcom
   void write(List<Integer> rows, RowResults results) {
     results.getDuplicateRowsList().forEach(row -> outcomes.count(rows.get(row), true));
     Set<Integer> rejected = Set.copyOf(results.getRejectedRowsList());
+    boolean warned = false;
     for (int row = 0; row < rows.size(); row++) {
       int index = rows.get(row);
       Increment increment = request.getIncrements(index);
       if (increment.getAmountsCount() <= 1
           && (request.getReturnCounts() || increment.hasLimited())) {
-        RowCount count = count(increment, results, row);
+        RowCount count =
+            increment.hasLimited()
+                ? decision(increment, results, row, !warned)
+                : count(increment, results, row);
+        warned |= !count.getWarning().isEmpty();
         outcomes.setCount(index, count);
         if (rejected.contains(row)) {
           reject(index, increment, count);
@@ -52,20 +59,24 @@ record RowCounts(RecordRequest request, NamespaceDefinition namespace, RowOutcom
     if (results.getCounts(row) != Values.ABSENT || !Values.areKeptBy(namespace, metric)) {
       count.setCount(results.getCounts(row));
     }
-    if (increment.hasLimited()) {
-      long maximum = increment.getLimited().getMaximum().getInteger();
-      count.setRemaining(Math.max(0, LongMath.saturatedSubtract(maximum, count.getCount())));
-      if (results.getResetTimesMillis(row) != 0) {
-        count.setResetTime(ProtoTimes.timestamp(results.getResetTimesMillis(row)));
-      }
-    }
     return count.build();
+  }
+
+  /** Only one row of a batch warns, which bounds the size of the response. */
+  private RowCount decision(Increment increment, RowResults results, int row, boolean warns) {
+    MetricDefinition metric = Namespaces.metric(namespace, increment.getMetric()).orElseThrow();
+    Quota quota = RowBatches.quotaOf(increment.getLimited());
+    return QuotaResults.count(quota, results, row)
+        .setScale(metric.getScale())
+        .setWarning(warns ? QuotaText.warning(quota, metric) : "")
+        .build();
   }
 
   private void reject(int index, Increment increment, RowCount count) {
     Map<String, String> metadata = new HashMap<>();
     metadata.put("count", Long.toString(count.getCount()));
     metadata.put("remaining", Long.toString(count.getRemaining()));
+    List<Quota> limits = QuotaResults.limits(RowBatches.quotaOf(increment.getLimited()));
     String message =
         "increments["
             + index
@@ -74,13 +85,18 @@ record RowCounts(RecordRequest request, NamespaceDefinition namespace, RowOutcom
             + " would take "
             + increment.getMetric()
             + " above its maximum of "
-            + QuotaText.format(RowBatches.quotaOf(increment.getLimited()), count.getScale())
+            + QuotaText.format(limits.get(count.getTightest()), count.getScale())
             + "; the key has "
             + Decimals.of(count.getCount(), count.getScale());
     if (count.hasResetTime()) {
       String reset = Instant.ofEpochMilli(ProtoTimes.millis(count.getResetTime())).toString();
       metadata.put("resetTime", reset);
-      message += ". It resets at " + reset;
+    }
+    long wait = count.getRetryAfterMillis();
+    if (wait != 0) {
+      boolean never = wait == QuotaResults.NEVER;
+      metadata.put("retryAfterMillis", never ? "never" : Long.toString(wait));
+      message += never ? ". This delta will never pass" : ". Retry after " + wait + " ms";
     }
     ErrorReason reason = ErrorReason.ERROR_REASON_ABOVE_MAXIMUM;
     outcomes.reject(index, reason, message);

@@ -13,6 +13,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.MetricErrors;
 import org.tallyring.proto.namespace.Values;
+import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.ErrorReason;
@@ -115,17 +116,14 @@ final class RowUnits {
     }
     if (increment.hasLimited()) {
       LimitedDelta limited = increment.getLimited();
+      Amount cost = limited.hasDelta() ? limited.getDelta() : integer(1);
+      long delta = minorUnits(row, "delta", cost, metric);
+      if (delta == 0 && signOfDecimal(cost) <= 0) {
+        throw invalid(
+            ErrorReason.ERROR_REASON_BAD_DELTA, row, "delta", "0", "positive, with a maximum");
+      }
       return increment.toBuilder()
-          .setLimited(
-              limited.toBuilder()
-                  .setDelta(
-                      integer(
-                          minorUnits(
-                              row,
-                              "delta",
-                              limited.hasDelta() ? limited.getDelta() : integer(1),
-                              metric)))
-                  .setMaximum(integer(minorUnits(row, "maximum", limited.getMaximum(), metric))));
+          .setLimited(limits(row, limited, metric).setDelta(integer(delta)));
     }
     if (increment.getDecimalDelta().isEmpty()
         && !(request.getMajorUnits() && metric.getScale() > 0)) {
@@ -136,12 +134,29 @@ final class RowUnits {
             ? integer(increment.hasDelta() ? increment.getDelta() : 1)
             : Amount.newBuilder().setDecimal(increment.getDecimalDelta()).build();
     long delta = minorUnits(row, "delta", given, metric);
-    if (delta == 0
-        && !Values.areKeptBy(metric)
-        && Decimals.parse(given.getDecimal()).filter(number -> number.signum() != 0).isPresent()) {
+    if (delta == 0 && !Values.areKeptBy(metric) && signOfDecimal(given) != 0) {
       outcomes.count(row, false);
     }
     return increment.toBuilder().clearDecimalDelta().setDelta(delta);
+  }
+
+  private static int signOfDecimal(Amount amount) {
+    return Decimals.parse(amount.getDecimal()).map(BigDecimal::signum).orElse(0);
+  }
+
+  private LimitedDelta.Builder limits(int row, LimitedDelta limited, MetricDefinition metric)
+      throws InvalidIncrement {
+    LimitedDelta.Builder converted = limited.toBuilder().clearLimits();
+    for (LimitedDelta limit : limited.getLimitsList()) {
+      if (limit.hasDelta() || limited.hasMaximum()) {
+        throw invalid(
+            ErrorReason.ERROR_REASON_BAD_QUOTA, row, "limits", "ambiguous", QuotaText.LIMITS_RULE);
+      }
+      converted.addLimits(limits(row, limit, metric));
+    }
+    return limited.getLimitsCount() > 0
+        ? converted
+        : converted.setMaximum(integer(minorUnits(row, "maximum", limited.getMaximum(), metric)));
   }
 
   private static void checkOneAmount(int row, Increment increment) throws InvalidIncrement {

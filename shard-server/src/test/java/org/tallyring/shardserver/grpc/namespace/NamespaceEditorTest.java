@@ -113,6 +113,23 @@ class NamespaceEditorTest {
     assertThat(editor.setLimits("shop", limits, List.of()).join().getLimits()).isEqualTo(limits);
   }
 
+  @Test
+  void aSwapToAHorizonNeedsFormat5AndSmallBuckets() {
+    NamespaceEditor mixed =
+        new NamespaceEditor(store, new FormatGate(() -> StorageFormat.V4), () -> 0);
+    MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("clicks");
+    metric.getFixedWindowBuilder().setHorizonMillis(HOUR);
+    mixed.create(shop().build()).join();
+
+    assertThatThrownBy(() -> mixed.swapMetric("shop", metric.build()).join())
+        .hasMessageContaining("needs storage format 5");
+    assertThat(editor.swapMetric("shop", metric.build()).join().getMetrics(0))
+        .isEqualTo(metric.build());
+    metric.getFixedWindowBuilder().setBucketMillis(HOUR);
+    assertThatThrownBy(() -> editor.swapMetric("shop", metric.build()).join())
+        .hasMessageContaining("a bucket of at most 5m");
+  }
+
   private static NamespaceDefinition shopIn(String zone) {
     return shop().setTimeZone(TimeZone.newBuilder().setName(zone)).build();
   }

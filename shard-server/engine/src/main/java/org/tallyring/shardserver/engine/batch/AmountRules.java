@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
+import org.tallyring.proto.recording.QuotaResults;
 import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.ErrorReason;
@@ -77,7 +78,7 @@ final class AmountRules {
     // Long.MIN_VALUE has no absolute value.
     boolean fits =
         delta != Long.MIN_VALUE && Math.abs(delta) <= Long.MAX_VALUE / columns.repeats.get(row, 1);
-    return delta != 0 && fits
+    return (delta != 0 || columns.quota(row) != null) && fits
         ? null
         : badAmount(
             row,
@@ -124,6 +125,24 @@ final class AmountRules {
           "set",
           "no event time or source position, because an increment with a maximum counts now");
     }
+    int limits = quota.getLimitsCount();
+    if (limits > QuotaText.MAX_LIMITS
+        || (limits > 0
+            && (quota.getMaximum() | quota.getPerValue() | quota.getLastMillis()) != 0)) {
+      return badQuota(row, "limits", limits + " elements", QuotaText.LIMITS_RULE);
+    }
+    RowViolation violation = null;
+    for (Quota limit : QuotaResults.limits(quota)) {
+      violation = violation == null ? limitViolation(row, limit, metric, namespace) : violation;
+    }
+    return violation;
+  }
+
+  private static @Nullable RowViolation limitViolation(
+      int row, Quota quota, MetricDefinition metric, NamespaceDefinition namespace) {
+    if (quota.getLimitsCount() > 0) {
+      return badQuota(row, "limits", "nested", QuotaText.LIMITS_RULE);
+    }
     if (quota.getMaximum() < 0) {
       return badQuota(
           row, "maximum", Decimals.of(quota.getMaximum(), metric.getScale()), "at least 0");
@@ -160,7 +179,8 @@ final class AmountRules {
             Windows.name(window),
             "a window that the base resolution and the retention of "
                 + metric.getName()
-                + " can serve");
+                + " can serve"
+                + (metric.hasSlidingWindow() ? "; or a fixed_window metric with a horizon" : ""));
   }
 
   private static @Nullable RowViolation spanViolation(
@@ -168,7 +188,11 @@ final class AmountRules {
     if (quota.getPer() != Window.WINDOW_UNSPECIFIED) {
       return badQuota(row, "per", Windows.name(quota.getPer()), "either per or last, not both");
     }
-    long shortest = Namespaces.bucketWidth(metric).millis();
+    long horizon = Namespaces.horizonMillis(metric);
+    long shortest =
+        quota.getLastMillis() <= horizon && horizon > 0
+            ? 1
+            : Namespaces.bucketWidth(metric).millis();
     long longest = maxSpan(metric, namespace);
     return quota.getLastMillis() >= shortest && quota.getLastMillis() <= longest
         ? null
@@ -180,7 +204,10 @@ final class AmountRules {
                 + " to "
                 + DurationText.format(longest)
                 + ", for the base resolution and the retention of "
-                + metric.getName());
+                + metric.getName()
+                + (quota.getLastMillis() < shortest
+                    ? "; a shorter span needs a horizon that covers it"
+                    : ""));
   }
 
   /** An event time ahead of the clock expires buckets early, so it shortens the retention. */

@@ -520,6 +520,14 @@ public final class BatchColumns {
     return baseTimeMillis(accepted.getAcceptedAtMillis() - ageMillis);
   }
 
+  /** As above, for one row. The rows of a batch with quotas can differ in age. */
+  public long baseTimeMillis(AcceptedBatch accepted, int row) {
+    return accepted.getAgesPlainRows() && quota(row) == null
+        ? baseTimeMillis(
+            accepted.getAcceptedAtMillis() - Integer.toUnsignedLong(accepted.getAgeMillis()))
+        : baseTimeMillis(accepted);
+  }
+
   /** A row's event time minus the base time. */
   public long timeOffsetMillis(int row) {
     return timeOffsetsMillis.get(row, 0);

@@ -14,7 +14,7 @@ import org.tallyring.proto.v1.RowResults;
  * <p>The low two bits of the first varint are the form. A list continues with the sequence, length
  * and {@link RowResults} of each batch. The other forms hold a single row, typically in 3 bytes
  * instead of 14: the first varint also has the decision and the count, and a second one has the
- * reset time, relative to the batch.
+ * reset time, relative to the batch. A third one has the retry time, relative to the reset.
  */
 public final class RetainedResults {
 
@@ -25,7 +25,7 @@ public final class RetainedResults {
   private static final int FORM_MASK = 3;
   private static final int REJECTED = 4;
   private static final int COUNT_SHIFT = 3;
-  private static final int MAX_ROW_BYTES = 24;
+  private static final int MAX_ROW_BYTES = 32;
   private static final long MINUTE_MILLIS = 60_000;
 
   private RetainedResults() {}
@@ -46,6 +46,10 @@ public final class RetainedResults {
       }
       if ((first & REJECTED) != 0) {
         row.addRejectedRows(0);
+      }
+      if (in.hasRemaining()) {
+        long untilReset = row.getResetTimesMillis(0) - session.appliedAtMillis();
+        row.addDecisionsBuilder().setRetryAfterMillis(untilReset - Varints.get(in));
       }
       results.put(session.sequence(), row.build().toByteString());
     }
@@ -82,9 +86,14 @@ public final class RetainedResults {
       return varints(first | NO_RESET);
     }
     long reset = rows.getResetTimesMillis(0);
-    return reset % MINUTE_MILLIS == 0
-        ? varints(first | RESET_IN_MINUTES, reset / MINUTE_MILLIS - appliedAtMillis / MINUTE_MILLIS)
-        : varints(first | RESET_IN_MILLIS, reset - appliedAtMillis);
+    ByteString row =
+        reset % MINUTE_MILLIS == 0
+            ? varints(
+                first | RESET_IN_MINUTES, reset / MINUTE_MILLIS - appliedAtMillis / MINUTE_MILLIS)
+            : varints(first | RESET_IN_MILLIS, reset - appliedAtMillis);
+    return rows.getDecisionsCount() == 0
+        ? row
+        : row.concat(varints(reset - appliedAtMillis - rows.getDecisions(0).getRetryAfterMillis()));
   }
 
   private static ByteString varints(long... values) {

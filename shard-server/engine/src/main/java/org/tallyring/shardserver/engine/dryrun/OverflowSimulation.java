@@ -100,7 +100,7 @@ final class OverflowSimulation {
   private boolean fits(AcceptedBatch accepted, int row, ByteString key, Map<Cell, Long> sums) {
     String metric = columns.metric(columns.metricIndex(row));
     long delta = columns.amount(row);
-    long timeMillis = columns.baseTimeMillis(accepted) + columns.timeOffsetMillis(row);
+    long timeMillis = columns.baseTimeMillis(accepted, row) + columns.timeOffsetMillis(row);
     LabelledCounts labelled = labelled(accepted.getNamespaceUid(), metric);
     ByteString set =
         labelled == null

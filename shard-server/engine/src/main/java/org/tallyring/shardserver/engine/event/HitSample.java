@@ -75,7 +75,7 @@ public final class HitSample {
   private static HitRecorded hit(AcceptedBatch accepted, BatchColumns columns, int row) {
     return HitRecorded.newBuilder()
         .setDelta(columns.amount(row))
-        .setEventTimeMillis(columns.baseTimeMillis(accepted) + columns.timeOffsetMillis(row))
+        .setEventTimeMillis(columns.baseTimeMillis(accepted, row) + columns.timeOffsetMillis(row))
         .build();
   }
 

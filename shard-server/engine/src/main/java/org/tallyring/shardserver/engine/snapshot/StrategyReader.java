@@ -75,7 +75,7 @@ final class StrategyReader implements Strategy.Restore {
   }
 
   private void addHits(HitState state) {
-    HitLog log = metric.log();
+    HitLog log = metric.retainedHits();
     if (log == null) {
       throw new IllegalArgumentException(
           "the snapshot has hits of a metric without a sliding window");
@@ -99,7 +99,7 @@ final class StrategyReader implements Strategy.Restore {
         log.restoreHit(slot, timeMillis, state.getDeltas(i));
       }
     }
-    if (merging && namespace.history().isAtLeast(StorageFormat.V4)) {
+    if (merging && metric.log() != null && namespace.history().isAtLeast(StorageFormat.V4)) {
       // Only one range gets the number of pruned hits, but keys of any range may have lost some.
       metric.noteOlderHitsMissing();
     }

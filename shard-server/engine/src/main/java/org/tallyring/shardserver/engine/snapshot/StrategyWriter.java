@@ -53,7 +53,7 @@ final class StrategyWriter {
                         .setTotalSinceMillis(metric.since().totalMillis())
                         .setSinceMillis(metric.since().windowsMillis())
                         .setFinestFromMillis(metric.buckets().finestFromMillis()))));
-    HitLog log = metric.log();
+    HitLog log = metric.retainedHits();
     if (log != null) {
       HitLog frozen = log.frozen();
       parts.later(pieces -> writeHits(frozen, pieces));

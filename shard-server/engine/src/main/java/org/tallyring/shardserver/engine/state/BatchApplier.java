@@ -71,8 +71,8 @@ public final class BatchApplier {
     RowDecisions decisions =
         results == null ? null : new RowDecisions(namespace, columns, baseTimeMillis, results);
     for (int row = 0; row < columns.rows(); row += loaded) {
-      rows.load(
-          columns, baseTimeMillis, row, userOffset, decisions == null ? RowBlock.CAPACITY : 1);
+      int maxRows = decisions == null ? RowBlock.CAPACITY : 1;
+      rows.load(columns, columns.baseTimeMillis(accepted, row), row, userOffset, maxRows);
       loaded = rows.size;
       userOffset += rows.userBytes();
       if (decisions != null && decisions.exceedsQuota(row)) {
@@ -102,11 +102,11 @@ public final class BatchApplier {
     return absoluteSum;
   }
 
-  /** An empty batch moves the sliding windows that it names to its time. */
+  /** An empty batch moves the horizons of its metrics to its time. */
   private static void expireHits(NamespaceCounts namespace, BatchColumns columns, long timeMillis) {
     for (int i = 0; i < columns.metricCount(); i++) {
       MetricCounts metric = namespace.metric(columns.metric(i));
-      HitLog log = metric == null ? null : metric.log();
+      HitLog log = metric == null ? null : metric.retainedHits();
       if (log != null) {
         log.advance(timeMillis);
       }

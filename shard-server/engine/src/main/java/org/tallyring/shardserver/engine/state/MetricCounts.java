@@ -24,6 +24,7 @@ import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.RunningTotal;
 import org.tallyring.shardserver.engine.strategy.CellStrategy;
+import org.tallyring.shardserver.engine.strategy.FixedWindowStrategy;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.engine.strategy.StrategySwap;
@@ -57,9 +58,10 @@ public final class MetricCounts {
 
   // Cached from the strategy, so that exact increments and their rules make no megamorphic call.
   private boolean exact;
+  private boolean slides;
   private BucketWidth bucketWidth;
 
-  /** Null unless the strategy is a sliding window. */
+  /** Null unless the strategy has a horizon. */
   private @Nullable HitLog log;
 
   private CountedSince since = CountedSince.COMPLETE;
@@ -107,7 +109,8 @@ public final class MetricCounts {
     strategy = newStrategy;
     exact = newStrategy.isExact();
     bucketWidth = newStrategy.bucketWidth().in(buckets.width().calendar());
-    log = newStrategy.newLog();
+    log = primary == this ? newStrategy.newLog() : null;
+    slides = log != null && !(newStrategy instanceof FixedWindowStrategy);
   }
 
   public String name() {
@@ -124,6 +127,11 @@ public final class MetricCounts {
 
   /** The hits of a sliding window; null for other strategies. */
   public @Nullable HitLog log() {
+    return slides ? log : null;
+  }
+
+  /** As {@link #log}, or the hits that a fixed window retains for quotas. */
+  public @Nullable HitLog retainedHits() {
     return log;
   }
 
@@ -228,7 +236,7 @@ public final class MetricCounts {
 
   /** A sliding window serves every level but all-time from its hits. */
   private WindowLevel finestInBuckets() {
-    return log == null ? WindowLevel.MINUTE : WindowLevel.ALL;
+    return slides ? WindowLevel.ALL : WindowLevel.MINUTE;
   }
 
   /** The cursor's bucket at a level; null if it is not retained. */
@@ -242,7 +250,7 @@ public final class MetricCounts {
    */
   @Nullable Interval currentWindow(WindowLevel level) {
     BucketCounts bucket = current(level);
-    if (bucket != null || log == null) {
+    if (bucket != null || !slides) {
       return bucket == null ? null : bucket.interval();
     }
     Interval window = buckets.width().window(level, cursor.startMillis(level));
@@ -309,6 +317,7 @@ public final class MetricCounts {
   /** Marks this object as the counts by label of a metric. */
   void setPrimary(MetricCounts metric, LabelSets sets) {
     primary = metric;
+    log = null;
     cellOf = set -> CellCursor.cellOf(sets.keySlot(set), sets.combination(set));
   }
 
@@ -418,11 +427,12 @@ public final class MetricCounts {
     if (interleaved) {
       rows.addTo(openWindows, from, to);
     }
-    HitLog slidingLog = log;
-    for (int i = from; slidingLog != null && i < to; i++) {
-      slidingLog.add(rows.slots[i], rows.timesMillis[i], rows.deltas[i]);
+    HitLog hitLog = log;
+    for (int i = from; hitLog != null && i < to; i++) {
+      hitLog.add(rows.slots[i], rows.timesMillis[i], rows.deltas[i]);
     }
-    if (prunedEver() > prunedBefore) {
+    // A fixed window loses no count with its hits.
+    if (prunedEver() > prunedBefore && (slides || hitLog == null)) {
       events.pruned(namespace, name, prunedEver() - prunedBefore);
     }
     if (corrects) {
@@ -468,7 +478,7 @@ public final class MetricCounts {
   public MetricCounts frozen(List<Interval> bounds, int @Nullable [] only, History reader) {
     MetricCounts copy =
         new MetricCounts(namespace, name, keys, buckets.frozen(bounds, only, reader), strategy);
-    copy.log = log == null ? null : log.frozen();
+    copy.log = log == null || !slides ? null : log.frozen();
     copy.since = since;
     copy.hasGaps = hasGaps();
     return copy;
@@ -499,13 +509,15 @@ public final class MetricCounts {
    * Switches to another strategy, converting the counts with {@link StrategySwap}.
    *
    * @param watermarkMillis the highest event time seen; the new strategy counts everything later
+   * @param keepsSpans whether a new sliding window starts with the counts that span quotas read
    */
-  void swap(Strategy to, long watermarkMillis, EventLog events) {
+  void swap(Strategy to, long watermarkMillis, boolean keepsSpans, EventLog events) {
     Strategy from = strategy;
     if (to.equals(from)) {
       return;
     }
     HitLog oldLog = log;
+    HitLog oldSlidingLog = log();
     setStrategy(to);
     openWindows = new OpenWindows();
     invalidations++;
@@ -514,7 +526,12 @@ public final class MetricCounts {
     pruned += oldLog == null ? 0 : oldLog.pruned();
     StrategySwap swap = new StrategySwap(from, to, buckets, keys);
     long freshMillis = watermarkMillis == Long.MIN_VALUE ? Long.MIN_VALUE : watermarkMillis + 1;
-    since = swap.convert(oldLog, log, since, freshMillis);
+    if (log != null && !slides && oldLog != null) {
+      oldLog.forEachHit(log::add);
+    } else if (log != null && slides && keepsSpans && quotaSpanMillis > 0) {
+      swap.addBucketsAsHits(log, quotaSpanMillis, watermarkMillis);
+    }
+    since = swap.convert(oldSlidingLog, log(), since, freshMillis);
     if (swap.beginsAfresh()) {
       events.strategyReset(namespace, name, to.name());
     }

@@ -177,7 +177,7 @@ public final class NamespaceCounts {
         // it.
         metric.invalidateResults();
       }
-      metric.swap(strategy, watermarkMillis, events);
+      metric.swap(strategy, watermarkMillis, history.isAtLeast(StorageFormat.V5), events);
       if (labelled != null) {
         labelled.swap(metric.name(), strategy, watermarkMillis);
       }

@@ -3,14 +3,14 @@ package org.tallyring.shardserver.engine.state;
 import com.google.common.math.LongMath;
 import java.util.HashMap;
 import java.util.Map;
+import org.tallyring.proto.recording.QuotaResults;
 import org.tallyring.proto.v1.Quota;
+import org.tallyring.proto.v1.QuotaDecision;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.proto.v1.Window;
-import org.tallyring.proto.window.Windows;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.topology.window.BucketWidth;
-import org.tallyring.topology.window.CalendarPeriod;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -27,10 +27,11 @@ final class RowDecisions {
   private final NamespaceCounts namespace;
   private final BatchColumns columns;
   private final long nowMillis;
+  private final boolean format5;
   private final RowResults.Builder results;
 
-  /** The intervals of recent quotas. Most rows of a batch share one. */
-  private final Map<Limit, Interval> intervals = new HashMap<>();
+  /** The periods of recent quotas. Most rows of a batch share one. */
+  private final Map<Limit, QuotaPeriod> periods = new HashMap<>();
 
   private record Limit(int metricIndex, Window per, long lastMillis) {}
 
@@ -43,87 +44,96 @@ final class RowDecisions {
     this.columns = columns;
     this.nowMillis = nowMillis;
     this.results = results;
+    this.format5 = namespace.history().isAtLeast(StorageFormat.V5);
   }
 
-  /** Whether adding a row would take its key above the maximum. */
+  /** Whether adding a row would take its key above a maximum. */
   boolean exceedsQuota(int row) {
     Quota quota = columns.quota(row);
-    return quota != null
-        && LongMath.saturatedAdd(count(row, interval(row, quota)), columns.amount(row))
-            > quota.getMaximum();
+    if (quota == null) {
+      return false;
+    }
+    int slot = slot(row);
+    for (Quota limit : QuotaResults.limits(quota)) {
+      if (exceeds(row, limit, period(row, limit).usage(slot))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean exceeds(int row, Quota limit, long usage) {
+    return LongMath.saturatedAdd(usage, columns.amount(row)) > limit.getMaximum();
   }
 
   /** Records the result of a row, after it has counted or was skipped. */
   void finish(int row, boolean rejected) {
     Quota quota = columns.quota(row);
-    Interval interval = quota == null ? ALL_TIME : interval(row, quota);
-    long count = count(row, interval);
-    results.addCounts(count);
+    if (quota == null) {
+      results.addCounts(metric(row).reads().count(ALL_TIME, columns.key(row).toByteArray()));
+      if (columns.hasQuotas()) {
+        results.addResetTimesMillis(0);
+      }
+      return;
+    }
+    QuotaDecision.Builder decision = decide(row, quota, rejected && format5);
+    results.addCounts(decision.getCounts(decision.getTightest()));
+    results.addResetTimesMillis(decision.getResetTimesMillis(decision.getTightest()));
     if (rejected) {
       results.addRejectedRows(row);
     }
-    if (quota != null && quota.getLastMillis() > 0) {
-      results.addResetTimesMillis(
-          count <= 0 ? 0 : endOfOldest(row, interval) + quota.getLastMillis());
-    } else if (columns.hasQuotas()) {
-      results.addResetTimesMillis(interval.level() == WindowLevel.ALL ? 0 : interval.endMillis());
+    boolean listsLimits = quota.getLimitsCount() > 0;
+    if (listsLimits || decision.getRetryAfterMillis() != 0) {
+      while (results.getDecisionsCount() < row) {
+        results.addDecisions(QuotaDecision.getDefaultInstance());
+      }
+      results.addDecisions(listsLimits ? decision : decision.clearCounts().clearResetTimesMillis());
     }
   }
 
-  private Interval interval(int row, Quota quota) {
-    return intervals.computeIfAbsent(
+  /** Reads each limit, and keeps the key from expiring while one of them needs its counts. */
+  private QuotaDecision.Builder decide(int row, Quota quota, boolean withRetryTime) {
+    QuotaDecision.Builder decision = QuotaDecision.newBuilder();
+    KeyActivity activity = namespace.activity();
+    int slot = slot(row);
+    long leastRemaining = Long.MAX_VALUE;
+    for (Quota limit : QuotaResults.limits(quota)) {
+      QuotaPeriod period = period(row, limit);
+      long usage = period.usage(slot);
+      long remaining = LongMath.saturatedSubtract(limit.getMaximum(), usage);
+      long wait =
+          withRetryTime && exceeds(row, limit, usage)
+              ? period.waitMillis(slot, limit.getMaximum() - columns.amount(row))
+              : 0;
+      int longer = Long.compareUnsigned(wait, decision.getRetryAfterMillis());
+      if (longer > 0 || (longer == 0 && remaining < leastRemaining)) {
+        decision.setTightest(decision.getCountsCount()).setRetryAfterMillis(wait);
+        leastRemaining = remaining;
+      }
+      decision.addCounts(usage).addResetTimesMillis(period.resetMillis(slot, usage));
+      if (format5 && activity != null && slot != KeyTable.NO_SLOT) {
+        activity.note(slot, period.lastDay());
+      }
+    }
+    return decision;
+  }
+
+  private QuotaPeriod period(int row, Quota quota) {
+    return periods.computeIfAbsent(
         new Limit(columns.metricIndex(row), quota.getPer(), quota.getLastMillis()),
         limit -> {
-          MetricCounts metric = namespace.metricForWriting(columns.metric(limit.metricIndex));
           if (limit.lastMillis > 0 || limit.per == Window.WINDOW_WEEK) {
-            metric.noteQuotaSpan(Math.max(1, limit.lastMillis));
+            metric(row).noteQuotaSpan(Math.max(1, limit.lastMillis));
           }
-          return interval(limit, metric.bucketWidth());
+          return new QuotaPeriod(metric(row), limit.per, limit.lastMillis, nowMillis, format5);
         });
   }
 
-  private Interval interval(Limit limit, BucketWidth width) {
-    WindowLevel base = WindowLevel.MINUTE;
-    if (limit.lastMillis > 0) {
-      return new Interval(
-          base,
-          width,
-          width.start(base, nowMillis - limit.lastMillis + 1),
-          width.end(base, width.start(base, nowMillis)));
-    }
-    if (limit.per == Window.WINDOW_WEEK) {
-      return CalendarPeriod.WEEK.containing(nowMillis, width.calendar());
-    }
-    WindowLevel level = Windows.level(limit.per).orElseThrow();
-    BucketWidth minutes = BucketWidth.MINUTE.in(width.calendar());
-    long start = minutes.start(level, nowMillis);
-    return new Interval(level, width, start, minutes.end(level, start));
+  private MetricCounts metric(int row) {
+    return namespace.metricForWriting(columns.metric(columns.metricIndex(row)));
   }
 
-  private long count(int row, Interval interval) {
-    MetricCounts metric = namespace.metricForWriting(columns.metric(columns.metricIndex(row)));
-    if (columns.quota(row) == null) {
-      return metric.reads().count(interval, columns.key(row).toByteArray());
-    }
-    int slot =
-        namespace.keys().slotOf(columns.bytes, columns.keyStart(row), columns.keyLength(row));
-    return slot == KeyTable.NO_SLOT ? 0 : metric.reads().countWithin(interval, slot);
-  }
-
-  /** The end of the first bucket of a span in which the row's key has a count, by binary search. */
-  private long endOfOldest(int row, Interval span) {
-    long empty = span.startMillis();
-    long counted = span.endMillis();
-    while (span.end(empty) < counted) {
-      long middle =
-          Math.max(
-              span.end(empty), span.width().start(span.level(), empty + (counted - empty) / 2));
-      if (count(row, new Interval(span.level(), span.width(), empty, middle)) > 0) {
-        counted = middle;
-      } else {
-        empty = middle;
-      }
-    }
-    return counted;
+  private int slot(int row) {
+    return namespace.keys().slotOf(columns.bytes, columns.keyStart(row), columns.keyLength(row));
   }
 }

@@ -62,7 +62,7 @@ public final class HitLog {
     this.horizonMillis = horizonMillis;
   }
 
-  long horizonMillis() {
+  public long horizonMillis() {
     return horizonMillis;
   }
 
@@ -138,9 +138,15 @@ public final class HitLog {
   }
 
   /** The sum of a slot's retained hits in {@code [startMillis, endMillis)}. */
-  long sum(int slot, long startMillis, long endMillis) {
+  public long sum(int slot, long startMillis, long endMillis) {
     HitRun run = runs.get(slot);
     return run == null ? 0 : run.sum(startMillis, endMillis);
+  }
+
+  /** The highest sum of a slot's hits from any time of a period to its end; at least 0. */
+  public long usage(int slot, long startMillis, long endMillis) {
+    HitRun run = runs.get(slot);
+    return run == null ? 0 : run.usage(startMillis, endMillis);
   }
 
   /** Visits each slot's non-zero sum over {@code [startMillis, endMillis)}, in slot order. */

@@ -32,6 +32,9 @@ final class HitRun {
     private final long[] sums;
     private int size;
 
+    /** The offset of the lowest prefix sum, or -1 if unknown. Only the range's writer uses it. */
+    private int lowestAt = -1;
+
     Block(int generation, int capacity) {
       this.generation = generation;
       times = new long[capacity];
@@ -44,6 +47,19 @@ final class HitRun {
 
     long sumBefore(int offset) {
       return offset == 0 ? 0 : sums[offset - 1];
+    }
+
+    long lowestSum(int start, int end) {
+      boolean whole = end - start == size;
+      if (whole && lowestAt >= 0) {
+        return sums[lowestAt];
+      }
+      int at = start;
+      for (int i = start + 1; i < end; i++) {
+        at = sums[i] - sums[at] < 0 ? i : at;
+      }
+      lowestAt = whole ? at : lowestAt;
+      return sums[at];
     }
   }
 
@@ -61,6 +77,8 @@ final class HitRun {
   /** The total capacity of all blocks. */
   private int capacity = MIN_CAPACITY;
 
+  private boolean hadDecrement;
+
   HitRun() {
     generation = 0;
     blocks = new Block[] {new Block(0, MIN_CAPACITY)};
@@ -74,6 +92,7 @@ final class HitRun {
     count = other.count;
     from = other.from;
     capacity = other.capacity;
+    hadDecrement = other.hadDecrement;
   }
 
   /** A copy to mutate instead of this run, which must not change afterwards. */
@@ -104,6 +123,8 @@ final class HitRun {
       index = blockOf(timeMillis);
     }
     Block block = forWriting(index);
+    block.lowestAt = -1;
+    hadDecrement |= delta < 0;
     offset = firstFrom(index, timeMillis);
     if (isNew) {
       System.arraycopy(block.times, offset, block.times, offset + 1, block.size - offset);
@@ -124,6 +145,21 @@ final class HitRun {
   /** The sum over {@code [startMillis, endMillis)}. */
   long sum(long startMillis, long endMillis) {
     return sumBefore(endMillis) - sumBefore(startMillis);
+  }
+
+  /** See {@link HitLog#usage}. */
+  long usage(long startMillis, long endMillis) {
+    long total = sumBefore(endMillis);
+    long usage = total - sumBefore(startMillis);
+    int last = hadDecrement ? blockOf(endMillis) : -1;
+    for (int index = blockOf(startMillis); index <= last; index++) {
+      int start = firstFrom(index, startMillis);
+      int end = firstFrom(index, endMillis);
+      if (start < end) {
+        usage = Math.max(usage, total - sumsBefore[index] - blocks[index].lowestSum(start, end));
+      }
+    }
+    return usage;
   }
 
   private long sumBefore(long timeMillis) {

@@ -28,7 +28,7 @@ public interface Strategy {
   static Strategy of(MetricDefinition metric) {
     return switch (metric.getStrategyCase()) {
       case FIXED_WINDOW, STRATEGY_NOT_SET ->
-          new FixedWindowStrategy(Namespaces.bucketWidth(metric));
+          new FixedWindowStrategy(Namespaces.bucketWidth(metric), Namespaces.horizonMillis(metric));
       case SLIDING_WINDOW ->
           new SlidingWindowStrategy(metric.getSlidingWindow().getHorizonMillis());
       case MORRIS -> MorrisStrategy.of(metric.getMorris());
@@ -41,7 +41,7 @@ public interface Strategy {
   /** The strategy that wrote a bucket of a snapshot. After a swap, it may not be the metric's. */
   static Strategy of(BucketState stored) {
     return switch (stored.getCountsCase()) {
-      case COUNTS_NOT_SET -> new FixedWindowStrategy(BucketWidth.MINUTE);
+      case COUNTS_NOT_SET -> new FixedWindowStrategy(BucketWidth.MINUTE, 0);
       case MORRIS -> new MorrisStrategy(stored.getMorris().getBase());
       case FREQUENT -> new HeavyHittersStrategy(stored.getFrequent().getMapSize());
       case USERS -> new DistinctStrategy(stored.getUsers().getLog2Registers());
@@ -97,7 +97,7 @@ public interface Strategy {
     return true;
   }
 
-  /** An empty log, if the strategy keeps hits instead of all buckets but the all-time one. */
+  /** An empty log, if the strategy retains hits. */
   default @Nullable HitLog newLog() {
     return null;
   }

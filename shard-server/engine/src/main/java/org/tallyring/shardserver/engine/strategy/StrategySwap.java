@@ -86,6 +86,21 @@ public final class StrategySwap {
         convertHits(oldLog, newLog, since.windowsMillis(), freshMillis));
   }
 
+  /**
+   * Adds the base buckets of a recent span as hits at their ends. Must precede {@link #convert}.
+   */
+  public void addBucketsAsHits(HitLog log, long spanMillis, long watermarkMillis) {
+    long start = watermarkMillis - Math.min(spanMillis, log.horizonMillis()) - HitLog.SLACK_MILLIS;
+    for (BucketCounts bucket : buckets.sorted()) {
+      if (from.isExact()
+          && bucket.level() == WindowLevel.MINUTE
+          && bucket.interval().endMillis() > start) {
+        long time = Math.min(bucket.interval().endMillis() - 1, watermarkMillis);
+        bucket.counts().forEachRising((slot, count) -> log.add(slot, time, count));
+      }
+    }
+  }
+
   private long convertHits(
       @Nullable HitLog oldLog, @Nullable HitLog newLog, long sinceMillis, long freshMillis) {
     if (oldLog == null || (newLog == null && !to.convertsLazily())) {

@@ -206,6 +206,12 @@ class SessionTableTest {
         case 1 -> results.addDuplicateRows(row);
         default -> {}
       }
+      if (quotas && random.nextBoolean()) {
+        results
+            .addDecisionsBuilder()
+            .setRetryAfterMillis(
+                random.nextBoolean() ? -1 : results.getResetTimesMillis(row) - now);
+      }
     }
     return results.build();
   }

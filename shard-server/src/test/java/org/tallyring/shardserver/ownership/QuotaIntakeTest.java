@@ -1,0 +1,82 @@
+package org.tallyring.shardserver.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.AcceptedBatches;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Quota;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.memory.StateReservation;
+import org.tallyring.shardserver.quota.Quotas;
+import org.tallyring.topology.range.RangeTable;
+
+/** Admission of quotas during and after a rolling upgrade. */
+class QuotaIntakeTest {
+  private final RangeEngine engine = new RangeEngine(0);
+  private final RangeIntake intake =
+      new RangeIntake(
+          0,
+          engine,
+          new ListJournal(),
+          new BatchValidator(new RangeTable(1)),
+          () -> Instant.ofEpochMilli(1_709_208_000_000L),
+          Runnable::run,
+          new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
+          new Quotas(System::nanoTime),
+          new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
+          null,
+          (position, entry) -> {},
+          cause -> {});
+
+  @Test
+  void severalLimitsAndACostOfZeroNeedFormat5() {
+    assertThat(submit(StorageFormat.V4).getInvalidRowsList()).containsExactly(1, 2);
+    assertThat(submit(StorageFormat.V4).getInvalidRowReasonsList())
+        .containsOnly(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
+    assertThat(submit(StorageFormat.V5).getResults().getCountsList()).containsExactly(1L, 2L, 2L);
+  }
+
+  private RecordStreamResponse submit(int format) {
+    engine.apply(
+        JournalEntry.newBuilder()
+            .setStorageFormat(format)
+            .setBatches(AcceptedBatches.getDefaultInstance())
+            .build());
+    NamespaceDefinition.Builder api =
+        NamespaceDefinition.newBuilder().setName("api").setUid(7).setRevision(1);
+    api.addMetricsBuilder().setName("calls");
+    Quota limit = Quota.newBuilder().setMaximum(5).setPer(Window.WINDOW_DAY).build();
+    RecordBatch batch =
+        RecordBatch.newBuilder()
+            .setNamespace("api")
+            .addMetrics("calls")
+            .setKeys(ByteString.copyFromUtf8("aaa"))
+            .addAllKeyLengths(List.of(1, 1, 1))
+            .addAllDeltas(List.of(0L, 0L, 0L))
+            .addAllValues(List.of(1L, 1L, 0L))
+            .addQuotas(limit)
+            .addQuotas(Quota.newBuilder().addLimits(limit))
+            .addAllQuotaIndexes(List.of(1, 2, 1))
+            .build();
+    List<RecordStreamResponse> responses = new ArrayList<>();
+    intake.submit(
+        new Submission(ByteString.EMPTY, ReceivedBatch.of(batch), api.build(), responses::add));
+    return responses.get(0);
+  }
+}
