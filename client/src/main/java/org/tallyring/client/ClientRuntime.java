@@ -7,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.tallyring.client.channel.ShardChannels;
@@ -30,6 +31,8 @@ final class ClientRuntime implements AutoCloseable {
   private final RandomGenerator random;
   private final CallbackExecutor callbacks;
   private final FailureReporter failures;
+  private final FailureLog failedOpen;
+  private final FailureLog failedClosed;
   private final TopologyFeed feed;
   private final Reader reader;
   private final MetricCatalog catalog;
@@ -47,8 +50,10 @@ final class ClientRuntime implements AutoCloseable {
     this.random = random;
     exitTimeout = given.exitTimeout;
     callbacks = new CallbackExecutor(loop);
-    FailureLog log = new FailureLog(loop, line -> callbacks.execute(() -> FailureLog.write(line)));
-    failures = new FailureReporter(given.onFailure, log, loop);
+    Consumer<String> log = line -> callbacks.execute(() -> FailureLog.write(line));
+    failures = new FailureReporter(given.onFailure, new FailureLog(loop, log), loop);
+    failedOpen = new FailureLog(loop, log);
+    failedClosed = new FailureLog(loop, log);
     feed = new TopologyFeed(given.servers, channels, loop, random);
     reader = new Reader(given.namespace, given.deadline, feed, channels, loop, callbacks, random);
     catalog = new MetricCatalog(reader::lookUpNamespace, loop);
@@ -74,6 +79,19 @@ final class ClientRuntime implements AutoCloseable {
 
   Recorder recorder() {
     return recorder;
+  }
+
+  CallbackExecutor callbacks() {
+    return callbacks;
+  }
+
+  int scale(String metric) {
+    return catalog.scale(metric);
+  }
+
+  /** The log of the quota calls that failed open, or of those that failed closed. */
+  FailureLog undecided(boolean open) {
+    return open ? failedOpen : failedClosed;
   }
 
   Recorder openSource() {
@@ -138,8 +156,14 @@ final class ClientRuntime implements AutoCloseable {
     await(CompletableFuture.allOf(flushes), exitTimeout);
     await(recorder.abort(startedAt, "before the JVM exited"), REPORT_TIMEOUT);
     awaitReportsAtExit();
-    failures.logPending();
+    logPending();
     awaitReportsAtExit();
+  }
+
+  private void logPending() {
+    failures.logPending();
+    failedOpen.flush();
+    failedClosed.flush();
   }
 
   private void awaitReportsAtExit() {
@@ -165,7 +189,7 @@ final class ClientRuntime implements AutoCloseable {
     recorder.close();
     reader.close();
     awaitReports();
-    failures.logPending();
+    logPending();
     awaitReports();
     feed.close();
     failures.close();

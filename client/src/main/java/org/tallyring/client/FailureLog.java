@@ -24,6 +24,8 @@ final class FailureLog {
   /** The reasons that were logged in the current interval, with their suppressed failures. */
   private final Map<ErrorReason, Suppressed> recent = new EnumMap<>(ErrorReason.class);
 
+  private long total;
+
   private static final class Suppressed {
     long count;
     @Nullable RecordFailure last;
@@ -53,6 +55,7 @@ final class FailureLog {
    * @param note says why the listener did not handle them
    */
   synchronized void add(RecordFailure failure, int count, String note) {
+    total += count;
     ErrorReason reason = failure.cause().reason();
     Suppressed suppressed = recent.get(reason);
     if (suppressed == null) {
@@ -64,6 +67,11 @@ final class FailureLog {
       suppressed.last = failure;
       suppressed.note = note;
     }
+  }
+
+  /** The number of failures so far. */
+  synchronized long total() {
+    return total;
   }
 
   private synchronized void endInterval(ErrorReason reason) {

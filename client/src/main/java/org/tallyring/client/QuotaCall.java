@@ -1,28 +1,33 @@
 package org.tallyring.client;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.tallyring.client.recording.CountedOutcome;
-import org.tallyring.client.recording.Recorder;
 import org.tallyring.client.recording.Row;
 import org.tallyring.proto.v1.ErrorReason;
 
 /** One increment with a quota, from its recording to its result. */
 final class QuotaCall {
 
-  private final Recorder recorder;
+  /** Failures that are not retryable, but are no error of the caller either. */
+  private static final Set<ErrorReason> SERVER_FAILURES =
+      Set.of(ErrorReason.ERROR_REASON_TOO_MANY_KEYS, ErrorReason.ERROR_REASON_NAMESPACE_FULL, ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE, ErrorReason.ERROR_REASON_INTERNAL);
+
+  private final ClientRuntime runtime;
   private final Row row;
   private final Quota quota;
   private final CountedOutcome outcome;
 
-  QuotaCall(Recorder recorder, Row row, Quota quota) {
-    this.recorder = recorder;
+  QuotaCall(ClientRuntime runtime, Row row, Quota quota) {
+    this.runtime = runtime;
     this.row = row;
     this.quota = quota;
     Arguments.reject(
@@ -30,7 +35,7 @@ final class QuotaCall {
         row.kind() == Row.Kind.DELTA && row.time() == Row.UNTIMED
             ? null
             : "increment: has an event time, a value or amounts (expected: only a delta, with a quota)");
-    outcome = recorder.recordAndCount(row.withQuota(quota.toProto()));
+    outcome = runtime.recorder().recordAndCount(row.withQuota(quota.toRowQuota()));
   }
 
   QuotaResult await() {
@@ -45,38 +50,54 @@ final class QuotaCall {
   }
 
   CompletableFuture<QuotaResult> future() {
-    return outcome
+    CompletableFuture<QuotaResult> decided = outcome
         .copy()
         .orTimeout(quota.timeoutNanos(), TimeUnit.NANOSECONDS)
         .handle((done, failure) -> result());
+    // The application's callbacks must block neither the loop nor the JDK's timer thread.
+    CompletableFuture<QuotaResult> delivered = decided.whenCompleteAsync((result, failure) -> {}, runtime.callbacks());
+    var unused = delivered.whenComplete((result, failure) -> {
+      if (decided.cancel(false)) {
+        outcome.cancel(false);
+      }
+    });
+    return delivered;
   }
 
   private QuotaResult result() {
-    if (!outcome.isDone() && outcome.cancel(false)) {
-      // A misspelled metric is retried for longer than the timeout, and must not fail open.
-      TallyringException missing = recorder.missingMetric(row);
-      if (missing != null) {
-        throw missing;
-      }
-      return undecided(TallyringException.inDoubt("no decision within the timeout of the quota"));
+    if (outcome.cancel(false)) {
+      return undecided(runtime.recorder().timeout(row, outcome));
     }
     try {
       outcome.join();
     } catch (CompletionException failed) {
-      TallyringException cause = (TallyringException) Objects.requireNonNull(failed.getCause());
-      if (!cause.isRetryable() && !cause.isInDoubt()) {
-        throw cause;
-      }
-      return undecided(cause);
+      return undecided((TallyringException) Objects.requireNonNull(failed.getCause()));
     }
+    Optional<Instant> reset = outcome.resetMillis() == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(outcome.resetMillis()));
     return new QuotaResult(
         !outcome.isRejected(),
         outcome.count(),
-        remaining(quota.toProto().getMaximum(), outcome.count()),
-        outcome.resetMillis() == 0
-            ? Optional.empty()
-            : Optional.of(Instant.ofEpochMilli(outcome.resetMillis())),
-        Optional.empty());
+        remaining(outcome.limit().getMaximum(), outcome.count()),
+        reset,
+        Optional.empty(),
+        retryAfter(reset),
+        reset.map(time -> until(time, outcome.limit().getLastMillis())),
+        runtime.scale(row.metric()));
+  }
+
+  /** Before storage format 5, a shard reports only the reset time. */
+  private Optional<Duration> retryAfter(Optional<Instant> reset) {
+    long millis = outcome.retryAfterMillis();
+    if (!outcome.isRejected() || millis < 0) {
+      return Optional.empty();
+    }
+    return millis > 0 ? Optional.of(Duration.ofMillis(millis)) : reset.map(time -> until(time, 0));
+  }
+
+  /** A span, unless it is 0, bounds the error of the client's wall clock. */
+  private static Duration until(Instant reset, long spanMillis) {
+    long millis = Math.max(1, reset.toEpochMilli() - Instant.now().toEpochMilli());
+    return Duration.ofMillis(spanMillis == 0 ? millis : Math.min(millis, spanMillis));
   }
 
   /** Saturates, because corrections can make a count very negative. */
@@ -85,6 +106,11 @@ final class QuotaCall {
   }
 
   private QuotaResult undecided(TallyringException cause) {
+    if (!cause.isRetryable() && !cause.isInDoubt() && !SERVER_FAILURES.contains(cause.reason())) {
+      throw cause;
+    }
+    String note = quota.failsOpen() ? "The quota failed open." : "The quota failed closed.";
+    runtime.undecided(quota.failsOpen()).add(new RecordFailure(row.toIncrement(), cause), 1, note);
     return new QuotaResult(quota.failsOpen(), 0, 0, Optional.empty(), Optional.of(cause));
   }
 }

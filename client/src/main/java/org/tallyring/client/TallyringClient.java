@@ -1,10 +1,12 @@
 package org.tallyring.client;
 
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -117,28 +119,47 @@ public final class TallyringClient implements AutoCloseable {
             ? "amounts: several (expected: one, to return a count)"
             : null);
     CountedOutcome outcome = recorder.recordAndCount(validator.checked(increment));
-    return outcome.thenApply(result -> new RecordedCount(result, outcome.count()));
+    return outcome.thenApply(result -> new RecordedCount(result, outcome.count(), runtime.scale(increment.metric())));
   }
 
   /**
-   * Adds 1 to a key's count unless that would exceed a quota. Blocks for at most the quota's
-   * timeout. Without a decision by then, the quota fails open or closed.
+   * Adds 1, in the units of a quota, to a key's count unless that would exceed the quota. Blocks for at most the quota's
+   * timeout. Without a decision by then, or if the server is full or the client closed, the quota fails open or closed.
    *
-   * @throws TallyringException if the metric, the key or the quota is invalid
-   * @throws IllegalStateException if the client is closed
+   * @throws TallyringException if the metric, the key, the quota or the token is invalid
    */
   public QuotaResult tryAcquire(String metric, String key, Quota quota) {
-    return new QuotaCall(recorder, validator.checked(metric, key), quota).await();
+    return tryAcquire(one(metric, key, quota), quota);
   }
 
   /** As {@link #tryAcquire(String, String, Quota)}, for a positive delta without an event time. */
   public QuotaResult tryAcquire(Increment increment, Quota quota) {
-    return new QuotaCall(recorder, validator.checked(increment), quota).await();
+    return new QuotaCall(runtime, validator.checked(increment), quota).await();
   }
 
-  /** As {@link #tryAcquire(Increment, Quota)}, without blocking. */
+  /** As {@link #tryAcquire(String, String, Quota)}, without blocking. */
+  public CompletableFuture<QuotaResult> tryAcquireAsync(String metric, String key, Quota quota) {
+    return tryAcquireAsync(one(metric, key, quota), quota);
+  }
+
+  /** As {@link #tryAcquire(Increment, Quota)}, without blocking. Cancelling withdraws an unsent call. */
   public CompletableFuture<QuotaResult> tryAcquireAsync(Increment increment, Quota quota) {
-    return new QuotaCall(recorder, validator.checked(increment), quota).future();
+    return new QuotaCall(runtime, validator.checked(increment), quota).future();
+  }
+
+  private static Increment one(String metric, String key, Quota quota) {
+    Increment.Builder one = Increment.builder(metric, key);
+    return (quota.isDecimal() ? one.delta(BigDecimal.ONE) : one).build();
+  }
+
+  /** The number of quota calls that were allowed without a decision. */
+  public long failedOpen() {
+    return runtime.undecided(/* open= */ true).total();
+  }
+
+  /** The number of quota calls that were denied without a decision. */
+  public long failedClosed() {
+    return runtime.undecided(/* open= */ false).total();
   }
 
   /**
@@ -188,8 +209,16 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * Returns the all-time count of a key. It includes every increment acknowledged before the call.
-   * A key without a value also returns 0; {@link #count(String, List, WindowSelection)} omits it.
+   * As {@link #count(String, String)}, but in major units, as in REST. It is empty if the key has no value of a {@code max}, {@code min} or {@code last} metric.
+   */
+  public Optional<BigDecimal> decimalCount(String metric, String key) {
+    Counts counts = reader.send(requests.counts(metric, List.of(key), WindowSelection.allTime(), true));
+    return Optional.ofNullable(counts.decimalsByKey().get(key));
+  }
+
+  /**
+   * Returns the all-time count of a key, in minor units. It includes every increment acknowledged before the call.
+   * A key without a value also returns 0, unlike in {@link #decimalCount}.
    *
    * @throws TallyringException if an argument is invalid, or no response arrives before the
    *     deadline

@@ -80,6 +80,8 @@ public final class TallyringMetrics implements MeterBinder {
         "in.doubt.increments",
         "Increments without a definite outcome; each counts once or not at all",
         each -> each.totals().inDoubt());
+    count(registry, "failed.open", "Quota calls allowed undecided", TallyringClient::failedOpen);
+    count(registry, "failed.closed", "Quota calls denied undecided", TallyringClient::failedClosed);
     client
         .runtime()
         .recorder()

@@ -64,7 +64,7 @@ final class ClientArchitectureTest {
         .arePublic()
         .should()
         .haveNameMatching(
-            ".*\\.(CountedOutcome|Labels|MetricCatalog|Recorder|RecordingSettings|Row(.Kind|Resolver)?|SourceSection)")
+            ".*\\.(CountedOutcome|Labels|MetricCatalog|Recorder|RecordingSettings|Row(.Kind|Quota|Resolver)?|SourceSection)")
         .check(client);
   }
 

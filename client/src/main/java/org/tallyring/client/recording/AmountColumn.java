@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
 
 /** Marks the rows of a batch that have a value or a quota. Not thread-safe. */
@@ -19,13 +18,13 @@ final class AmountColumn {
   private final BitSet valueRows = new BitSet();
 
   /** The distinct quotas, and their numbers from 1. */
-  private final Map<Quota, Integer> numberOf = new HashMap<>();
+  private final Map<RowQuota, Integer> numberOf = new HashMap<>();
 
-  private final List<Quota> quotas = new ArrayList<>();
+  private final List<RowQuota> quotas = new ArrayList<>();
 
   private int[] quotaNumbers = {};
 
-  void set(int row, Row.Kind kind, @Nullable Quota quota) {
+  void set(int row, Row.Kind kind, @Nullable RowQuota quota) {
     valueRows.set(row, kind == Row.Kind.VALUE);
     if (quota != null) {
       quotaNumbers =
@@ -41,7 +40,7 @@ final class AmountColumn {
     return valueRows.get(row) ? Row.Kind.VALUE : Row.Kind.DELTA;
   }
 
-  @Nullable Quota quota(int row) {
+  @Nullable RowQuota quota(int row) {
     return row < quotaNumbers.length && quotaNumbers[row] > 0
         ? quotas.get(quotaNumbers[row] - 1)
         : null;
@@ -66,8 +65,8 @@ final class AmountColumn {
     batch.sint64s(RecordBatch.DELTAS_FIELD_NUMBER, deltas, rows, 0);
     batch.sint64s(RecordBatch.VALUES_FIELD_NUMBER, values, rows, 0);
     if (hasQuotas()) {
-      for (Quota each : quotas) {
-        byte[] quota = each.toByteArray();
+      for (RowQuota each : quotas) {
+        byte[] quota = each.toProto().toByteArray();
         batch.bytes(RecordBatch.QUOTAS_FIELD_NUMBER, quota, quota.length);
       }
       batch.uint32s(RecordBatch.QUOTA_INDEXES_FIELD_NUMBER, quotaNumbers, rows, 0);

@@ -243,9 +243,4 @@ final class Backlog {
     long left = waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().number;
     barriers.removeIf(barrier -> barrier.entries <= left && barrier.passed.complete(null));
   }
-
-  /** See {@link MetricCatalog#missing}. From any thread. */
-  @Nullable TallyringException missing(Row row) {
-    return catalog.missing(row);
-  }
 }

@@ -1,6 +1,6 @@
 package org.tallyring.client.recording;
 
-import java.util.Arrays;
+import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -69,11 +69,22 @@ final class Batch {
     this.startedAt = startedAt;
   }
 
-  /** Whether it has only rows with quotas whose callers no longer wait. */
-  boolean isAbandoned() {
-    return columns.hasQuotas()
-        && futures != null
-        && Arrays.stream(futures).allMatch(future -> future == null || future.isCancelled());
+  /**
+   * The rows with quotas whose callers no longer wait.
+   *
+   * @param sending whether the batch is sent now, if there are none
+   */
+  BitSet abandonedRows(boolean sending) {
+    BitSet rows = new BitSet();
+    for (int row = 0; columns.hasQuotas() && futures != null && row < columns.rows(); row++) {
+      if (futures[row] instanceof CountedOutcome outcome) {
+        if (sending) {
+          outcome.maybeSent = true;
+        }
+        rows.set(row, outcome.isCancelled());
+      }
+    }
+    return rows;
   }
 
   /** Ends the attempt in flight, if any, which leaves the batch in doubt. */

@@ -202,6 +202,10 @@ final class Columns {
     return amounts != null && amounts.hasQuotas();
   }
 
+  @Nullable RowQuota quota(int row) {
+    return amounts == null ? null : amounts.quota(row);
+  }
+
   boolean hasUntimedValues() {
     return !timed && amounts != null && amounts.hasValues();
   }
@@ -447,7 +451,7 @@ final class Columns {
               eventId,
               labels(i),
               amounts == null ? Row.Kind.DELTA : amounts.kind(i),
-              amounts == null ? null : amounts.quota(i),
+              quota(i),
               isJoined(i + 1) ? all[i + 1] : null);
       userEnd -= user.length;
       idEnd -= idLength;

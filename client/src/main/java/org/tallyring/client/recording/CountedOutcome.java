@@ -1,9 +1,11 @@
 package org.tallyring.client.recording;
 
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringException;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RowResults;
 
 /**
@@ -16,13 +18,38 @@ public final class CountedOutcome extends CompletableFuture<RecordResult> {
   private long count;
   private long resetMillis;
   private boolean rejected;
+  private long retryAfterMillis;
+  private Quota limit = Quota.getDefaultInstance();
 
-  CountedOutcome() {}
+  /** Whether the loop completes it. The future of a quota has no callbacks of the application. */
+  final boolean completesOnLoop;
 
-  void set(RowResults results, int row, boolean isRejected) {
+  /** Set before the last check for a cancellation, so a caller that cancels too late sees it. */
+  volatile boolean maybeSent;
+
+  CountedOutcome(Row row) {
+    completesOnLoop = row.quota() != null;
+  }
+
+  void set(RowResults results, int row, boolean isRejected, @Nullable RowQuota quota) {
     count = results.getCounts(row);
     resetMillis = row < results.getResetTimesMillisCount() ? results.getResetTimesMillis(row) : 0;
     rejected = isRejected;
+    if (quota != null) {
+      boolean detailed = row < results.getDecisionsCount();
+      retryAfterMillis = detailed ? results.getDecisions(row).getRetryAfterMillis() : 0;
+      limit = quota.limits().get(detailed ? results.getDecisions(row).getTightest() : 0);
+    }
+  }
+
+  /** The tightest limit of the row's quota, in minor units. */
+  public Quota limit() {
+    return limit;
+  }
+
+  /** How long until a rejected row would pass; -1 if never, and 0 if the shard did not say. */
+  public long retryAfterMillis() {
+    return retryAfterMillis;
   }
 
   /** The key's count after the row, in minor units. */

@@ -163,7 +163,9 @@ final class Lane {
         return;
       }
       blocked = false;
-      send(open, batches.next(loop.nanoTime()));
+      if (batches.claimNext()) {
+ send(open, batches.next(loop.nanoTime()));
+}
     }
   }
 

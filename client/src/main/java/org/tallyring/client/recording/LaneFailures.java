@@ -1,5 +1,6 @@
 package org.tallyring.client.recording;
 
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.TallyringException;
@@ -95,12 +96,20 @@ final class LaneFailures {
   }
 
   /**
-   * Drops the next unsent batches if their callers have stopped waiting for their quotas. After an
+   * Drops the next unsent rows if their callers have stopped waiting for their quotas. After an
    * outage they would use up the quotas of later calls.
    */
   void dropAbandoned() {
-    while (batches.hasUnsent() && batches.unsent().element().isAbandoned()) {
-      results.fail(batches.unsent().remove(), CountedOutcome.abandoned());
+    while (batches.hasUnsent()) {
+      Batch next = batches.unsent().element();
+      BitSet rows = next.abandonedRows(/* sending= */ false);
+      if (rows.isEmpty()) {
+        return;
+      }
+      results.failRows(next, rows, row -> CountedOutcome.abandoned());
+      if (next.columns.rows() == 0) {
+        results.release(batches.unsent().remove());
+      }
     }
   }
 

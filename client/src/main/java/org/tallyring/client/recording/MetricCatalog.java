@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.client.TallyringException;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
@@ -99,6 +100,21 @@ public final class MetricCatalog {
       return known.error.isRetryable() ? null : known.error;
     }
     return known.metrics.notFound(metric);
+  }
+
+  /** The latest known scale of a metric; -1 if no lookup has returned it. */
+  public int scale(String metric) {
+    Snapshot known = snapshot;
+    MetricDefinition definition = known == null ? null : known.metrics.definition(metric);
+    return definition == null ? -1 : definition.getScale();
+  }
+
+  /** Starts a lookup if one is due. */
+  void keepFresh() {
+    Snapshot known = snapshot;
+    if (known == null || !isFresh(known)) {
+      refreshInBackground();
+    }
   }
 
   /** Refreshes at half the maximum age, so that steady traffic never waits for a lookup. */

@@ -118,6 +118,11 @@ final class NumberedBatches {
         || (!unsent.isEmpty() && sent.size() < RecordingSettings.BATCHES_IN_FLIGHT);
   }
 
+  /** Commits the callers of the next batch to it; false if one has just stopped waiting. */
+  boolean claimNext() {
+    return resent < sent.size() || unsent.element().abandonedRows(/* sending= */ true).isEmpty();
+  }
+
   /** Returns the next batch to send, and numbers it if necessary. */
   Batch next(long now) {
     if (resent == sent.size()) {

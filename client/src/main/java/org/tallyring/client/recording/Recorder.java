@@ -31,6 +31,7 @@ public final class Recorder implements AutoCloseable {
 
   private final RecordingSettings settings;
   private final TopologyFeed feed;
+  private final MetricCatalog catalog;
   private final EventLoop loop;
   private final ByteBudget budget;
   private final RecordingCounts counts = new RecordingCounts();
@@ -60,6 +61,7 @@ public final class Recorder implements AutoCloseable {
       RandomGenerator random) {
     this.settings = settings;
     this.feed = feed;
+    this.catalog = catalog;
     this.loop = loop;
     budget = new ByteBudget(settings.maxBytesInFlight(), settings.maxBlock());
     results =
@@ -117,20 +119,42 @@ public final class Recorder implements AutoCloseable {
     append(row, new SourceLocation(part, position, ordinal), null, true);
   }
 
-  /** As {@link #recordAsync}, and returns the key's count. A row with a quota never blocks. */
+  /**
+   * As {@link #recordAsync}, and returns the key's count. A row with a quota never blocks or
+   * throws.
+   */
   public CountedOutcome recordAndCount(Row row) {
-    CountedOutcome outcome = new CountedOutcome();
-    if (!append(row, null, outcome, row.quota() == null)) {
+    CountedOutcome outcome = new CountedOutcome(row);
+    try {
+      if (append(row, null, outcome, row.quota() == null)) {
+        // The count needs its scale. Without a topology, the lookup also reveals an invalid token.
+        catalog.keepFresh();
+      } else {
+        outcome.completeExceptionally(
+            TallyringException.definite(
+                ErrorReason.ERROR_REASON_OVERLOADED, "the client's buffer is full. Retry later"));
+      }
+    } catch (IllegalStateException closed) {
+      if (row.quota() == null) {
+        throw closed;
+      }
       outcome.completeExceptionally(
           TallyringException.definite(
-              ErrorReason.ERROR_REASON_OVERLOADED, "the client's buffer is full. Retry later"));
+              ErrorReason.ERROR_REASON_NOT_READY, "not sent, because the client is closed"));
     }
     return outcome;
   }
 
-  /** The error for a row whose metric the namespace lacks; null if it is not known to lack it. */
-  public @Nullable TallyringException missingMetric(Row row) {
-    return backlog.missing(row);
+  /** The failure of a row with a quota whose outcome was cancelled. */
+  public TallyringException timeout(Row row, CountedOutcome cancelled) {
+    // A misspelled metric is retried for longer than the timeout, and must not fail open.
+    TallyringException missing = catalog.missing(row);
+    if (cancelled.maybeSent) {
+      return TallyringException.inDoubt("no decision within the timeout of the quota");
+    } else if (missing != null) {
+      return missing;
+    }
+    return lanes == null ? notReady("before the timeout of its quota") : CountedOutcome.abandoned();
   }
 
   /** The failure that stopped recording from a source; null if there is none. */

@@ -23,7 +23,8 @@ import org.tallyring.proto.v1.RowResults;
  * <p>Futures are completed on another thread, because their callbacks may block or record again,
  * which the loop must not do. Each is a separate task, so that a blocked callback holds up no other
  * future of its batch. The budget is released first, so that a callback that records cannot
- * deadlock.
+ * deadlock. The loop itself completes the decision on a quota, which must not time out behind
+ * unrelated callbacks.
  *
  * <p>Confined to the loop.
  */
@@ -90,12 +91,12 @@ final class Results {
     counts.duration(nanos);
     @Nullable CompletableFuture<RecordResult>[] futures = batch.futures;
     if (futures != null) {
-      deliver(futures, duplicateRows, rowResults, rejected);
+      deliver(batch.columns, futures, duplicateRows, rowResults, rejected);
     }
     batch.settled.complete(null);
   }
 
-  private void deliver(
+  private void deliver(Columns columns,
       @Nullable CompletableFuture<RecordResult>[] futures,
       BitSet duplicateRows,
       @Nullable RowResults rowResults,
@@ -108,15 +109,15 @@ final class Results {
           TallyringException unknown =
               TallyringException.inDoubt(
                   "the range accepted the increment but returned no count. Check that every shard is upgraded");
-          callbacks.execute(() -> counted.completeExceptionally(unknown));
+          executor(future).execute(() -> counted.completeExceptionally(unknown));
           continue;
         }
-        counted.set(rowResults, row, rejected.get(row));
+        counted.set(rowResults, row, rejected.get(row), columns.quota(row));
       }
       if (future != null) {
         RecordResult result =
             duplicateRows.get(row) ? RecordResult.DUPLICATE : RecordResult.APPLIED;
-        callbacks.execute(() -> future.complete(result));
+        executor(future).execute(() -> future.complete(result));
       }
     }
     callbacks.execute(
@@ -125,6 +126,10 @@ final class Results {
             onDelivered.run();
           }
         });
+  }
+
+  private Executor executor(CompletableFuture<RecordResult> future) {
+    return future instanceof CountedOutcome counted && counted.completesOnLoop ? Runnable::run : callbacks;
   }
 
   /** Whether the callback thread is still completing futures. From any thread. */
@@ -191,20 +196,24 @@ final class Results {
   /** Fails the invalid rows and removes them from the batch. */
   void failRows(Batch batch, Rejection ofRows) {
     Rejection rejection = ofRows.ofWholeIncrements(batch.columns);
+    failRows(batch, rejection.invalidRows(), rejection::failure);
+  }
+
+  void failRows(Batch batch, BitSet rows, IntFunction<TallyringException> causes) {
     if (!batch.timedOut) {
-      failCallers(batch, rejection::failure, rejection.invalidRows()::get);
+      failCallers(batch, causes, rows::get);
     }
     @Nullable CompletableFuture<RecordResult>[] futures = batch.futures;
     if (futures != null) {
       int kept = 0;
       for (int row = 0; row < Math.min(futures.length, batch.columns.rows()); row++) {
-        if (!rejection.invalidRows().get(row)) {
+        if (!rows.get(row)) {
           futures[kept++] = futures[row];
         }
       }
       Arrays.fill(futures, kept, futures.length, null);
     }
-    batch.columns = batch.columns.without(rejection.invalidRows());
+    batch.columns = batch.columns.without(rows);
   }
 
   private void failCallers(
@@ -250,7 +259,7 @@ final class Results {
     if (future == null) {
       onFailure.accept(new RecordFailure(increment, cause), count);
     } else {
-      callbacks.execute(() -> future.completeExceptionally(cause));
+      executor(future).execute(() -> future.completeExceptionally(cause));
     }
   }
 }

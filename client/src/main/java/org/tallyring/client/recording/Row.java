@@ -3,7 +3,6 @@ package org.tallyring.client.recording;
 import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
-import org.tallyring.proto.v1.Quota;
 
 /**
  * A validated increment. The arrays are shared, and must not be modified.
@@ -27,7 +26,7 @@ public record Row(
     byte @Nullable [] eventId,
     Labels labels,
     Kind kind,
-    @Nullable Quota quota,
+    @Nullable RowQuota quota,
     @Nullable Row next) {
 
   /** The meaning of a row's number. */
@@ -73,7 +72,7 @@ public record Row(
   }
 
   /** Returns a copy with a quota. */
-  public Row withQuota(Quota limit) {
+  public Row withQuota(RowQuota limit) {
     return new Row(
         metric, key, user, delta, decimalDelta, time, eventId, labels, kind, limit, next);
   }
@@ -96,7 +95,7 @@ public record Row(
 
   /** Whether the row can be sent without the definition of its metric. */
   public boolean isResolved() {
-    return decimalDelta == null && kind != Kind.AMOUNT;
+    return decimalDelta == null && kind != Kind.AMOUNT && (quota == null || quota.decimals().isEmpty());
   }
 
   /** The estimated size in a batch. */
@@ -109,7 +108,8 @@ public record Row(
         + (next == null ? 0 : next.bytes());
   }
 
-  Increment toIncrement() {
+  /** Rebuilds the increment, for a failure report. */
+  public Increment toIncrement() {
     boolean single = next == null && kind != Kind.AMOUNT;
     Increment.Builder increment =
         (single ? Increment.builder(metric, key) : Increment.forKey(key)).user(user);

@@ -34,6 +34,10 @@ public final class RowResolver {
     return null;
   }
 
+  @Nullable MetricDefinition definition(String metric) {
+    return metrics.get(metric);
+  }
+
   TallyringException notFound(String metric) {
     return TallyringException.definite(
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
@@ -78,7 +82,7 @@ public final class RowResolver {
                 null,
                 labels(row.labels(), metric, definitions),
                 kind,
-                amount.quota(),
+amount.quota() == null ? null : amount.quota().inMinorUnits(metric.getScale()),
                 resolved);
       }
     }

@@ -30,8 +30,10 @@ import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeOwnership;
+import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.RowResults;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
@@ -58,6 +60,10 @@ public final class FakeCluster implements AutoCloseable {
 
   /** The delay before each batch is processed. */
   volatile Supplier<Duration> delays = () -> Duration.ZERO;
+
+  /** Decides the batches with quotas. By default, each row passes as the first of its key. */
+  public volatile Function<RecordBatch, RowResults> decisions =
+      batch -> RowResults.newBuilder().addAllCounts(batch.getValuesList()).build();
 
   /** Whether a NOT_OWNER rejection names the owner. */
   volatile boolean hints = true;

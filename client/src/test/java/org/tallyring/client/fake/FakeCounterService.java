@@ -230,6 +230,9 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
           return rejected(
               request, Status.Code.NOT_FOUND, ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
         }
+        if (batch.getKeys().toStringUtf8().equals("no-room")) {
+          return rejected(request, Status.Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_TOO_MANY_KEYS);
+        }
         if (batch.getSourcePartsList().stream().anyMatch(ledger::lacksCountedPosition)) {
           return rejected(request, Status.Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT);
         }
@@ -248,7 +251,13 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
       List<Integer> duplicateRows = ledger.duplicateRows(batch);
       return switch (ledger.apply(request.getSessionId(), batch)) {
         case APPLIED ->
-            reply(request, Outcome.OUTCOME_APPLIED).addAllDuplicateRows(duplicateRows).build();
+{
+ RecordStreamResponse.Builder applied = reply(request, Outcome.OUTCOME_APPLIED).addAllDuplicateRows(duplicateRows);
+ if (batch.getQuotasCount() > 0) {
+   applied.setResults(cluster.decisions.apply(batch));
+ }
+ yield applied.build();
+}
         case DUPLICATE -> reply(request, Outcome.OUTCOME_DUPLICATE).build();
         case GAP ->
             rejected(

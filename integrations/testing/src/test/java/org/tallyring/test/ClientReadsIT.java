@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.client.Breakdown;
 import org.tallyring.client.Increment;
 import org.tallyring.client.KeyRank;
+import org.tallyring.client.MetricOptions;
 import org.tallyring.client.RankingPage;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
@@ -61,6 +62,19 @@ final class ClientReadsIT {
             new TopK.Item(2, "lamp", 20, Map.of("views", 0L), new BigDecimal("20")));
     assertThat(top.totalCount()).hasValue(60);
     assertThat(client.async().top(query).join().items()).isEqualTo(top.items());
+  }
+
+  @Test
+  void decimalCountsAreScaledAndDistinguishZeroFromAbsent(TallyringServer server, TallyringClient client) {
+    client.namespaces().createMetric(server.namespace(), "lap", MetricOptions.defaults().min().scale(2));
+    Increment.Builder lap = Increment.builder("lap", "desk");
+
+    assertThat(client.recordAndCount(lap.value(5795).build()).join().decimalCount()).isEqualTo("57.95");
+    client.recordAsync(lap.value(0).build()).join();
+
+    assertThat(client.decimalCount("lap", "desk")).contains(new BigDecimal("0.00"));
+    assertThat(client.decimalCount("lap", "lamp")).isEmpty();
+    assertThat(client.decimalCount("views", "lamp")).contains(BigDecimal.ZERO);
   }
 
   @Test

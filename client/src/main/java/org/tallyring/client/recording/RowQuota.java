@@ -1,0 +1,37 @@
+package org.tallyring.client.recording;
+
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.OptionalLong;
+import org.tallyring.client.TallyringException;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Quota;
+
+/**
+ * The limits of a row.
+ *
+ * @param decimals the maximum of each limit in major units, until the metric's scale is known;
+ *     otherwise empty
+ */
+public record RowQuota(List<Quota> limits, List<BigDecimal> decimals) {
+
+  RowQuota inMinorUnits(int scale) {
+    Quota[] scaled = limits.toArray(Quota[]::new);
+    for (int i = 0; i < decimals.size(); i++) {
+      OptionalLong maximum = Decimals.minorUnits(decimals.get(i).toString(), scale);
+      if (maximum.isEmpty()) {
+        throw TallyringException.definite(
+            ErrorReason.ERROR_REASON_BAD_QUOTA,
+            "maximum: " + decimals.get(i) + " (expected: " + Decimals.rule(scale) + ")");
+      }
+      scaled[i] = scaled[i].toBuilder().setMaximum(maximum.getAsLong()).build();
+    }
+    return new RowQuota(List.of(scaled), List.of());
+  }
+
+  /** A single limit is not nested, so that shards of 0.4.0 accept it. */
+  Quota toProto() {
+    return limits.size() == 1 ? limits.get(0) : Quota.newBuilder().addAllLimits(limits).build();
+  }
+}

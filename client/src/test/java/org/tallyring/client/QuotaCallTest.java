@@ -1,0 +1,230 @@
+package org.tallyring.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.tallyring.client.fake.FakeCluster;
+import org.tallyring.client.fake.FakeLedger;
+import org.tallyring.client.fake.Fault;
+import org.tallyring.client.loop.ManualLoop;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceResponse;
+import org.tallyring.proto.v1.QuotaDecision;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RowResults;
+import org.tallyring.testkit.Seed;
+import org.tallyring.topology.window.WindowLevel;
+
+/** Tests quota calls on a manual loop, so nothing is sent until a test advances it. */
+final class QuotaCallTest {
+
+  private static final Duration NEVER = Duration.ofDays(1);
+  private static final Quota PATIENT = Quota.per(5, WindowLevel.ALL).timeout(NEVER);
+  private static final Quota HASTY = PATIENT.timeout(Duration.ofNanos(1));
+
+  private final ManualLoop loop = new ManualLoop();
+  private final FakeCluster cluster = new FakeCluster(1, 1, loop);
+  private final TallyringClient client =
+      TallyringClient.builder()
+          .servers(cluster.address(0))
+          .build(cluster.channels(), loop, new Random(Seed.get()));
+
+  @AfterEach
+  void close() {
+    closeClient();
+    cluster.close();
+  }
+
+  private void closeClient() {
+    finish(CompletableFuture.runAsync(client::close, task -> new Thread(task).start()), Duration.ofSeconds(10));
+  }
+
+  private <T> T finish(CompletableFuture<T> call, Duration step) {
+    await().pollInSameThread().until(() -> {
+      loop.advance(step);
+      return call.isDone();
+    });
+    return call.join();
+  }
+
+  private QuotaResult acquire(String metric, String key, Quota quota) {
+    return finish(client.tryAcquireAsync(metric, key, quota.timeout(NEVER)), Duration.ofMillis(50));
+  }
+
+  private void connect() {
+    cluster.start();
+    assertThat(acquire("clicks", "first", PATIENT).allowed()).isTrue();
+  }
+
+  @Test
+  void decimalsAreInMajorUnitsAndLongsInMinorUnits() {
+    connect();
+
+    QuotaResult major = acquire("revenue", "a", Quota.per(new BigDecimal("100.5"), WindowLevel.ALL));
+    QuotaResult minor = acquire("revenue", "b", Quota.per(100, WindowLevel.ALL));
+
+    assertThat(major.decimalCount()).isEqualTo("1.00");
+    assertThat(major.decimalRemaining()).isEqualTo("99.50");
+    assertThat(major.headers()).isEqualTo(Map.of("RateLimit", "\"default\";r=99"));
+    assertThat(minor.remaining()).isEqualTo(99);
+    assertThat(minor.decimalRemaining()).isEqualTo("0.99");
+    assertThatThrownBy(() -> acquire("revenue", "c", Quota.perWeek(new BigDecimal("0.001")).failOpen()))
+        .hasMessageContaining("maximum: 0.001 (expected: a number with at most 2 digits");
+  }
+
+  @Test
+  void aDenialDescribesTheTightestLimit() {
+    connect();
+    Quota plan = Quota.perWeek(new BigDecimal(900)).and(Quota.last(BigDecimal.TEN, Duration.ofSeconds(30)));
+    List<RecordBatch> sent = deny(QuotaDecision.newBuilder().setTightest(1).setRetryAfterMillis(2_001), Long.MAX_VALUE);
+
+    QuotaResult later = acquire("clicks", "a", plan);
+    deny(QuotaDecision.newBuilder().setTightest(1).setRetryAfterMillis(-1), Long.MAX_VALUE);
+    QuotaResult never = acquire("clicks", "a", plan);
+
+    assertThat(plan).hasToString("900 per week and 10 in the last 30s");
+    assertThat(sent.get(0).getQuotas(0).getLimitsList()).map(limit -> limit.getMaximum()).containsExactly(900L, 10L);
+    assertThat(later.allowed()).isFalse();
+    assertThat(later.retryAfter()).contains(Duration.ofMillis(2_001));
+    assertThat(later.headers()).isEqualTo(Map.of("RateLimit", "\"default\";r=3;t=3", "Retry-After", "3"));
+    assertThat(never.headers()).isEqualTo(Map.of("RateLimit", "\"default\";r=3;t=30"));
+  }
+
+  @Test
+  void aSingleLimitWorksWithAnOlderShard() {
+    connect();
+    List<RecordBatch> sent = deny(QuotaDecision.newBuilder(), 1);
+
+    assertThat(acquire("clicks", "a", Quota.perWeek(7)).headers())
+        .isEqualTo(Map.of("RateLimit", "\"default\";r=0;t=1", "Retry-After", "1"));
+    assertThat(sent.get(0).getQuotas(0).getMaximum()).isEqualTo(7);
+  }
+
+  /** Denies calls at a count of 7, and collects their batches. */
+  private List<RecordBatch> deny(QuotaDecision.Builder decision, long resetMillis) {
+    List<RecordBatch> sent = new CopyOnWriteArrayList<>();
+    cluster.decisions = batch -> {
+      sent.add(batch);
+      return RowResults.newBuilder().addCounts(7).addResetTimesMillis(resetMillis).addRejectedRows(0).addDecisions(decision).build();
+    };
+    return sent;
+  }
+
+  @Test
+  void limitsShareTheirUnitsAndOptions() {
+    assertThatThrownBy(() -> PATIENT.and(Quota.perWeek(BigDecimal.ONE))).hasMessageContaining("one type for all limits");
+    assertThatThrownBy(() -> PATIENT.and(Quota.perWeek(1).failOpen())).hasMessageContaining("apply to all limits");
+  }
+
+  @Test
+  void aFullServerAndAClosedClientFailOpenOrClosed() {
+    connect();
+    MeterRegistry registry = new SimpleMeterRegistry();
+    new TallyringMetrics(client).bindTo(registry);
+
+    QuotaResult open = acquire("clicks", "no-room", PATIENT.failOpen());
+    QuotaResult closed = acquire("clicks", "no-room", PATIENT);
+    closeClient();
+    QuotaResult late = client.tryAcquire("clicks", "a", PATIENT.failOpen());
+
+    assertThat(List.of(open, closed, late)).map(QuotaResult::allowed).containsExactly(true, false, true);
+    assertThat(open.failure().orElseThrow().reason()).isEqualTo(ErrorReason.ERROR_REASON_TOO_MANY_KEYS);
+    assertThat(open.headers()).isEmpty();
+    assertThat(registry.get("tallyring.client.failed.open").functionCounter().count()).isEqualTo(2);
+    assertThat(registry.get("tallyring.client.failed.closed").functionCounter().count()).isEqualTo(1);
+  }
+
+  @Test
+  void anAbandonedCallIsNotSentWithTheOthersOfItsBatch() {
+    connect();
+
+    QuotaResult timedOut = client.tryAcquire("clicks", "timed-out", HASTY);
+    client.tryAcquireAsync("clicks", "cancelled", PATIENT).cancel(false);
+    QuotaResult awaited = acquire("clicks", "awaited", PATIENT);
+
+    assertThat(cluster.rows()).map(FakeLedger.Row::key).containsExactly("first", "awaited");
+    assertThat(timedOut.failure().orElseThrow().isInDoubt()).isFalse();
+    assertThat(awaited.allowed()).isTrue();
+    assertThat(client.failedClosed()).isEqualTo(1);
+    assertThat(client.bytesInFlight()).isZero();
+  }
+
+  @Test
+  void aSentCallIsInDoubt() throws Exception {
+    connect();
+    cluster.faults(request -> Fault.ANSWER_LOST);
+    FutureTask<QuotaResult> call = new FutureTask<>(() -> client.tryAcquire("clicks", "a", PATIENT));
+    Thread caller = new Thread(call);
+    caller.start();
+    await().pollInSameThread().until(() -> {
+      loop.advance(Duration.ofMillis(10));
+      return cluster.rows().size() == 2;
+    });
+
+    caller.interrupt();
+
+    assertThat(call.get().failure().orElseThrow().isInDoubt()).isTrue();
+  }
+
+  @Test
+  void aDecisionDoesNotWaitForUnrelatedCallbacks() {
+    connect();
+    // The executor replaces a blocked thread only as time passes: at most one per millisecond.
+    CompletableFuture<Void> release = new CompletableFuture<>();
+    for (int i = 0; i < 100; i++) {
+      client.runtime().callbacks().execute(release::join);
+    }
+    try {
+      CompletableFuture<QuotaResult> call = CompletableFuture.supplyAsync(() -> client.tryAcquire("clicks", "a", PATIENT), task -> new Thread(task).start());
+      await().until(() -> client.runtime().recorder().waiting() == 1);
+      await().pollInSameThread().until(() -> {
+        loop.advance(Duration.ofMillis(1));
+        return client.totals().applied() == 2;
+      });
+
+      assertThat(finish(call, Duration.ZERO).allowed()).isTrue();
+    } finally {
+      release.complete(null);
+    }
+  }
+
+  @Test
+  void anInvalidTokenDoesNotFailOpen() throws IOException {
+    Server secured = InProcessServerBuilder.forName(cluster.address(0)).directExecutor()
+        .addService(new AdminServiceGrpc.AdminServiceImplBase() {
+          @Override
+          public void getNamespace(GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> response) {
+            response.onError(Errors.of(Status.Code.UNAUTHENTICATED, ErrorReason.ERROR_REASON_UNKNOWN_CALLER, "the token is invalid"));
+          }
+        }).build().start();
+    try {
+      await().pollInSameThread().untilAsserted(() -> {
+        loop.advance(Duration.ofMillis(100));
+        assertThatThrownBy(() -> client.tryAcquire("clicks", "a", HASTY.failOpen())).hasMessageContaining("the token is invalid");
+      });
+    } finally {
+      secured.shutdownNow();
+    }
+  }
+}
