@@ -41,11 +41,14 @@ public final class Quota {
 
   private static Quota of(long maximum, Window per, long lastMillis) {
     return new Quota(
-new RowQuota(List.of(org.tallyring.proto.v1.Quota.newBuilder()
-            .setMaximum(maximum)
-            .setPer(per)
-            .setLastMillis(lastMillis)
-            .build()), List.of()),
+        new RowQuota(
+            List.of(
+                org.tallyring.proto.v1.Quota.newBuilder()
+                    .setMaximum(maximum)
+                    .setPer(per)
+                    .setLastMillis(lastMillis)
+                    .build()),
+            List.of()),
         DEFAULT_TIMEOUT,
         /* failsOpen= */ false);
   }
@@ -96,16 +99,20 @@ new RowQuota(List.of(org.tallyring.proto.v1.Quota.newBuilder()
   public Quota and(Quota other) {
     Arguments.reject(
         ErrorReason.ERROR_REASON_BAD_QUOTA,
-        isDecimal() == other.isDecimal() ? null : "maximum: a long and a BigDecimal (expected: one type for all limits)");
+        isDecimal() == other.isDecimal()
+            ? null
+            : "maximum: a long and a BigDecimal (expected: one type for all limits)");
     Arguments.reject(
         ErrorReason.ERROR_REASON_BAD_QUOTA,
         other.failsOpen || !other.timeout.equals(DEFAULT_TIMEOUT)
-            ? "timeout and failOpen apply to all limits. Call them on the result of and()" : null);
+            ? "timeout and failOpen apply to all limits. Call them on the result of and()"
+            : null);
     return new Quota(
         new RowQuota(
             Stream.concat(limit.limits().stream(), other.limit.limits().stream()).toList(),
             Stream.concat(limit.decimals().stream(), other.limit.decimals().stream()).toList()),
-        timeout, failsOpen);
+        timeout,
+        failsOpen);
   }
 
   /** Sets how long a call waits for the decision. The default is 1 second. */

@@ -19,7 +19,12 @@ final class QuotaCall {
 
   /** Failures that are not retryable, but are no error of the caller either. */
   private static final Set<ErrorReason> SERVER_FAILURES =
-      Set.of(ErrorReason.ERROR_REASON_TOO_MANY_KEYS, ErrorReason.ERROR_REASON_NAMESPACE_FULL, ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE, ErrorReason.ERROR_REASON_INTERNAL);
+      Set.of(
+          ErrorReason.ERROR_REASON_TOO_MANY_KEYS,
+          ErrorReason.ERROR_REASON_NAMESPACE_FULL,
+          ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
+          ErrorReason.ERROR_REASON_INTERNAL,
+          ErrorReason.ERROR_REASON_UNSPECIFIED);
 
   private final ClientRuntime runtime;
   private final Row row;
@@ -50,17 +55,21 @@ final class QuotaCall {
   }
 
   CompletableFuture<QuotaResult> future() {
-    CompletableFuture<QuotaResult> decided = outcome
-        .copy()
-        .orTimeout(quota.timeoutNanos(), TimeUnit.NANOSECONDS)
-        .handle((done, failure) -> result());
+    CompletableFuture<QuotaResult> decided =
+        outcome
+            .copy()
+            .orTimeout(quota.timeoutNanos(), TimeUnit.NANOSECONDS)
+            .handle((done, failure) -> result());
     // The application's callbacks must block neither the loop nor the JDK's timer thread.
-    CompletableFuture<QuotaResult> delivered = decided.whenCompleteAsync((result, failure) -> {}, runtime.callbacks());
-    var unused = delivered.whenComplete((result, failure) -> {
-      if (decided.cancel(false)) {
-        outcome.cancel(false);
-      }
-    });
+    CompletableFuture<QuotaResult> delivered =
+        decided.whenCompleteAsync((result, failure) -> {}, runtime.callbacks());
+    var unused =
+        delivered.whenComplete(
+            (result, failure) -> {
+              if (decided.cancel(false)) {
+                outcome.cancel(false);
+              }
+            });
     return delivered;
   }
 
@@ -73,7 +82,10 @@ final class QuotaCall {
     } catch (CompletionException failed) {
       return undecided((TallyringException) Objects.requireNonNull(failed.getCause()));
     }
-    Optional<Instant> reset = outcome.resetMillis() == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(outcome.resetMillis()));
+    Optional<Instant> reset =
+        outcome.resetMillis() == 0
+            ? Optional.empty()
+            : Optional.of(Instant.ofEpochMilli(outcome.resetMillis()));
     return new QuotaResult(
         !outcome.isRejected(),
         outcome.count(),

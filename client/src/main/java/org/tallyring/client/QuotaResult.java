@@ -28,10 +28,18 @@ public record QuotaResult(
     long count,
     long remaining,
     Optional<Instant> resetTime,
-    Optional<TallyringException> failure, Optional<Duration> retryAfter, Optional<Duration> resetAfter, int scale) {
+    Optional<TallyringException> failure,
+    Optional<Duration> retryAfter,
+    Optional<Duration> resetAfter,
+    int scale) {
 
   /** Creates a result with scale 0 and without durations. */
-  public QuotaResult(boolean allowed, long count, long remaining, Optional<Instant> resetTime, Optional<TallyringException> failure) {
+  public QuotaResult(
+      boolean allowed,
+      long count,
+      long remaining,
+      Optional<Instant> resetTime,
+      Optional<TallyringException> failure) {
     this(allowed, count, remaining, resetTime, failure, Optional.empty(), Optional.empty(), 0);
   }
 

@@ -27,7 +27,8 @@ public record RecordedCount(RecordResult result, long count, int scale) {
   }
 
   static BigDecimal decimal(long minorUnits, int scale) {
-    Arguments.reject(ErrorReason.ERROR_REASON_NOT_READY,
+    Arguments.reject(
+        ErrorReason.ERROR_REASON_NOT_READY,
         scale < 0 ? "no server returned the metric's scale. Use the count in minor units" : null);
     return BigDecimal.valueOf(minorUnits, scale);
   }

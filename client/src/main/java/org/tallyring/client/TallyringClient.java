@@ -119,12 +119,14 @@ public final class TallyringClient implements AutoCloseable {
             ? "amounts: several (expected: one, to return a count)"
             : null);
     CountedOutcome outcome = recorder.recordAndCount(validator.checked(increment));
-    return outcome.thenApply(result -> new RecordedCount(result, outcome.count(), runtime.scale(increment.metric())));
+    return outcome.thenApply(
+        result -> new RecordedCount(result, outcome.count(), runtime.scale(increment.metric())));
   }
 
   /**
-   * Adds 1, in the units of a quota, to a key's count unless that would exceed the quota. Blocks for at most the quota's
-   * timeout. Without a decision by then, or if the server is full or the client closed, the quota fails open or closed.
+   * Adds 1, in the units of a quota, to a key's count unless that would exceed the quota. Blocks
+   * for at most the quota's timeout. Without a decision by then, or if the server is full or the
+   * client closed, the quota fails open or closed.
    *
    * @throws TallyringException if the metric, the key, the quota or the token is invalid
    */
@@ -142,7 +144,10 @@ public final class TallyringClient implements AutoCloseable {
     return tryAcquireAsync(one(metric, key, quota), quota);
   }
 
-  /** As {@link #tryAcquire(Increment, Quota)}, without blocking. Cancelling withdraws an unsent call. */
+  /**
+   * As {@link #tryAcquire(Increment, Quota)}, without blocking. Cancelling withdraws an unsent
+   * call.
+   */
   public CompletableFuture<QuotaResult> tryAcquireAsync(Increment increment, Quota quota) {
     return new QuotaCall(runtime, validator.checked(increment), quota).future();
   }
@@ -209,16 +214,18 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * As {@link #count(String, String)}, but in major units, as in REST. It is empty if the key has no value of a {@code max}, {@code min} or {@code last} metric.
+   * As {@link #count(String, String)}, but in major units, as in REST. It is empty if the key has
+   * no value of a {@code max}, {@code min} or {@code last} metric.
    */
   public Optional<BigDecimal> decimalCount(String metric, String key) {
-    Counts counts = reader.send(requests.counts(metric, List.of(key), WindowSelection.allTime(), true));
+    Counts counts =
+        reader.send(requests.counts(metric, List.of(key), WindowSelection.allTime(), true));
     return Optional.ofNullable(counts.decimalsByKey().get(key));
   }
 
   /**
-   * Returns the all-time count of a key, in minor units. It includes every increment acknowledged before the call.
-   * A key without a value also returns 0, unlike in {@link #decimalCount}.
+   * Returns the all-time count of a key, in minor units. It includes every increment acknowledged
+   * before the call. A key without a value also returns 0, unlike in {@link #decimalCount}.
    *
    * @throws TallyringException if an argument is invalid, or no response arrives before the
    *     deadline

@@ -57,14 +57,19 @@ final class QuotaCallTest {
   }
 
   private void closeClient() {
-    finish(CompletableFuture.runAsync(client::close, task -> new Thread(task).start()), Duration.ofSeconds(10));
+    finish(
+        CompletableFuture.runAsync(client::close, task -> new Thread(task).start()),
+        Duration.ofSeconds(10));
   }
 
   private <T> T finish(CompletableFuture<T> call, Duration step) {
-    await().pollInSameThread().until(() -> {
-      loop.advance(step);
-      return call.isDone();
-    });
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              loop.advance(step);
+              return call.isDone();
+            });
     return call.join();
   }
 
@@ -81,7 +86,8 @@ final class QuotaCallTest {
   void decimalsAreInMajorUnitsAndLongsInMinorUnits() {
     connect();
 
-    QuotaResult major = acquire("revenue", "a", Quota.per(new BigDecimal("100.5"), WindowLevel.ALL));
+    QuotaResult major =
+        acquire("revenue", "a", Quota.per(new BigDecimal("100.5"), WindowLevel.ALL));
     QuotaResult minor = acquire("revenue", "b", Quota.per(100, WindowLevel.ALL));
 
     assertThat(major.decimalCount()).isEqualTo("1.00");
@@ -89,25 +95,31 @@ final class QuotaCallTest {
     assertThat(major.headers()).isEqualTo(Map.of("RateLimit", "\"default\";r=99"));
     assertThat(minor.remaining()).isEqualTo(99);
     assertThat(minor.decimalRemaining()).isEqualTo("0.99");
-    assertThatThrownBy(() -> acquire("revenue", "c", Quota.perWeek(new BigDecimal("0.001")).failOpen()))
+    assertThatThrownBy(
+            () -> acquire("revenue", "c", Quota.perWeek(new BigDecimal("0.001")).failOpen()))
         .hasMessageContaining("maximum: 0.001 (expected: a number with at most 2 digits");
   }
 
   @Test
   void aDenialDescribesTheTightestLimit() {
     connect();
-    Quota plan = Quota.perWeek(new BigDecimal(900)).and(Quota.last(BigDecimal.TEN, Duration.ofSeconds(30)));
-    List<RecordBatch> sent = deny(QuotaDecision.newBuilder().setTightest(1).setRetryAfterMillis(2_001), Long.MAX_VALUE);
+    Quota plan =
+        Quota.perWeek(new BigDecimal(900)).and(Quota.last(BigDecimal.TEN, Duration.ofSeconds(30)));
+    List<RecordBatch> sent =
+        deny(QuotaDecision.newBuilder().setTightest(1).setRetryAfterMillis(2_001), Long.MAX_VALUE);
 
     QuotaResult later = acquire("clicks", "a", plan);
     deny(QuotaDecision.newBuilder().setTightest(1).setRetryAfterMillis(-1), Long.MAX_VALUE);
     QuotaResult never = acquire("clicks", "a", plan);
 
     assertThat(plan).hasToString("900 per week and 10 in the last 30s");
-    assertThat(sent.get(0).getQuotas(0).getLimitsList()).map(limit -> limit.getMaximum()).containsExactly(900L, 10L);
+    assertThat(sent.get(0).getQuotas(0).getLimitsList())
+        .map(limit -> limit.getMaximum())
+        .containsExactly(900L, 10L);
     assertThat(later.allowed()).isFalse();
     assertThat(later.retryAfter()).contains(Duration.ofMillis(2_001));
-    assertThat(later.headers()).isEqualTo(Map.of("RateLimit", "\"default\";r=3;t=3", "Retry-After", "3"));
+    assertThat(later.headers())
+        .isEqualTo(Map.of("RateLimit", "\"default\";r=3;t=3", "Retry-After", "3"));
     assertThat(never.headers()).isEqualTo(Map.of("RateLimit", "\"default\";r=3;t=30"));
   }
 
@@ -124,17 +136,25 @@ final class QuotaCallTest {
   /** Denies calls at a count of 7, and collects their batches. */
   private List<RecordBatch> deny(QuotaDecision.Builder decision, long resetMillis) {
     List<RecordBatch> sent = new CopyOnWriteArrayList<>();
-    cluster.decisions = batch -> {
-      sent.add(batch);
-      return RowResults.newBuilder().addCounts(7).addResetTimesMillis(resetMillis).addRejectedRows(0).addDecisions(decision).build();
-    };
+    cluster.decisions =
+        batch -> {
+          sent.add(batch);
+          return RowResults.newBuilder()
+              .addCounts(7)
+              .addResetTimesMillis(resetMillis)
+              .addRejectedRows(0)
+              .addDecisions(decision)
+              .build();
+        };
     return sent;
   }
 
   @Test
   void limitsShareTheirUnitsAndOptions() {
-    assertThatThrownBy(() -> PATIENT.and(Quota.perWeek(BigDecimal.ONE))).hasMessageContaining("one type for all limits");
-    assertThatThrownBy(() -> PATIENT.and(Quota.perWeek(1).failOpen())).hasMessageContaining("apply to all limits");
+    assertThatThrownBy(() -> PATIENT.and(Quota.perWeek(BigDecimal.ONE)))
+        .hasMessageContaining("one type for all limits");
+    assertThatThrownBy(() -> PATIENT.and(Quota.perWeek(1).failOpen()))
+        .hasMessageContaining("apply to all limits");
   }
 
   @Test
@@ -148,11 +168,15 @@ final class QuotaCallTest {
     closeClient();
     QuotaResult late = client.tryAcquire("clicks", "a", PATIENT.failOpen());
 
-    assertThat(List.of(open, closed, late)).map(QuotaResult::allowed).containsExactly(true, false, true);
-    assertThat(open.failure().orElseThrow().reason()).isEqualTo(ErrorReason.ERROR_REASON_TOO_MANY_KEYS);
+    assertThat(List.of(open, closed, late))
+        .map(QuotaResult::allowed)
+        .containsExactly(true, false, true);
+    assertThat(open.failure().orElseThrow().reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_TOO_MANY_KEYS);
     assertThat(open.headers()).isEmpty();
     assertThat(registry.get("tallyring.client.failed.open").functionCounter().count()).isEqualTo(2);
-    assertThat(registry.get("tallyring.client.failed.closed").functionCounter().count()).isEqualTo(1);
+    assertThat(registry.get("tallyring.client.failed.closed").functionCounter().count())
+        .isEqualTo(1);
   }
 
   @Test
@@ -174,13 +198,17 @@ final class QuotaCallTest {
   void aSentCallIsInDoubt() throws Exception {
     connect();
     cluster.faults(request -> Fault.ANSWER_LOST);
-    FutureTask<QuotaResult> call = new FutureTask<>(() -> client.tryAcquire("clicks", "a", PATIENT));
+    FutureTask<QuotaResult> call =
+        new FutureTask<>(() -> client.tryAcquire("clicks", "a", PATIENT));
     Thread caller = new Thread(call);
     caller.start();
-    await().pollInSameThread().until(() -> {
-      loop.advance(Duration.ofMillis(10));
-      return cluster.rows().size() == 2;
-    });
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              loop.advance(Duration.ofMillis(10));
+              return cluster.rows().size() == 2;
+            });
 
     caller.interrupt();
 
@@ -196,12 +224,17 @@ final class QuotaCallTest {
       client.runtime().callbacks().execute(release::join);
     }
     try {
-      CompletableFuture<QuotaResult> call = CompletableFuture.supplyAsync(() -> client.tryAcquire("clicks", "a", PATIENT), task -> new Thread(task).start());
+      CompletableFuture<QuotaResult> call =
+          CompletableFuture.supplyAsync(
+              () -> client.tryAcquire("clicks", "a", PATIENT), task -> new Thread(task).start());
       await().until(() -> client.runtime().recorder().waiting() == 1);
-      await().pollInSameThread().until(() -> {
-        loop.advance(Duration.ofMillis(1));
-        return client.totals().applied() == 2;
-      });
+      await()
+          .pollInSameThread()
+          .until(
+              () -> {
+                loop.advance(Duration.ofMillis(1));
+                return client.totals().applied() == 2;
+              });
 
       assertThat(finish(call, Duration.ZERO).allowed()).isTrue();
     } finally {
@@ -211,18 +244,32 @@ final class QuotaCallTest {
 
   @Test
   void anInvalidTokenDoesNotFailOpen() throws IOException {
-    Server secured = InProcessServerBuilder.forName(cluster.address(0)).directExecutor()
-        .addService(new AdminServiceGrpc.AdminServiceImplBase() {
-          @Override
-          public void getNamespace(GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> response) {
-            response.onError(Errors.of(Status.Code.UNAUTHENTICATED, ErrorReason.ERROR_REASON_UNKNOWN_CALLER, "the token is invalid"));
-          }
-        }).build().start();
+    Server secured =
+        InProcessServerBuilder.forName(cluster.address(0))
+            .directExecutor()
+            .addService(
+                new AdminServiceGrpc.AdminServiceImplBase() {
+                  @Override
+                  public void getNamespace(
+                      GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> response) {
+                    response.onError(
+                        Errors.of(
+                            Status.Code.UNAUTHENTICATED,
+                            ErrorReason.ERROR_REASON_UNKNOWN_CALLER,
+                            "the token is invalid"));
+                  }
+                })
+            .build()
+            .start();
     try {
-      await().pollInSameThread().untilAsserted(() -> {
-        loop.advance(Duration.ofMillis(100));
-        assertThatThrownBy(() -> client.tryAcquire("clicks", "a", HASTY.failOpen())).hasMessageContaining("the token is invalid");
-      });
+      await()
+          .pollInSameThread()
+          .untilAsserted(
+              () -> {
+                loop.advance(Duration.ofMillis(100));
+                assertThatThrownBy(() -> client.tryAcquire("clicks", "a", HASTY.failOpen()))
+                    .hasMessageContaining("the token is invalid");
+              });
     } finally {
       secured.shutdownNow();
     }

@@ -3,7 +3,6 @@ package org.tallyring.client.recording;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +14,8 @@ import org.tallyring.proto.v1.RecordBatch;
 /** Marks the rows of a batch that have a value or a quota. Not thread-safe. */
 final class AmountColumn {
 
-  private final BitSet valueRows = new BitSet();
+  /** The kind of each row with a value. */
+  private Row.@Nullable Kind[] kinds = {};
 
   /** The distinct quotas, and their numbers from 1. */
   private final Map<RowQuota, Integer> numberOf = new HashMap<>();
@@ -25,7 +25,10 @@ final class AmountColumn {
   private int[] quotaNumbers = {};
 
   void set(int row, Row.Kind kind, @Nullable RowQuota quota) {
-    valueRows.set(row, kind == Row.Kind.VALUE);
+    if (kind.isValue()) {
+      kinds = row < kinds.length ? kinds : Arrays.copyOf(kinds, 2 * row + 1);
+      kinds[row] = kind;
+    }
     if (quota != null) {
       quotaNumbers =
           row < quotaNumbers.length ? quotaNumbers : Arrays.copyOf(quotaNumbers, 2 * row + 1);
@@ -37,7 +40,7 @@ final class AmountColumn {
   }
 
   Row.Kind kind(int row) {
-    return valueRows.get(row) ? Row.Kind.VALUE : Row.Kind.DELTA;
+    return row < kinds.length && kinds[row] != null ? kinds[row] : Row.Kind.DELTA;
   }
 
   @Nullable RowQuota quota(int row) {
@@ -47,7 +50,7 @@ final class AmountColumn {
   }
 
   boolean hasValues() {
-    return !valueRows.isEmpty();
+    return kinds.length > 0;
   }
 
   boolean hasQuotas() {
@@ -59,7 +62,7 @@ final class AmountColumn {
     long[] deltas = new long[rows];
     long[] values = new long[rows];
     for (int row = 0; row < rows; row++) {
-      boolean marked = valueRows.get(row) || (row < quotaNumbers.length && quotaNumbers[row] > 0);
+      boolean marked = kind(row).isValue() || quota(row) != null;
       (marked ? values : deltas)[row] = numbers.applyAsLong(row);
     }
     batch.sint64s(RecordBatch.DELTAS_FIELD_NUMBER, deltas, rows, 0);

@@ -15,7 +15,8 @@ import org.tallyring.proto.v1.RecordBatch;
  * <p>As in the wire format, a column with only default values (one metric, deltas of 1) is omitted.
  * Either all rows have an event time or none has, because a message either has one base time or
  * lets the shard assign all times. Identical increments are merged into one row with a repeat
- * count, unless they have an event id or a user. Not thread-safe.
+ * count, unless they have an event id or a user. A superseded value is merged too, but only the
+ * client counts it. Not thread-safe.
  */
 final class Columns {
 
@@ -87,22 +88,29 @@ final class Columns {
   }
 
   /**
-   * Whether a row is a plain delta with these values, and has no event id, user or other amount.
+   * Whether a row has the same delta as an increment or supersedes its value, and has no event id,
+   * user or other amount.
    */
-  boolean isRow(int row, String metric, byte[] key, long delta, long time) {
-    return delta(row) == delta
-        && (amounts == null || amounts.kind(row) == Row.Kind.DELTA)
+  boolean covers(int row, Row other) {
+    boolean amountFits =
+        switch (other.kind()) {
+          case MAX_VALUE -> delta(row) >= other.delta();
+          case MIN_VALUE -> delta(row) <= other.delta();
+          default -> delta(row) == other.delta();
+        };
+    return amountFits
+        && kind(row) == other.kind()
         && (row >= eventIdLengths.length || eventIdLengths[row] == 0)
         && userLength(row) == 0
         && !isJoined(row)
         && !isJoined(row + 1)
-        && time(row) == time
-        && metric(row).equals(metric)
-        && keys.has(row, key);
+        && time(row) == other.time()
+        && metric(row).equals(other.metric())
+        && keys.has(row, other.key());
   }
 
   /**
-   * Merges one more identical increment into a row.
+   * Merges one more increment into a row that {@link #covers} it.
    *
    * @return the row's new number of increments
    */
@@ -395,7 +403,12 @@ final class Columns {
       batch.uint32s(RecordBatch.USER_LENGTHS_FIELD_NUMBER, userLengths, rows, 0);
     }
     if (repeats.length > 0) {
-      batch.uint32s(RecordBatch.REPEATS_FIELD_NUMBER, repeats, rows, 1);
+      int[] sent = repeats;
+      if (amounts != null) {
+        sent = new int[Math.min(rows, repeats.length)];
+        Arrays.setAll(sent, row -> kind(row).isValue() ? Math.min(0, repeats[row]) : repeats[row]);
+      }
+      batch.uint32s(RecordBatch.REPEATS_FIELD_NUMBER, sent, rows, 1);
     }
   }
 
@@ -450,7 +463,7 @@ final class Columns {
               time(i),
               eventId,
               labels(i),
-              amounts == null ? Row.Kind.DELTA : amounts.kind(i),
+              kind(i),
               quota(i),
               isJoined(i + 1) ? all[i + 1] : null);
       userEnd -= user.length;
@@ -461,6 +474,10 @@ final class Columns {
 
   private String metric(int row) {
     return metrics.get(metricIndexes.length == 0 ? 0 : metricIndexes[row]);
+  }
+
+  private Row.Kind kind(int row) {
+    return amounts == null ? Row.Kind.DELTA : amounts.kind(row);
   }
 
   private long delta(int row) {

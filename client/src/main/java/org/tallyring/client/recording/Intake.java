@@ -23,7 +23,7 @@ final class Intake {
     FIRST_AWAITED,
     /** It is a further row of the batch. */
     ADDED,
-    /** It was merged into an identical row, and uses none of the byte budget. */
+    /** It was merged into an earlier row, and uses none of the byte budget. */
     REPEATED
   }
 
@@ -69,7 +69,7 @@ final class Intake {
   }
 
   /**
-   * Adds an increment. A fire-and-forget increment may be merged into an identical row.
+   * Adds an increment. A fire-and-forget increment may be merged into an earlier row.
    *
    * @param rowBytes the row's share of the byte budget
    * @param location its source position; null if it is not from a source
@@ -99,13 +99,12 @@ final class Intake {
       seal();
       open = null;
     }
-    // A hot key has one row per label set, so the labels are part of the hash.
-    long rowHash = keyHash + row.labels().hashCode() * HASH_SPREAD;
+    // A hot key has one row per metric and label set, so both are part of the hash.
+    long rowHash = keyHash + (row.labels().hashCode() ^ row.metric().hashCode()) * HASH_SPREAD;
     // A metric with a minimum rejects a merged row whole, and the client does not know which have
     // one.
     boolean canMerge =
-        row.delta() > 0
-            && row.kind() == Row.Kind.DELTA
+        (row.kind() == Row.Kind.DELTA ? row.delta() > 0 : row.kind() != Row.Kind.VALUE)
             && row.next() == null
             && future == null
             && row.eventId() == null
@@ -121,7 +120,10 @@ final class Intake {
       backdated = recordedAt != NOW;
       startedAt = backdated ? recordedAt : nanoTime.getAsLong();
     }
-    if (canMerge) {
+    if (canMerge && row.kind().isValue()) {
+      // Only the best row matters, and rising values would otherwise form one long probe sequence.
+      index.replace(rowHash, open.rows());
+    } else if (canMerge) {
       index.add(rowHash, open.rows());
     }
     int firstRow = open.rows();
@@ -186,11 +188,7 @@ final class Intake {
 
   private boolean repeat(Columns open, Row row, long rowHash) {
     int same =
-        index.find(
-            rowHash,
-            each ->
-                open.isRow(each, row.metric(), row.key(), row.delta(), row.time())
-                    && open.hasLabels(each, row.labels()));
+        index.find(rowHash, each -> open.covers(each, row) && open.hasLabels(each, row.labels()));
     if (same == RowIndex.NONE) {
       return false;
     }

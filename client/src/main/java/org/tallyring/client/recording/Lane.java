@@ -164,8 +164,8 @@ final class Lane {
       }
       blocked = false;
       if (batches.claimNext()) {
- send(open, batches.next(loop.nanoTime()));
-}
+        send(open, batches.next(loop.nanoTime()));
+      }
     }
   }
 

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.TallyringException;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -63,13 +64,27 @@ public final class MetricCatalog {
     }
     boolean isKnown = known.metrics.missing(row) == null;
     if (row.isResolved()) {
-      return isKnown || (known.isUnavailable() && isFresh(known)) ? row : null;
+      return isKnown || (known.isUnavailable() && isFresh(known)) ? withStrategy(row, known) : null;
     }
     try {
-      return isKnown && isFresh(known) ? known.metrics.resolve(row) : null;
+      return isKnown && isFresh(known) ? withStrategy(known.metrics.resolve(row), known) : null;
     } catch (TallyringException inexact) {
       return null;
     }
+  }
+
+  /**
+   * Marks a value that a better one can supersede. One with an event time may be a correction of a
+   * final window, whose revision counts it. An invalid one must fail alone.
+   */
+  private Row withStrategy(Row row, Snapshot known) {
+    if (row.kind() != Row.Kind.VALUE || row.time() != Row.UNTIMED || row.delta() == Values.ABSENT) {
+      return row;
+    }
+    MetricDefinition metric = known.metrics.definition(row.metric());
+    return metric != null && (metric.hasMax() || metric.hasMin()) && isFresh(known)
+        ? row.withKind(metric.hasMax() ? Row.Kind.MAX_VALUE : Row.Kind.MIN_VALUE)
+        : row;
   }
 
   /** Why a row cannot be recorded; null if a later lookup may resolve it. */

@@ -96,7 +96,8 @@ final class Results {
     batch.settled.complete(null);
   }
 
-  private void deliver(Columns columns,
+  private void deliver(
+      Columns columns,
       @Nullable CompletableFuture<RecordResult>[] futures,
       BitSet duplicateRows,
       @Nullable RowResults rowResults,
@@ -129,7 +130,9 @@ final class Results {
   }
 
   private Executor executor(CompletableFuture<RecordResult> future) {
-    return future instanceof CountedOutcome counted && counted.completesOnLoop ? Runnable::run : callbacks;
+    return future instanceof CountedOutcome counted && counted.completesOnLoop
+        ? Runnable::run
+        : callbacks;
   }
 
   /** Whether the callback thread is still completing futures. From any thread. */

@@ -33,10 +33,18 @@ public record Row(
   public enum Kind {
     DELTA,
     VALUE,
+    /** A value of a {@code max} metric, which a higher or equal one supersedes. */
+    MAX_VALUE,
+    /** A value of a {@code min} metric, which a lower or equal one supersedes. */
+    MIN_VALUE,
     /** A delta or a value, until the metric's strategy is known. */
     AMOUNT,
     /** Its amounts are 0, so the row is not sent. */
-    SKIPPED
+    SKIPPED;
+
+    boolean isValue() {
+      return this == VALUE || this == MAX_VALUE || this == MIN_VALUE;
+    }
   }
 
   /** Sentinel for a missing event time. It is outside the valid years. */
@@ -71,6 +79,11 @@ public record Row(
     return new Row(metric, key, user, minorUnits, null, time, eventId, labels, kind, quota, next);
   }
 
+  Row withKind(Kind other) {
+    return new Row(
+        metric, key, user, delta, decimalDelta, time, eventId, labels, other, quota, next);
+  }
+
   /** Returns a copy with a quota. */
   public Row withQuota(RowQuota limit) {
     return new Row(
@@ -95,7 +108,9 @@ public record Row(
 
   /** Whether the row can be sent without the definition of its metric. */
   public boolean isResolved() {
-    return decimalDelta == null && kind != Kind.AMOUNT && (quota == null || quota.decimals().isEmpty());
+    return decimalDelta == null
+        && kind != Kind.AMOUNT
+        && (quota == null || quota.decimals().isEmpty());
   }
 
   /** The estimated size in a batch. */
@@ -132,7 +147,7 @@ public record Row(
           decimalDelta == null
               ? increment.amount(metric, delta)
               : increment.amount(metric, decimalDelta);
-    } else if (kind == Kind.VALUE) {
+    } else if (kind.isValue()) {
       var unused = decimalDelta == null ? increment.value(delta) : increment.value(decimalDelta);
     } else {
       var unused = decimalDelta == null ? increment.delta(delta) : increment.delta(decimalDelta);

@@ -54,6 +54,17 @@ final class RowIndex {
     size++;
   }
 
+  /** As {@link #add}, but evicts a row with the same hash. */
+  void replace(long hash, int row) {
+    for (int index = index(hash); slots[index] != 0; index = next(index)) {
+      if ((int) (slots[index] >>> HASH_SHIFT) == (int) hash) {
+        slots[index] = hash << HASH_SHIFT | (row + 1);
+        return;
+      }
+    }
+    add(hash, row);
+  }
+
   /** Removes all rows, and halves the capacity if less than 1/8 of it was used. */
   void clear() {
     Arrays.fill(slots, 0, capacity, 0);

@@ -82,7 +82,7 @@ public final class RowResolver {
                 null,
                 labels(row.labels(), metric, definitions),
                 kind,
-amount.quota() == null ? null : amount.quota().inMinorUnits(metric.getScale()),
+                amount.quota() == null ? null : amount.quota().inMinorUnits(metric.getScale()),
                 resolved);
       }
     }

@@ -231,7 +231,8 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
               request, Status.Code.NOT_FOUND, ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
         }
         if (batch.getKeys().toStringUtf8().equals("no-room")) {
-          return rejected(request, Status.Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_TOO_MANY_KEYS);
+          return rejected(
+              request, Status.Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_TOO_MANY_KEYS);
         }
         if (batch.getSourcePartsList().stream().anyMatch(ledger::lacksCountedPosition)) {
           return rejected(request, Status.Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT);
@@ -250,14 +251,14 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
       }
       List<Integer> duplicateRows = ledger.duplicateRows(batch);
       return switch (ledger.apply(request.getSessionId(), batch)) {
-        case APPLIED ->
-{
- RecordStreamResponse.Builder applied = reply(request, Outcome.OUTCOME_APPLIED).addAllDuplicateRows(duplicateRows);
- if (batch.getQuotasCount() > 0) {
-   applied.setResults(cluster.decisions.apply(batch));
- }
- yield applied.build();
-}
+        case APPLIED -> {
+          RecordStreamResponse.Builder applied =
+              reply(request, Outcome.OUTCOME_APPLIED).addAllDuplicateRows(duplicateRows);
+          if (batch.getQuotasCount() > 0) {
+            applied.setResults(cluster.decisions.apply(batch));
+          }
+          yield applied.build();
+        }
         case DUPLICATE -> reply(request, Outcome.OUTCOME_DUPLICATE).build();
         case GAP ->
             rejected(

@@ -104,11 +104,12 @@ final class ColumnsTest {
     append(columns, Increment.of("clicks", "a"));
     append(columns, Increment.builder("clicks", "b").delta(-2).build());
     byte[] b = {'b'};
-    assertThat(columns.isRow(1, "clicks", b, -2, Row.UNTIMED)).isTrue();
-    assertThat(columns.isRow(1, "clicks", b, 2, Row.UNTIMED)).isFalse();
-    assertThat(columns.isRow(1, "views", b, -2, Row.UNTIMED)).isFalse();
-    assertThat(columns.isRow(0, "clicks", b, 1, Row.UNTIMED)).isFalse();
-    assertThat(columns.isRow(1, "clicks", b, -2, 0)).isFalse();
+    assertThat(columns.covers(1, Row.of("clicks", b).withDelta(-2))).isTrue();
+    assertThat(columns.covers(1, Row.of("clicks", b).withDelta(2))).isFalse();
+    assertThat(columns.covers(1, Row.of("views", b).withDelta(-2))).isFalse();
+    assertThat(columns.covers(0, Row.of("clicks", b).withDelta(1))).isFalse();
+    assertThat(columns.covers(1, new Row("clicks", b, Row.NO_USER, -2, null, 0, null, Labels.NONE)))
+        .isFalse();
 
     assertThat(columns.repeat(1)).isEqualTo(2);
     assertThat(columns.repeat(1)).isEqualTo(3);

@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.ZoneOffset;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -16,6 +18,7 @@ import org.tallyring.client.Breakdown;
 import org.tallyring.client.Increment;
 import org.tallyring.client.KeyRank;
 import org.tallyring.client.MetricOptions;
+import org.tallyring.client.Query;
 import org.tallyring.client.RankingPage;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
@@ -25,6 +28,7 @@ import org.tallyring.client.TopKWatch;
 import org.tallyring.client.Trending;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Waits;
 
 /** Tests the client's reads against a real aggregator. */
@@ -65,16 +69,42 @@ final class ClientReadsIT {
   }
 
   @Test
-  void decimalCountsAreScaledAndDistinguishZeroFromAbsent(TallyringServer server, TallyringClient client) {
-    client.namespaces().createMetric(server.namespace(), "lap", MetricOptions.defaults().min().scale(2));
+  void decimalCountsAreScaledAndDistinguishZeroFromAbsent(
+      TallyringServer server, TallyringClient client) {
+    client
+        .namespaces()
+        .createMetric(server.namespace(), "lap", MetricOptions.defaults().min().scale(2));
     Increment.Builder lap = Increment.builder("lap", "desk");
 
-    assertThat(client.recordAndCount(lap.value(5795).build()).join().decimalCount()).isEqualTo("57.95");
+    assertThat(client.recordAndCount(lap.value(5795).build()).join().decimalCount())
+        .isEqualTo("57.95");
     client.recordAsync(lap.value(0).build()).join();
 
     assertThat(client.decimalCount("lap", "desk")).contains(new BigDecimal("0.00"));
     assertThat(client.decimalCount("lap", "lamp")).isEmpty();
     assertThat(client.decimalCount("views", "lamp")).contains(BigDecimal.ZERO);
+  }
+
+  @Test
+  void mergedValuesKeepTheBestOfEachLabel(TallyringServer server, TallyringClient client) {
+    client
+        .namespaces()
+        .createMetric(server.namespace(), "best", MetricOptions.defaults().max().labels("level"));
+    long earlier = client.totals().applied();
+    Random random = new Random(Seed.get());
+    Map<String, Long> best = new HashMap<>();
+    for (int i = 0; i < 5_000; i++) {
+      String level = "level-" + random.nextInt(8);
+      long score = random.nextInt();
+      best.merge(level, score, Math::max);
+      client.record(Increment.builder("best", "desk").label("level", level).value(score).build());
+    }
+    client.flush();
+
+    assertThat(client.totals().applied() - earlier).isEqualTo(5_000);
+    assertThat(client.query(Query.of("best").keys("desk").by("level")).rows())
+        .map(row -> Map.entry(row.value(), row.count()))
+        .containsExactlyInAnyOrderElementsOf(best.entrySet());
   }
 
   @Test
