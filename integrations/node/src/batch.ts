@@ -1,6 +1,6 @@
 import { TallyringError } from "./error.js";
 import type { Increment, Outcome } from "./increment.js";
-import type { RequestIdentity } from "./request-ids.js";
+import type { RequestIdentity, RequestIds } from "./request-ids.js";
 import type { Attempt } from "./transport.js";
 
 /** The longest time between two increments of a batch, and so the error of its one `age_ms`. */
@@ -8,13 +8,17 @@ export const MAX_SPAN = 100;
 /** Batches with values are sent one at a time, so each must cover a round trip. */
 const MAX_VALUE_SPAN = 1_000;
 const MAX_INCREMENTS = 5_000;
-/** At 3 bytes per character, this stays below the server's limit of 4 MiB. */
-const MAX_CHARACTERS = 1_000_000;
+/** With one more event, a body stays below nginx's default limit of 1 MiB. */
+const MAX_BYTES = 900_000;
 
 /** A buffered increment. */
 export interface Entry {
   readonly increment: Increment;
   readonly json: string;
+  /** For a decision, the response's array whose element the caller awaits as `returned`. */
+  readonly field?: "counts" | "quotas";
+  returned?: unknown;
+  denied?: boolean;
   /** Present while a caller awaits the outcome. */
   waiter?: { resolve: (outcome: Outcome) => void; reject: (error: TallyringError) => void } | undefined;
   /** Whether an attempt may have counted the increment. */
@@ -27,9 +31,11 @@ export interface Entry {
 /**
  * The increments of one request, and what its attempts have established about each. Every attempt
  * has the same identity and body, including the increments that already have a result.
+ * If a proxy rejects the body as too large, the batch continues as successive smaller requests.
  */
 export class Batch {
-  readonly entries: Entry[] = [];
+  /** The entries of the request; empty until its first attempt. */
+  sent: Entry[] = [];
   /** The entries whose result has not been delivered. */
   readonly pending = new Set<Entry>();
   /** The attempt in flight, and whether its request can have reached the server. */
@@ -43,7 +49,10 @@ export class Batch {
   /** The time from which its age is measured. */
   origin: number;
   firstAge: number | undefined;
-  #characters = 0;
+  /** The shortest timeout of its callers. */
+  timeout = Infinity;
+  #bytes = 0;
+  #maxSent = MAX_INCREMENTS;
 
   /** Times are from the monotonic clock. */
   constructor(
@@ -57,19 +66,35 @@ export class Batch {
     return (
       this.attempts > 0 ||
       now >= this.created + (this.hasValues ? MAX_VALUE_SPAN : MAX_SPAN) ||
-      this.entries.length >= MAX_INCREMENTS ||
-      this.#characters >= MAX_CHARACTERS
+      this.pending.size >= MAX_INCREMENTS ||
+      this.#bytes >= MAX_BYTES
     );
   }
 
   add(entry: Entry): void {
-    this.entries.push(entry);
     this.pending.add(entry);
-    this.#characters += entry.json.length;
+    this.#bytes += Buffer.byteLength(entry.json);
+  }
+
+  startRequest(ids: RequestIds): RequestIdentity {
+    this.sent = [...this.pending].slice(0, this.#maxSent);
+    return (this.identity = ids.take());
+  }
+
+  endRequest(ids: RequestIds): void {
+    if (this.identity) {
+      ids.release(this.identity);
+    }
+    this.identity = this.cluster = this.firstAge = undefined;
+    this.sent = [];
+  }
+
+  mayHaveCounted(): boolean {
+    return this.sent.some((entry) => entry.result ?? entry.inDoubt);
   }
 
   body(): string {
-    return `[${this.entries.map((entry) => entry.json).join()}]`;
+    return `[${this.sent.map((entry) => entry.json).join()}]`;
   }
 
   /** Sets the results that an attempt has made final. */
@@ -79,17 +104,25 @@ export class Batch {
     if (error && rows.size === 0) {
       const unknown = status === 0 ? sent : status >= 500 && status !== 507;
       const mayHaveCounted = applied === undefined ? unknown : applied + duplicate + in_doubt > 0;
-      for (const entry of this.pending) {
+      for (const entry of this.sent) {
         entry.inDoubt ||= mayHaveCounted;
       }
     } else {
       // An increment without a row has counted, but only if the response accounts for all of them.
       const notCounted = [...rows.values()].filter((row) => row.outcome !== "duplicate").length;
-      const unlisted = (applied ?? 0) + duplicate + notCounted === this.entries.length ? "applied" : "in_doubt";
-      this.entries.forEach((entry, index) => {
+      const unlisted = (applied ?? 0) + duplicate + notCounted === this.sent.length ? "applied" : "in_doubt";
+      this.sent.forEach((entry, index) => {
         const { outcome = unlisted, reason = "INTERNAL", message } = rows.get(index) ?? {};
         entry.rejection = undefined;
-        if (outcome === "applied" || outcome === "duplicate") {
+        const counted = outcome === "applied" || outcome === "duplicate";
+        if (entry.field && (counted || reason === "ABOVE_MAXIMUM")) {
+          entry.returned ??= document[entry.field]?.[index] ?? undefined;
+          entry.denied ??= !counted;
+          entry.result ??=
+            entry.returned === undefined
+              ? new TallyringError("INTERNAL", `the response has no ${entry.field}`, counted)
+              : "applied";
+        } else if (counted) {
           // An earlier attempt of this request also makes an increment a duplicate.
           entry.result ??= entry.inDoubt || !entry.increment.eventId ? "applied" : outcome;
         } else if (outcome === "rejected") {
@@ -102,20 +135,25 @@ export class Batch {
         }
       });
     }
-    if (!retryable) {
-      this.fail(error?.reason ?? "INTERNAL", error?.message ?? "the response has no final outcome");
-    } else if (this.entries.some((entry) => entry.result ?? entry.inDoubt)) {
+    // Smaller requests have other ids, so the server would not deduplicate them.
+    if (status === 413 && this.sent.length > 1 && !this.mayHaveCounted()) {
+      this.#maxSent = Math.ceil(this.sent.length / 2);
+    } else if (!retryable) {
+      this.fail(error?.reason ?? "INTERNAL", error?.message ?? "the response has no final outcome", this.sent);
+    } else if (this.mayHaveCounted()) {
       this.cluster ??= cluster;
     }
   }
 
-  /** Fails the increments that have no result, and cancels the attempt in flight. */
-  fail(reason: string, message: string): void {
-    const failed = new TallyringError(reason, message);
-    const inDoubt = new TallyringError(reason, `${message}; the increment may have counted`, true);
-    for (const entry of this.pending) {
-      entry.result ??= entry.inDoubt || this.inFlight?.sent ? inDoubt : (entry.rejection ?? failed);
+  /** Fails the increments that have no result. */
+  fail(reason: string, message: string, entries: Iterable<Entry> = this.pending): void {
+    const inFlight = new Set(this.inFlight?.sent ? this.sent : []);
+    let failed: TallyringError | undefined, inDoubt: TallyringError | undefined;
+    for (const entry of entries) {
+      entry.result ??=
+        entry.inDoubt || inFlight.has(entry)
+          ? (inDoubt ??= new TallyringError(reason, `${message}; the increment may have counted`, true))
+          : (entry.rejection ?? (failed ??= new TallyringError(reason, message)));
     }
-    this.inFlight?.cancellation.abort();
   }
 }

@@ -1,30 +1,24 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Entry, MAX_SPAN } from "./batch.js";
-import {
-  countOf,
-  type Decision,
-  DECISION_ROUTE,
-  decisionBody,
-  type Quota,
-  quotaOf,
-  type QuotaResult,
-} from "./decision.js";
+import { Decider } from "./decider.js";
 import type { MetricOptions, NamespaceOptions } from "./definitions.js";
-import { invalid, TallyringError } from "./error.js";
+import { closedError, invalid, TallyringError } from "./error.js";
 import { hasExited } from "./exit.js";
 import { FailureReporter } from "./failure-reporter.js";
 import { type IncrementOptions, type Outcome, serialize } from "./increment.js";
-import { type CallOptions, type ClientOptions, inRange, MAX_TIMER } from "./options.js";
-import type { Count, Query, QueryParameters, Result } from "./queries.js";
+import { type CallOptions, type ClientOptions, inRange, MAX_DEADLINE, MAX_TIMER } from "./options.js";
+import type { Count, Query, QueryParameters, Ranking, Result } from "./queries.js";
+import type { Quota, QuotaResult, Quotas } from "./quota.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
-import { RequestIds } from "./request-ids.js";
 import { backoff, type Request, Transport } from "./transport.js";
 import { wait } from "./wait.js";
 
-/** Half of the hour for which the server deduplicates a request id. */
-const MAX_DEADLINE = 1_800_000;
+/** A longer list of keys is sent in a body. nginx limits a URI to 8 KiB by default. */
+const MAX_KEYS_IN_URI = 6_000;
 
 type QueryOptions = QueryParameters & CallOptions;
+type RankingOptions = QueryOptions & Pick<Query, "key">;
+type Ungrouped<T> = T & { by?: never; step?: never };
 
 /** Records and queries the counts of one namespace. Create one client and share it. */
 export class Client {
@@ -32,9 +26,7 @@ export class Client {
   readonly #transport: Transport;
   readonly #reporter: FailureReporter;
   readonly #recorder: Recorder;
-  readonly #requestIds = new RequestIds();
-  // Shared, because a stack trace for each dropped increment would slow the caller in an outage.
-  readonly #bufferFull: TallyringError;
+  readonly #decider: Decider;
   #closed = false;
 
   /** Does no I/O, so it succeeds while the cluster is down. */
@@ -59,10 +51,17 @@ export class Client {
     this.#transport = new Transport(options);
     this.#reporter = new FailureReporter(options.onFailure);
     this.#recorder = new Recorder(this.#transport, this.#reporter, this.#settings);
-    this.#bufferFull = new TallyringError(
-      "BUFFER_FULL",
-      `the buffer of ${maxBuffered} increments is full; check the cluster, or raise maxBuffered`,
-    );
+    this.#decider = new Decider(this.#transport, this.#settings);
+  }
+
+  /** The number of quota checks that were allowed without a decision. */
+  get failedOpen(): number {
+    return this.#decider.failed.open;
+  }
+
+  /** The number of quota checks that were denied without a decision. */
+  get failedClosed(): number {
+    return this.#decider.failed.closed;
   }
 
   /** Records an increment in the background. Never blocks or throws; failures go to `onFailure`. */
@@ -104,25 +103,28 @@ export class Client {
 
   /** Records an increment at once, and returns the key's all-time count right after it. */
   async recordAndCount(metric: string, key: string, options: IncrementOptions & CallOptions = {}): Promise<Count> {
-    const [call, fields] = split(options);
-    const earlier = this.#recorder.needsOrder({ ...fields, metric, key }) ? this.#recorder.pendingValues() : undefined;
-    return countOf(await this.#decide(serialize(metric, key, fields), undefined, call, earlier));
+    const { signal, timeout = this.#settings.deadline, ...fields } = options;
+    const entry: Entry = { json: serialize(metric, key, fields), increment: { metric, key }, field: "counts" };
+    let remaining = timeout;
+    if (this.#recorder.needsOrder({ ...fields, metric, key })) {
+      const start = performance.now();
+      await this.#awaitValues({ signal, timeout });
+      remaining = Math.max(0, timeout - Math.floor(performance.now() - start));
+    }
+    await this.#decider.decide(entry, remaining, signal);
+    return entry.returned as Count;
   }
 
   /**
    * Counts an increment only if the key stays within a quota. Without a decision within the timeout
    * (default: 1 s), the result has a `failure`. An invalid call, such as one with an unknown metric, rejects.
    */
-  async tryAcquire(metric: string, key: string, options: Quota & IncrementOptions & CallOptions): Promise<QuotaResult> {
-    const { maximum, per, last, failOpen = false, signal, timeout = 1_000, ...fields } = options;
-    try {
-      return quotaOf(await this.#decide(serialize(metric, key, fields), { maximum, per, last }, { signal, timeout }));
-    } catch (failure) {
-      if (!(failure instanceof TallyringError && failure.inDoubt)) {
-        throw failure;
-      }
-      return { allowed: failOpen, failure };
-    }
+  tryAcquire(
+    metric: string,
+    key: string,
+    options: (Quota | Quotas) & IncrementOptions & CallOptions,
+  ): Promise<QuotaResult> {
+    return this.#decider.acquire(metric, key, options);
   }
 
   /** Resolves when every earlier increment is durable, or its failure has been reported. */
@@ -136,12 +138,16 @@ export class Client {
 
   /** Flushes until the signal or the timeout (default: `exitTimeout`), and reports the rest. */
   async close({ signal, timeout = this.#settings.exitTimeout }: CallOptions = {}): Promise<void> {
-    this.#closed = true;
-    await this.flush({ signal, timeout }).catch(() => {
+    this.#closed = this.#decider.closed = true;
+    const drain = (recorder: Recorder): Promise<void> =>
+      wait({ signal, timeout }, (resolve) => recorder.flush(resolve), closedError);
+    await Promise.all([drain(this.#recorder), drain(this.#decider.recorder)]).catch(() => {
       this.#recorder.abandon("the client was closed");
+      this.#decider.recorder.abandon("the client was closed");
     });
     this.#transport.close();
     this.#reporter.summarize();
+    this.#decider.reporter.summarize();
   }
 
   /** Runs any query. */
@@ -150,8 +156,10 @@ export class Client {
   }
 
   /** Returns the top keys in `items`, or groups in `rows` or `points`. With `key`, it ranks only those. */
-  topK(metric: string, options?: QueryOptions & Pick<Query, "key">): Promise<Result> {
-    return this.#get(metric, "top-k", options);
+  topK(metric: string, options?: Ungrouped<RankingOptions>): Promise<Ranking>;
+  topK(metric: string, options?: RankingOptions): Promise<Result>;
+  topK(metric: string, options?: RankingOptions): Promise<Result> {
+    return this.#get(metric, "top-k", options, { by: options?.by ?? "key", k: options?.k ?? 1_000 });
   }
 
   /** Returns a key's `count`, which includes every acknowledged increment. */
@@ -165,8 +173,10 @@ export class Client {
   }
 
   /** Returns a page of the ranking in `items`, and a `next_page_token` unless it is the last. */
-  ranking(metric: string, options?: QueryOptions & Pick<Query, "key">): Promise<Result> {
-    return this.#get(metric, "ranking", options);
+  ranking(metric: string, options?: Ungrouped<RankingOptions>): Promise<Ranking>;
+  ranking(metric: string, options?: RankingOptions): Promise<Result>;
+  ranking(metric: string, options?: RankingOptions): Promise<Result> {
+    return this.#get(metric, "ranking", options, { page_size: options?.page_size ?? 100 });
   }
 
   /** Returns the `points` of a key, or of the total without one. */
@@ -180,6 +190,8 @@ export class Client {
   }
 
   /** Returns the fastest-growing keys in `items`. */
+  trending(metric: string, options?: Ungrouped<QueryOptions>): Promise<Ranking>;
+  trending(metric: string, options?: QueryOptions): Promise<Result>;
   trending(metric: string, options?: QueryOptions): Promise<Result> {
     return this.#get(metric, "trending", options);
   }
@@ -214,7 +226,7 @@ export class Client {
       return closedError();
     }
     if (this.#recorder.isFull()) {
-      return this.#bufferFull;
+      return this.#recorder.bufferFull;
     }
     try {
       const entry = { json: serialize(metric, key, options), increment: { ...options, metric, key }, waiter };
@@ -227,17 +239,19 @@ export class Client {
     }
   }
 
-  async #decide(event: string, quota: Quota | undefined, call: CallOptions, after?: Promise<void>): Promise<Decision> {
-    const identity = this.#requestIds.take();
-    try {
-      const path = `${this.#settings.path}${DECISION_ROUTE}&sequence=${identity.sequence}`;
-      return await this.#call({ path, body: decisionBody(identity.requestId, event, quota) }, call, true, after);
-    } finally {
-      this.#requestIds.release(identity);
-    }
+  #awaitValues(call: CallOptions): Promise<void> {
+    const late = (): TallyringError => new TallyringError("DEADLINE", "earlier values were not acknowledged in time");
+    return wait(call, (resolve) => this.#recorder.flush(resolve, true), late);
   }
 
-  async #get(metric: string, route: string, options: Query & CallOptions = {}): Promise<Result> {
+  /** For a ranking, `general` has the parameters that make the general query equivalent to its route. */
+  async #get(metric: string, route: string, options: Query & CallOptions = {}, general?: Query): Promise<Result> {
+    if (Array.isArray(options.key) && options.key.length === 0) {
+      if (!general || options.by || options.step) {
+        throw new TallyringError("BAD_PARAMETER", "key: [] (expected: at least one key)");
+      }
+      return { items: [], next_page_token: null };
+    }
     const [call, parameters] = split(options);
     const search = new URLSearchParams({ numbers: "text" });
     for (const [name, values] of Object.entries<Query[keyof Query]>(parameters)) {
@@ -247,6 +261,9 @@ export class Client {
     }
     // The server reads a plus sign in `score` as itself, not as a space.
     const encoded = search.toString().replaceAll("+", "%20");
+    if (general && options.key && encoded.length > MAX_KEYS_IN_URI) {
+      return this.query({ ...options, ...general, metric });
+    }
     return this.#call(
       { path: `${this.#settings.path}/metrics/${encodeURIComponent(metric)}/${route}?${encoded}` },
       call,
@@ -261,28 +278,17 @@ export class Client {
   }
 
   /** Sends an idempotent request until it succeeds, fails finally or times out. */
-  #call<T = Result>(
-    request: Request,
-    { signal, timeout = this.#settings.deadline }: CallOptions,
-    isWrite = false,
-    after?: Promise<void>,
-  ): Promise<T> {
+  #call(request: Request, { signal, timeout = this.#settings.deadline }: CallOptions): Promise<Result> {
     const cancellation = new AbortController();
     let lastError: TallyringError | undefined;
-    const retry = async (): Promise<T> => {
-      if (after) {
-        await after;
-        cancellation.signal.throwIfAborted();
-      }
+    const retry = async (): Promise<Result> => {
       for (let failures = 1; !this.#closed; failures++) {
-        const attempt = await this.#transport.send(request, cancellation.signal);
-        const { document, error, retryable, retryAfter } = attempt;
-        request.cluster ??= attempt.sent ? attempt.cluster : undefined;
+        const { document, error, retryable, retryAfter } = await this.#transport.send(request, cancellation.signal);
         if (!error) {
-          return document as T;
+          return document as Result;
         }
         if (!retryable) {
-          throw error.reason === "SESSION_EXPIRED" ? new TallyringError(error.reason, error.message, isWrite) : error;
+          throw error;
         }
         lastError = error;
         await sleep(Math.max(retryAfter, backoff(failures)), undefined, { signal: cancellation.signal });
@@ -299,7 +305,7 @@ export class Client {
       },
       () => {
         const cause = lastError ? ` (last error: ${lastError.message})` : "";
-        return new TallyringError("DEADLINE", `the call timed out after ${timeout} ms${cause}`, isWrite);
+        return new TallyringError("DEADLINE", `the call timed out after ${timeout} ms${cause}`);
       },
     );
   }
@@ -307,8 +313,4 @@ export class Client {
 
 function split<T extends CallOptions>({ signal, timeout, ...fields }: T): [CallOptions, Omit<T, keyof CallOptions>] {
   return [{ signal, timeout }, fields];
-}
-
-function closedError(): TallyringError {
-  return new TallyringError("CLIENT_CLOSED", "the client is closed, or the process is exiting");
 }

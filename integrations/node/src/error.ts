@@ -18,6 +18,10 @@ export function invalid(reason: string, name: string, value: unknown, rule: stri
   return new TallyringError(reason, `${name}: ${describe(value)} (expected: ${rule})`);
 }
 
+export function closedError(): TallyringError {
+  return new TallyringError("CLIENT_CLOSED", "the client is closed, or the process is exiting");
+}
+
 /** Formats any value for a message, without calling the value's own conversions. */
 export function describe(value: unknown): string {
   if (typeof value === "string") {

@@ -20,11 +20,11 @@ export class FailureReporter implements ExitHook {
   /** Never throws. A failure that the handler itself causes is logged, to prevent recursion. */
   report(increment: Increment, error: TallyringError): void {
     if (this.#handler === undefined || this.#inHandler) {
-      this.#log(increment, error, "");
+      this.log(increment, error, "");
       return;
     }
     const handlerFailed = (thrown: unknown): void => {
-      this.#log(increment, error, `; onFailure threw ${thrown instanceof Error ? String(thrown) : describe(thrown)}`);
+      this.log(increment, error, `; onFailure threw ${thrown instanceof Error ? String(thrown) : describe(thrown)}`);
     };
     this.#inHandler = true;
     try {
@@ -56,8 +56,8 @@ export class FailureReporter implements ExitHook {
     this.summarize();
   }
 
-  #log({ metric, key }: Increment, error: TallyringError, suffix: string): void {
-    const kind = `${error.inDoubt ? "in doubt" : "not counted"} (${error.reason})`;
+  log({ metric, key }: Increment, error: TallyringError, suffix: string, outcome?: string): void {
+    const kind = `${outcome ?? (error.inDoubt ? "in doubt" : "not counted")} (${error.reason})`;
     const count = this.#suppressed.get(kind);
     this.#suppressed.set(kind, count === undefined ? 0 : count + 1);
     if (count === undefined) {

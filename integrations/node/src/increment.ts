@@ -34,7 +34,7 @@ const MAX_EVENT_LENGTH = 32_768;
  * Serializes an increment as a REST event. The server validates events one by one, so this rejects
  * only what JSON would change silently (NaN becomes null) or what could fail a whole request.
  */
-export function serialize(metric: unknown, key: unknown, options: unknown): string {
+export function serialize(metric: unknown, key: unknown, options: unknown, quota?: object): string {
   if (typeof options !== "object" || options === null) {
     throw invalid("BAD_PARAMETER", "options", options, "an object such as { delta: 3 }");
   }
@@ -59,6 +59,7 @@ export function serialize(metric: unknown, key: unknown, options: unknown): stri
     event_id: stringField("BAD_EVENT_ID", "eventId", eventId),
     user: stringField("BAD_USER", "user", user),
     labels: labelsField(labels),
+    ...quota,
   });
   if (json.length > MAX_EVENT_LENGTH) {
     throw invalid("MESSAGE_TOO_LARGE", "increment", json, "up to 32,768 characters of JSON");

@@ -1,7 +1,7 @@
 export { Client } from "./client.js";
-export type { Quota, QuotaResult } from "./decision.js";
 export type { MetricOptions, NamespaceOptions } from "./definitions.js";
 export { TallyringError } from "./error.js";
 export type { Amount, Increment, IncrementOptions, Outcome } from "./increment.js";
 export type { CallOptions, ClientOptions, FailureHandler } from "./options.js";
-export type { Count, Item, Query, QueryParameters, Result, Row } from "./queries.js";
+export type { Count, Item, Query, QueryParameters, Ranking, Result, Row } from "./queries.js";
+export type { Limit, Quota, QuotaResult, Quotas } from "./quota.js";

@@ -39,6 +39,9 @@ export interface CallOptions {
   timeout?: number | undefined;
 }
 
+/** Half of the hour for which the server deduplicates a request id. */
+export const MAX_DEADLINE = 1_800_000;
+
 /** A longer delay makes `setTimeout` fire at once. */
 export const MAX_TIMER = 2 ** 31 - 1;
 

@@ -119,3 +119,8 @@ export interface Result extends Row {
   resolution?: string;
   steps?: { metric: string; users: Count; uncertain?: Count }[];
 }
+
+/** The result of a ranking of keys that is not grouped. */
+export interface Ranking extends Result {
+  items: Item[];
+}

@@ -7,6 +7,8 @@ import { RequestIds } from "./request-ids.js";
 import { type Attempt, backoff, type Transport } from "./transport.js";
 
 const MAX_IN_FLIGHT = 8;
+/** A batch of decisions is sent at once unless more than this many are pending. */
+const PIPELINE = 2;
 
 export interface RecorderSettings {
   /** The namespace's route. */
@@ -15,6 +17,8 @@ export interface RecorderSettings {
   maxBuffered: number;
   linger: number;
   exitTimeout: number;
+  /** Whether its callers wait for decisions. Their timeouts then limit the batches in flight. */
+  decides?: boolean;
 }
 
 /**
@@ -28,6 +32,8 @@ export interface RecorderSettings {
  * late by its time in transit, so the next one measures its age from no earlier than that.
  */
 export class Recorder implements ExitHook {
+  /** Shared, because a stack trace for each dropped increment would slow the caller in an outage. */
+  readonly bufferFull: TallyringError;
   readonly #transport: Transport;
   readonly #reporter: FailureReporter;
   readonly #settings: RecorderSettings;
@@ -55,6 +61,10 @@ export class Recorder implements ExitHook {
     this.#transport = transport;
     this.#reporter = reporter;
     this.#settings = settings;
+    this.bufferFull = new TallyringError(
+      "BUFFER_FULL",
+      `the buffer of ${settings.maxBuffered} increments is full; check the cluster, or raise maxBuffered`,
+    );
     listenForExit();
   }
 
@@ -63,7 +73,7 @@ export class Recorder implements ExitHook {
   }
 
   /** Buffers an increment. The caller has checked that the buffer is not full. */
-  add(entry: Entry): void {
+  add(entry: Entry, timeout = Infinity): Batch {
     const now = performance.now();
     let batch = this.#newest;
     if (batch === undefined || batch.isSealed(now)) {
@@ -77,18 +87,36 @@ export class Recorder implements ExitHook {
       batch.origin = now;
     }
     this.#buffered++;
-    if (batch.entries.length === 1 || (entry.waiter && batch.notBefore > now)) {
+    if (batch.pending.size === 1 || (entry.waiter && batch.notBefore > now) || timeout < batch.timeout) {
+      batch.timeout = Math.min(batch.timeout, timeout);
       batch.notBefore = entry.waiter ? now : batch.notBefore;
       this.#wake(batch.notBefore);
     }
+    return batch;
+  }
+
+  /** Drops an entry. After the first attempt, the retries for the others still carry it. */
+  withdraw(batch: Batch, entry: Entry): void {
+    if (batch.pending.delete(entry)) {
+      this.#buffered--;
+      if (batch.pending.size === 0) {
+        this.#deliver(batch);
+      }
+    }
+  }
+
+  /** Names the last retryable error, as the end of a message. */
+  cause(): string {
+    return this.#lastError ? ` (last error: ${this.#lastError.message})` : "";
   }
 
   /** Calls `done` when the results of all earlier increments are delivered. Returns a cancel function. */
-  flush(done: () => void): () => void {
-    if (this.#batches.size === 0) {
+  flush(done: () => void, onlyValues = false): () => void {
+    const batches = new Set([...this.#batches].filter((batch) => batch.hasValues || !onlyValues));
+    if (batches.size === 0) {
       done();
     } else {
-      this.#flushes.set(done, new Set(this.#batches));
+      this.#flushes.set(done, batches);
       this.#sendNow();
     }
     return () => this.#flushes.delete(done);
@@ -99,12 +127,6 @@ export class Recorder implements ExitHook {
     return amounts
       ? Object.keys(amounts).some((name) => this.#isGauge.get(name) ?? true)
       : value !== undefined && (this.#isGauge.get(metric) ?? true);
-  }
-
-  /** Resolves when the buffered values have a result; undefined if there are none. */
-  pendingValues(): Promise<void> | undefined {
-    const batches = new Set([...this.#batches].filter((batch) => batch.hasValues));
-    return batches.size === 0 ? undefined : new Promise((resolve) => this.#flushes.set(resolve, batches));
   }
 
   /** Fails every buffered increment, synchronously. */
@@ -141,16 +163,22 @@ export class Recorder implements ExitHook {
       this.#wakeAt = time;
       clearTimeout(this.#timer);
       const delay = Math.max(0, Math.ceil(time - performance.now()));
-      this.#timer = setTimeout(() => {
+      const dispatch = (): void => {
         this.#wakeAt = Infinity;
         this.#dispatch();
-      }, delay).unref();
+      };
+      // A timer waits for at least 1 ms.
+      if (delay === 0 && this.#settings.decides) {
+        setImmediate(dispatch);
+      } else {
+        this.#timer = setTimeout(dispatch, delay).unref();
+      }
     }
   }
 
   /** Expires and sends the batches that are due, and sets the timer for the next one. */
   #dispatch(): void {
-    const { deadline } = this.#settings;
+    const { deadline, decides } = this.#settings;
     let next = Infinity;
     let earlierValues = false;
     for (const batch of [...this.#batches]) {
@@ -162,12 +190,13 @@ export class Recorder implements ExitHook {
       next = Math.min(next, batch.created + deadline);
       const waits = batch.hasValues && earlierValues;
       earlierValues ||= batch.hasValues;
-      if (waits || batch.inFlight || this.#inFlight >= (this.#failures > 0 ? 1 : MAX_IN_FLIGHT)) {
+      if (waits || batch.inFlight || (!decides && this.#inFlight >= (this.#failures > 0 ? 1 : MAX_IN_FLIGHT))) {
         continue;
       }
       // While a request is in flight, an open batch continues to fill.
-      const filling = this.#inFlight > 0 && !batch.isSealed(now);
-      const due = Math.max(this.#pausedUntil, filling ? batch.created + MAX_SPAN : batch.notBefore);
+      const filling = (decides ? this.#batches.size > PIPELINE : this.#inFlight > 0) && !batch.isSealed(now);
+      const filled = batch.created + Math.min(MAX_SPAN, batch.timeout / 10);
+      const due = Math.max(this.#pausedUntil, filling ? filled : batch.notBefore);
       if (due <= now) {
         void this.#send(batch, now);
       } else {
@@ -182,14 +211,20 @@ export class Recorder implements ExitHook {
     const { signal } = inFlight.cancellation;
     batch.attempts++;
     this.#inFlight++;
-    const { requestId, sequence } = (batch.identity ??= this.#requestIds.take());
-    if (batch.hasValues && batch.attempts === 1) {
+    const { decides } = this.#settings;
+    const first = !batch.identity;
+    const { requestId, sequence } = batch.identity ?? batch.startRequest(this.#requestIds);
+    if (batch.hasValues && first) {
       batch.origin = Math.max(batch.origin, this.#valuesUntil);
     }
     const age = Math.floor(now - batch.origin);
     const firstAge = (batch.firstAge ??= age);
-    const path = `${this.#settings.path}/events?partial=true&sequence=${sequence}&age_ms=${age}`;
-    const request = { path, body: batch.body(), requestId, onSent: () => (inFlight.sent = true) };
+    const query = decides ? "returning=count&numbers=text" : `age_ms=${age}`;
+    const path = `${this.#settings.path}/events?partial=true&sequence=${sequence}&${query}`;
+    // An unavailable range must not hold back the decisions of the others.
+    const timeout =
+      decides && first && batch.sent.length > 1 ? Math.max(1, Math.floor((batch.timeout - age) * 0.75)) : undefined;
+    const request = { path, body: batch.body(), requestId, timeout, onSent: () => (inFlight.sent = true) };
     const attempt = await this.#transport.send({ ...request, cluster: batch.cluster }, signal);
     this.#inFlight--;
     batch.inFlight = undefined;
@@ -208,6 +243,9 @@ export class Recorder implements ExitHook {
     }
     this.#scheduleRetry(batch, attempt);
     batch.update(attempt);
+    if (!attempt.retryable || (decides && first && !attempt.sent)) {
+      batch.endRequest(this.#requestIds);
+    }
     this.#deliver(batch);
   }
 
@@ -216,9 +254,9 @@ export class Recorder implements ExitHook {
     this.#lastError = retryable ? error : undefined;
     this.#exitFlushFailed &&= error !== undefined;
     const onlyThisBatch = status === 500 || (status !== 429 && document.rows !== undefined);
-    if (!retryable || onlyThisBatch) {
+    if (!retryable || onlyThisBatch || this.#settings.decides) {
       this.#failures = 0;
-      batch.notBefore = now + Math.max(retryAfter, backoff(batch.attempts));
+      batch.notBefore = retryable ? now + Math.max(retryAfter, backoff(batch.attempts)) : now;
     } else {
       // Concurrent attempts that fail together count as one failure.
       this.#failures += now >= this.#pausedUntil ? 1 : 0;
@@ -227,8 +265,7 @@ export class Recorder implements ExitHook {
   }
 
   #fail(batch: Batch, reason: string, event: string): void {
-    const cause = this.#lastError ? ` (last error: ${this.#lastError.message})` : "";
-    batch.fail(reason, `${event} before the server acknowledged the increment${cause}`);
+    batch.fail(reason, `${event} before the server acknowledged the increment${this.cause()}`);
     this.#deliver(batch);
   }
 
@@ -258,9 +295,9 @@ export class Recorder implements ExitHook {
   }
 
   #remove(batch: Batch): void {
-    if (this.#batches.delete(batch) && batch.identity) {
-      this.#requestIds.release(batch.identity);
-    }
+    this.#batches.delete(batch);
+    batch.inFlight?.cancellation.abort();
+    batch.endRequest(this.#requestIds);
     for (const [done, batches] of this.#flushes) {
       if (batches.delete(batch) && batches.size === 0) {
         this.#flushes.delete(done);

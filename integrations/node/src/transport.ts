@@ -24,6 +24,8 @@ export interface Request {
   requestId?: string;
   /** The id of the only cluster that may accept the write. */
   cluster?: string | undefined;
+  /** The milliseconds after which the server returns the outcomes that it has. */
+  timeout?: number | undefined;
   /** Called once there is a connection, after which the request can reach the server. */
   onSent?: () => void;
 }
@@ -36,6 +38,8 @@ export interface Document {
   applied?: number;
   duplicate?: number;
   in_doubt?: number;
+  counts?: unknown[];
+  quotas?: unknown[];
   ranges_included?: number;
   ranges_total?: number;
   rows?: { index: number; outcome: string; reason?: string; message?: string }[];
@@ -157,7 +161,11 @@ export class Transport {
     });
   }
 
-  #attempt(server: URL, { path, body, requestId, cluster, onSent }: Request, signal: AbortSignal): Promise<Attempt> {
+  #attempt(
+    server: URL,
+    { path, body, requestId, cluster, timeout, onSent }: Request,
+    signal: AbortSignal,
+  ): Promise<Attempt> {
     const known = this.#cluster;
     return new Promise((resolve) => {
       const tls = server.protocol === "https:";
@@ -171,6 +179,7 @@ export class Transport {
           ...(body && { "content-type": "application/json" }),
           ...(requestId && { "tallyring-request-id": requestId }),
           ...(cluster && { "tallyring-cluster-id": cluster }),
+          ...(timeout && { "tallyring-timeout-ms": timeout }),
         },
         agent: this.#agent(server.protocol),
         lookup: lookupAfter(this.#failed.get(server)),

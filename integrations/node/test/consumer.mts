@@ -4,11 +4,13 @@ import { Client, type Count, type Outcome, TallyringError } from "tallyring";
 const client = new Client({ servers: ["127.0.0.1:7070"] });
 await client.close();
 
-export async function topCounts(): Promise<Count[] | undefined> {
+export async function topCounts(): Promise<Count[]> {
   // @ts-expect-error: not a window
   await client.total("clicks", { window: "fortnight" });
+  // @ts-expect-error: a grouped result has rows
+  (await client.topK("clicks", { by: "country" })).items.at(0);
   const { items } = await client.topK("clicks", { k: 3, signal: AbortSignal.timeout(1_000) });
-  return items?.map((item) => item.count);
+  return items.map((item) => item.count);
 }
 
 const outcome: Promise<Outcome> = client.recordAsync("clicks", "lamp", { delta: 2n });

@@ -3,10 +3,11 @@ import { test } from "node:test";
 import { accept, connect, disconnect, fakeServer, hang, keysOf, respond } from "./fake-server.mjs";
 
 const quotas = [{ count: "10", remaining: "0", reset: "2026-12-01T00:00:00Z" }];
+const daily = { maximum: 10, per: "day", timeout: 20_000 };
 const rejected = (reason, fields) => respond(200, { rows: [{ index: 0, outcome: "rejected", reason }], ...fields });
 
 test("values wait for the retry of an earlier value", async (t) => {
-  const server = await fakeServer(t, [disconnect, accept, accept, respond(200, { counts: ["3"] })]);
+  const server = await fakeServer(t, [disconnect, accept, accept, respond(200, { applied: 1, counts: ["3"] })]);
   const { client } = connect(t, server);
   client.record("level", "tank", { value: 1 });
   await server.nextRequest();
@@ -28,45 +29,128 @@ test("amounts of sums do not wait for each other", async (t) => {
 });
 
 test("a retry for a count has the same request id, and a rejection throws", async (t) => {
-  const server = await fakeServer(t, [disconnect, respond(200, { counts: ["7"] }), rejected("BELOW_MINIMUM")]);
+  const server = await fakeServer(t, [
+    disconnect,
+    respond(200, { applied: 1, counts: ["7"] }),
+    rejected("BELOW_MINIMUM"),
+  ]);
   const { client } = connect(t, server);
   assert.equal(await client.recordAndCount("m", "a", { delta: 2 }), "7");
-  assert.deepEqual(Object.keys(server.requests[0].body), ["request_id", "metric", "key", "delta"]);
+  assert.deepEqual(server.requests[0].body, [{ metric: "m", key: "a", delta: "2" }]);
+  assert.deepEqual(server.requests[1].identity, server.requests[0].identity);
   assert.deepEqual(server.requests[1].body, server.requests[0].body);
   await assert.rejects(client.recordAndCount("m", "a", { delta: -9 }), { reason: "BELOW_MINIMUM" });
 });
 
-test("successive calls number one request id, and concurrent calls have their own", async (t) => {
-  const decided = respond(200, { counts: ["1"], quotas });
+test("successive calls number one request id", async (t) => {
+  const decided = respond(200, { applied: 1, counts: ["1"], quotas });
   const server = await fakeServer(t, [disconnect, decided, respond(404, {}), decided]);
   const { client } = connect(t, server);
-  const acquire = () => client.tryAcquire("m", "a", { maximum: 10, per: "day", timeout: 20_000 });
-  await acquire();
-  await assert.rejects(acquire());
-  await Promise.all([client.recordAndCount("m", "a"), acquire()]);
-  const sequences = {};
-  for (const { body, identity } of server.requests) {
-    (sequences[body.request_id] ??= []).push(identity[1]);
-  }
-  assert.deepEqual(Object.values(sequences), [[0, 0, 1, 2], [0]]);
+  await client.tryAcquire("m", "a", daily);
+  await assert.rejects(client.tryAcquire("m", "a", { ...daily, failOpen: true }), { reason: "HTTP_404" });
+  await client.recordAndCount("m", "a");
+  const identities = server.requests.map(({ identity }) => identity);
+  assert.deepEqual(
+    identities,
+    [0, 0, 1, 2].map((sequence) => [identities[0][0], sequence]),
+  );
 });
 
-test("a full quota is a result and no failure", async (t) => {
-  const server = await fakeServer(t, [respond(200, { quotas }), rejected("ABOVE_MAXIMUM", { quotas })]);
+test("concurrent calls share a request, and an unavailable range delays only its own", async (t) => {
+  const rows = [
+    { index: 1, outcome: "rejected", reason: "ABOVE_MAXIMUM" },
+    { index: 2, outcome: "in_doubt" },
+  ];
+  const server = await fakeServer(t, [
+    respond(504, { applied: 1, rows, counts: ["7"], quotas: [null, ...quotas] }),
+    hang,
+  ]);
   const { client } = connect(t, server);
-  const quota = { maximum: 10, per: "month", failOpen: true, timeout: 20_000 };
-  const result = { count: "10", remaining: "0", reset: new Date("2026-12-01T00:00:00Z") };
-  assert.deepEqual(await client.tryAcquire("m", "a", quota), { allowed: true, ...result });
-  assert.deepEqual(await client.tryAcquire("m", "a", quota), { allowed: false, ...result });
-  assert.deepEqual([server.requests[0].body.maximum, server.requests[0].body.per], ["10", "month"]);
+  const count = client.recordAndCount("m", "a");
+  const quota = client.tryAcquire("m", "b", daily);
+  const late = assert.rejects(client.recordAndCount("m", "c"), { reason: "CLIENT_CLOSED", inDoubt: true });
+  assert.deepEqual([await count, (await quota).allowed], ["7", false]);
+  assert.ok(server.requests[0].headers["tallyring-timeout-ms"] < daily.timeout);
+  await Promise.all([client.close({ timeout: 0 }), late]);
+});
+
+test("a call that is aborted before its first attempt is not sent, and close waits for the others", async (t) => {
+  const server = await fakeServer(t, [respond(200, { applied: 2, counts: ["1", "2"] })]);
+  const { client } = connect(t, server);
+  const controller = new AbortController();
+  const aborted = assert.rejects(client.recordAndCount("m", "a", { signal: controller.signal }), {
+    name: "AbortError",
+  });
+  const counts = Promise.all(["b", "c"].map((key) => client.recordAndCount("m", key)));
+  controller.abort();
+  await Promise.all([aborted, client.close({ timeout: 20_000 })]);
+  assert.deepEqual([await counts, keysOf(server)], [["1", "2"], [["b", "c"]]]);
+});
+
+test("a full quota is a result with headers, and no failure", async (t) => {
+  const reset = new Date(quotas[0].reset);
+  t.mock.method(Date, "now", () => reset - 29_500);
+  const denied = (retry_after_ms) => rejected("ABOVE_MAXIMUM", { quotas: [{ ...quotas[0], retry_after_ms }] });
+  const server = await fakeServer(t, [respond(200, { applied: 1, quotas }), denied(1_001), denied(null), denied()]);
+  const { client } = connect(t, server);
+  for (const [allowed, retryAfter, headers] of [
+    [true, undefined, { RateLimit: '"default";r=0;t=30' }],
+    [false, 1_001, { RateLimit: '"default";r=0;t=2', "Retry-After": "2" }],
+    [false, undefined, { RateLimit: '"default";r=0;t=30' }],
+    [false, 29_500, { RateLimit: '"default";r=0;t=30', "Retry-After": "30" }],
+  ]) {
+    const result = await client.tryAcquire("m", "a", { ...daily, failOpen: true });
+    assert.deepEqual(result, { allowed, tightest: 0, count: "10", remaining: "0", reset, retryAfter, headers });
+  }
+});
+
+test("only several limits are sent as a list, and none are rejected", async (t) => {
+  const server = await fakeServer(t, [respond(200, { applied: 1, quotas })]);
+  const { client } = connect(t, server);
+  const limits = [
+    { maximum: "10", last: "1s" },
+    { maximum: "99.5", per: "month" },
+  ];
+  for (const quota of [{ limits }, { limits: [limits[1]] }, limits[1]]) {
+    await client.tryAcquire("m", "a", { ...quota, timeout: 20_000 });
+  }
+  for (const quota of [{}, { limits: [] }, { limits, maximum: 0 }]) {
+    await assert.rejects(client.tryAcquire("m", "a", quota), { reason: "BAD_QUOTA" });
+  }
+  const events = [{ limits }, limits[1], limits[1]].map((quota) => [{ metric: "m", key: "a", ...quota }]);
+  assert.deepEqual(
+    server.requests.map(({ body }) => body),
+    events,
+  );
 });
 
 test("fails open or closed without a decision", async (t) => {
-  const { client } = connect(t, await fakeServer(t, [hang]));
+  t.mock.method(console, "error", () => undefined);
+  const server = await fakeServer(t, [hang]);
+  const { client } = connect(t, server);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   for (const failOpen of [true, false]) {
-    const { allowed, failure } = await client.tryAcquire("m", "a", { maximum: 1, last: "60s", failOpen, timeout: 20 });
+    const call = client.tryAcquire("m", "a", { maximum: 1, last: "60s", failOpen, timeout: 20 });
+    await server.nextRequest();
+    t.mock.timers.tick(20);
+    const { allowed, failure } = await call;
     assert.deepEqual([allowed, failure.reason, failure.inDoubt], [failOpen, "DEADLINE", true]);
   }
+  assert.deepEqual([client.failedOpen, client.failedClosed], [1, 1]);
+});
+
+test("a full server and a closed client fail open, with a rate-limited log", async (t) => {
+  const log = t.mock.method(console, "error", () => undefined);
+  const { client, failures } = connect(t, await fakeServer(t, [rejected("TOO_MANY_KEYS"), rejected("NAMESPACE_FULL")]));
+  for (const reason of ["TOO_MANY_KEYS", "NAMESPACE_FULL", "CLIENT_CLOSED", "CLIENT_CLOSED"]) {
+    const { allowed, failure, headers } = await client.tryAcquire("m", "a", { ...daily, failOpen: true });
+    assert.deepEqual([allowed, failure.reason, failure.inDoubt, headers], [true, reason, false, {}]);
+    if (reason === "NAMESPACE_FULL") {
+      await client.close();
+    }
+  }
+  assert.deepEqual([client.failedOpen, log.mock.callCount(), failures], [4, 3, []]);
+  assert.match(log.mock.calls[0].arguments[0], /failed open \(TOO_MANY_KEYS\)/);
 });
 
 test("values and amounts have no delta", async (t) => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import dns from "node:dns";
 import { once } from "node:events";
+import { createRequire } from "node:module";
 import net from "node:net";
 import { test } from "node:test";
 import { connect, fakeServer, hang, respond } from "./fake-server.mjs";
@@ -38,6 +39,30 @@ test("each method requests its route, with exact numbers", async (t) => {
       ["/v1/namespaces/default/metrics", { minimum: -5, name: "stock" }],
     ],
   );
+});
+
+test("an empty list of keys ranks nothing, and a long one is sent in a body", async (t) => {
+  const server = await fakeServer(t);
+  const { client } = connect(t, server);
+  const key = Array.from({ length: 1_000 }, (_, i) => `friend-${i}`);
+  for (const method of ["topK", "ranking"]) {
+    assert.deepEqual((await client[method]("m", { key: [] })).items, []);
+    await client[method]("m", { key });
+  }
+  await assert.rejects(client.series("m", { key: [] }), { reason: "BAD_PARAMETER" });
+  assert.deepEqual(
+    server.requests.map(({ body }) => body),
+    [
+      { metric: "m", key, by: "key", k: 1_000 },
+      { metric: "m", key, page_size: 100 },
+    ],
+  );
+});
+
+test("the CommonJS build sends requests", async (t) => {
+  const { Client } = createRequire(import.meta.url)("tallyring");
+  const server = await fakeServer(t, [respond(200, { total: "7" })]);
+  assert.deepEqual(await new Client({ servers: server.address }).total("m"), { total: "7" });
 });
 
 const oneLoopbackAddress = process.platform !== "linux" && "needs 127.0.0.2";

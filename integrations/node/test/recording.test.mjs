@@ -176,12 +176,38 @@ test("a batch is limited in time, increments and size", async (t) => {
   }
   now += 100;
   for (let i = 0; i < 40; i++) {
-    client.record("clicks", "large", { user: "u".repeat(30_000) });
+    client.record("clicks", "large", { user: "é".repeat(30_000) });
   }
   clock.mock.restore();
   await client.flush();
   const sizes = keysOf(server).map((keys) => `${keys[0]} ${keys.length}`);
-  assert.deepEqual(sizes.sort(), ["early 1", "large 34", "large 6", "many 1", "many 5000"]);
+  assert.deepEqual(sizes.sort(), ["early 1", "large 10", "large 15", "large 15", "many 1", "many 5000"]);
+});
+
+test("a body that is too large for a proxy is split, in order", async (t) => {
+  const counted = [];
+  const proxy = (request) => {
+    const keys = request.body.map((event) => event.key);
+    return keys.length > 2 || keys.includes("huge")
+      ? { status: 413, body: "" }
+      : counted.push(...keys) && accept(request);
+  };
+  const server = await fakeServer(t, [proxy]);
+  const { client, failures } = connect(t, server);
+  ["a", "b", "c", "huge", "d"].forEach((key) => client.record("level", key, { value: 1 }));
+  await client.flush();
+  assert.deepEqual([counted, failures], [["a", "b", "c", "d"], [["huge", "HTTP_413", false]]]);
+  assert.equal(new Set(server.requests.map(({ identity }) => String(identity))).size, server.requests.length);
+});
+
+test("a request that may have counted is not split", async (t) => {
+  const { client, failures } = connect(t, await fakeServer(t, [disconnect, respond(413, ""), accept]));
+  ["a", "b"].forEach((key) => client.record("clicks", key));
+  await client.flush();
+  assert.deepEqual(
+    failures,
+    ["a", "b"].map((key) => [key, "HTTP_413", true]),
+  );
 });
 
 test("a full buffer drops new increments until it drains", async (t) => {

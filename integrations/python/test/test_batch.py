@@ -4,7 +4,7 @@ import unittest
 
 from fake_server import outcomes
 from tallyring import Increment, TallyringError
-from tallyring._batch import Batch
+from tallyring._batch import Batch, RequestIds
 from tallyring._callbacks import OutcomeFuture
 from tallyring._transport import Response
 
@@ -21,7 +21,7 @@ def settle(size, *responses):
     for future in futures:
         batch.add(Increment("clicks", "lamp"), b"{}", future)
     for response in responses:
-        batch.in_flight = True
+        batch.start_attempt(RequestIds())
         batch.apply(Response(*response))
     batch.abandon(TallyringError("DEADLINE", "expired"))
     return [(e.reason, e.in_doubt) if (e := f.exception()) else f.result() for f in futures]
@@ -66,8 +66,8 @@ class BatchTest(unittest.TestCase):
             with self.subTest(response):
                 self.assertEqual(settle(2, response), [expected] * 2)
 
-    def test_a_batch_closes_after_100_ms_or_1_mib(self):
+    def test_a_batch_closes_after_100_ms_or_before_1_mib(self):
         batch = Batch(5.0, reporter=None)
         self.assertEqual([batch.accepts(t) for t in (4.8, 5.09, 5.11)], [False, True, False])
-        batch.add(Increment("clicks", "lamp"), bytes(1 << 20), None)
+        batch.add(Increment("clicks", "lamp"), bytes((1024 - 64) * 1024), None)
         self.assertFalse(batch.accepts(5.0))

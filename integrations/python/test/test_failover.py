@@ -17,8 +17,9 @@ class FailoverTest(ClientTestCase):
         self.addCleanup(self.other.stop)
         self.server.frozen = frozen
         self.server.resumed.clear()
-        with mock.patch("tallyring._transport._random.randrange", return_value=0):
-            return self.client([self.server.address, self.other.address])
+        client = self.client([self.server.address, self.other.address])
+        client._runtime.transport._current = 0
+        return client
 
     def test_a_write_leaves_a_frozen_server_and_does_not_return(self):
         client = self.pair(frozen=True)

@@ -1,8 +1,10 @@
 """Tests exit and fork in separate interpreters."""
 
+import importlib.util
 import subprocess
 import sys
 import textwrap
+import unittest
 
 from fake_server import TIMEOUT, ClientTestCase
 
@@ -39,14 +41,14 @@ class ProcessTest(ClientTestCase):
             locked, forked = threading.Event(), threading.Event()
 
             def hold_lock():
-                with client._recorder._lock:
+                with client._runtime.recorder._lock:
                     client.record("clicks", "buffered")
                     locked.set()
                     forked.wait()
 
             threading.Thread(target=hold_lock).start()
             locked.wait()
-            sockets = list(client._transport._sockets)
+            sockets = list(client._runtime.transport._sockets)
             if os.fork() == 0:
                 assert [sock.fileno() for sock in sockets] == [-1]
                 client.record("clicks", "child")
@@ -66,3 +68,20 @@ class ProcessTest(ClientTestCase):
             context.Process(target=client.record, args=("clicks", "worker")).start()
             """)
         self.assertEqual((stderr, self.server.keys()), ("", ["worker"]))
+
+    @unittest.skipUnless(importlib.util.find_spec("gevent"), "needs gevent")
+    def test_gevent_may_patch_after_the_constructor_and_before_a_fork(self):
+        script = """
+            import gevent.monkey
+            gevent.monkey.patch_all(ssl=False)
+            client.record("clicks", "parent")
+            gevent.idle()  # gevent cannot fork while a thread is starting.
+            if os.fork() == 0:
+                client.record("clicks", "child")
+                client.flush()
+                gevent.wait(timeout=0.3)  # The parent's batch becomes due.
+                sys.exit()
+            os.waitpid(-1, 0)
+            """
+        stderr = self.run_script(script, f"{self.server.address},{self.server.address}")
+        self.assertEqual((stderr, self.server.keys()), ("", ["child", "parent"]))

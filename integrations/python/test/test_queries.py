@@ -44,6 +44,18 @@ class QueryTest(ClientTestCase):
         )
         self.assertEqual(len({request.client_port for request in self.server.requests}), 1)
 
+    def test_an_empty_list_of_keys_ranks_nothing_and_a_long_one_is_sent_in_a_body(self):
+        client = self.client()
+        self.assertEqual(client.top_k("m", key=[])["items"], [])
+        self.assertEqual(asyncio.run(client.aio.ranking("m", key=()))["items"], [])
+        query = {"metric": "m", "key": [f"friend-{i}" for i in range(1000)]}
+        client.top_k(**query, k=None)
+        client.ranking(**query, page_size=5)
+        self.assertEqual(
+            [request.body for request in self.server.requests],
+            [query | {"by": "key", "k": 1000}, query | {"page_size": 5}],
+        )
+
     def test_bodies_have_exact_numbers(self):
         client = self.client(namespace="shop")
         minimum = Decimal("-92233720368547758.07")

@@ -84,7 +84,7 @@ class RecordTest(ClientTestCase):
 
     def test_rotates_to_a_live_server(self):
         client = self.client([self.closed_port(), self.server.address])
-        client._transport._current = 0
+        client._runtime.transport._current = 0
         self.assertEqual(client.record_async("clicks", "lamp").result(TIMEOUT), "applied")
 
     def test_an_unavailable_range_does_not_delay_other_batches(self):
@@ -95,6 +95,25 @@ class RecordTest(ClientTestCase):
         self.assertEqual(client.record_async("clicks", "lamp").result(TIMEOUT), "applied")
         unfinished, other = self.server.requests
         self.assertNotEqual(other.identity[0], unfinished.identity[0])
+
+    def record_together(self, keys):
+        client = self.client()
+        with client._runtime.recorder._lock:
+            for key in keys:
+                client.record("level", key, value=1)
+        self.flush(client)
+        return ["".join(event["key"] for event in each.body) for each in self.server.requests]
+
+    def test_a_body_that_is_too_large_for_a_proxy_is_split_in_order(self):
+        self.server.script += (413, ""), None, (413, ""), (413, "")
+        self.assertEqual(self.record_together("abcd"), ["abcd", "ab", "cd", "c", "d"])
+        self.assertEqual(self.failures, [("c", "BAD_RESPONSE", False)])
+        self.assertEqual(len({request.identity for request in self.server.requests}), 5)
+
+    def test_a_request_that_may_have_counted_is_not_split(self):
+        self.server.script += LOSE_RESPONSE, (413, "")
+        self.assertEqual(self.record_together("ab"), ["ab", "ab"])
+        self.assertEqual(self.failures, [(key, "BAD_RESPONSE", True) for key in "ab"])
 
     def test_a_final_error_is_not_retried(self):
         self.server.default = 401, {"reason": "UNKNOWN_CALLER", "message": "invalid token"}

@@ -3,9 +3,9 @@
 import pkgutil
 
 from ._client import AsyncClient, Client
-from ._decision import QuotaResult
 from ._model import Increment, Outcome, TallyringError
 from ._queries import Result, Row
+from ._quota import Limit, QuotaResult
 
 # Keeps generated gRPC stubs, which are in tallyring.v1, importable from another directory.
 __path__ = pkgutil.extend_path(__path__, __name__)
@@ -14,6 +14,7 @@ __all__ = [
     "AsyncClient",
     "Client",
     "Increment",
+    "Limit",
     "Outcome",
     "QuotaResult",
     "Result",

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from concurrent.futures import Future
 from typing import Any, NamedTuple
 from uuid import uuid4
 
-from ._callbacks import OutcomeFuture, Reporter
+from ._callbacks import Reporter
 from ._model import Increment, Outcome, TallyringError
 from ._transport import Response
 
@@ -15,7 +16,8 @@ MAX_SPAN = 0.1
 # Batches with values are sent one at a time, so each must cover a round trip.
 _MAX_VALUE_SPAN = 1.0
 _MAX_EVENTS = 5_000
-_MAX_BYTES = 1 << 20
+# With one more event, a body stays below nginx's default limit of 1 MiB.
+_MAX_BYTES = 900_000
 
 
 class RequestId(NamedTuple):
@@ -42,9 +44,18 @@ class RequestIds:
         self._free.append(RequestId(used.uuid, used.sequence + 1))
 
 
+class Decision(Future[tuple[bool, Any]]):
+    """Receives whether an increment counted, and its element of the response's array `field`."""
+
+    def __init__(self, field: str) -> None:
+        super().__init__()
+        self.field = field
+
+
 class Batch:
     """The increments of one request. Every attempt has the same body and request id.
 
+    If a proxy rejects the body as too large, the batch continues as successive smaller requests.
     Each increment is settled once. The recorder's lock guards all state.
     """
 
@@ -54,6 +65,9 @@ class Batch:
         self.cluster = ""
         self.created = created
         self.due = created
+        # The latest and the earliest deadline of its increments.
+        self.deadline = created
+        self.first_deadline = float("inf")
         # The time from which its age is measured.
         self.origin = created
         self.first_age: int | None = None
@@ -64,7 +78,11 @@ class Batch:
         self.events: list[bytes] = []
         self._reporter = reporter
         self._bytes = 0
-        self._unsettled: dict[int, tuple[Increment, OutcomeFuture | None]] = {}
+        # The indexes of the request's events; empty until its first attempt.
+        self._sent: list[int] = []
+        self._max_sent = _MAX_EVENTS
+        self._may_have_counted = False
+        self._unsettled: dict[int, tuple[Increment, Future[Any] | None]] = {}
         self._in_doubt: set[int] = set()
         self._rejections: dict[int, TallyringError] = {}
 
@@ -83,24 +101,50 @@ class Batch:
         self.has_values = True
         self.origin = max(self.origin, called)
 
-    def add(self, increment: Increment, event: bytes, future: OutcomeFuture | None) -> None:
+    def add(self, increment: Increment, event: bytes, future: Future[Any] | None) -> None:
         self._unsettled[len(self.events)] = increment, future
         self.events.append(event)
         self._bytes += len(event)
+
+    def start_attempt(self, ids: RequestIds) -> tuple[RequestId, list[bytes]]:
+        self.in_flight = True
+        if not self.request_id:
+            self.request_id = ids.take()
+            self._sent = list(self._unsettled)[: self._max_sent]
+        return self.request_id, [self.events[index] for index in self._sent]
+
+    def end_request(self, ids: RequestIds) -> None:
+        if self.request_id:
+            ids.release(self.request_id)
+        self.request_id, self.first_age, self.cluster = None, None, ""
+        self._sent, self._may_have_counted = [], False
 
     def apply(self, response: Response) -> bool:
         """Settles what a response decides. Returns whether it had an outcome for each event."""
         self.in_flight = False
         if not _changed_nothing(response):
+            self._may_have_counted = True
             self.cluster = self.cluster or response.cluster
         rows = self._rows(response.document)
         if rows is None:
             if not _changed_nothing(response):
-                self._in_doubt.update(self._unsettled)
+                self._in_doubt.update(self._sent)
             return False
-        for index in list(self._unsettled):
-            row = rows.get(index)
-            if row is None:
+        for position, index in enumerate(self._sent):
+            if index not in self._unsettled:
+                continue
+            row = rows.get(position)
+            future = self._unsettled[index][1]
+            counted = row is None or row["outcome"] == "duplicate"
+            denied = row is not None and row.get("reason") == "ABOVE_MAXIMUM"
+            if isinstance(future, Decision) and (counted or denied):
+                results = response.document.get(future.field, ())
+                if position < len(results) and results[position] is not None:
+                    self._succeed(index, (counted, results[position]))
+                else:
+                    message = f"the response has no {future.field}"
+                    self._fail(index, TallyringError("BAD_RESPONSE", message, counted))
+            elif row is None:
                 self._succeed(index, "applied")
             elif row["outcome"] == "duplicate":
                 # After an attempt in doubt, the original may be that attempt.
@@ -118,25 +162,42 @@ class Batch:
                 self._in_doubt.add(index)
         return True
 
-    def abandon(self, cause: TallyringError) -> None:
-        """Fails the unsettled increments, as in doubt if any attempt may have counted them."""
-        for index in list(self._unsettled):
-            error = self._rejections.get(index, cause)
-            in_doubt = self.in_flight or index in self._in_doubt
-            self._fail(index, TallyringError(error.reason, error.message, in_doubt))
+    def fail_request(self, response: Response) -> None:
+        """Fails what a final response left unsettled, unless smaller requests can carry it."""
+        # Those have other ids, so the server would not deduplicate them.
+        if response.status == 413 and len(self._sent) > 1 and not self._may_have_counted:
+            self._max_sent = (len(self._sent) + 1) // 2
+        else:
+            self.abandon(response.error(), self._sent)
+
+    def withdraw(self, index: int, cause: TallyringError) -> None:
+        """Fails one increment. After the first attempt, retries for the others still carry it."""
+        if index in self._sent:
+            self._in_doubt.add(index)
+        self.abandon(cause, [index])
+
+    def abandon(self, cause: TallyringError, indexes: Sequence[int] = ()) -> None:
+        """Fails some or all increments, as in doubt if any attempt may have counted them."""
+        if self.in_flight and not indexes:
+            self._in_doubt.update(self._sent)
+        for index in indexes or list(self._unsettled):
+            if index in self._unsettled:
+                error = self._rejections.get(index, cause)
+                in_doubt = index in self._in_doubt
+                self._fail(index, TallyringError(error.reason, error.message, in_doubt))
 
     def _rows(self, document: dict[str, Any]) -> dict[int, dict[str, Any]] | None:
         """Returns the rows by index, if the counts confirm that all unlisted events counted."""
         try:
             listed: Sequence[dict[str, Any]] = document.get("rows", ())
             uncounted = sum(row["outcome"] != "duplicate" for row in listed)
-            if document["applied"] + document["duplicate"] + uncounted == len(self.events):
+            if document["applied"] + document["duplicate"] + uncounted == len(self._sent):
                 return {row["index"]: row for row in listed}
         except (KeyError, TypeError):
             pass
         return None
 
-    def _succeed(self, index: int, outcome: Outcome) -> None:
+    def _succeed(self, index: int, outcome: Outcome | tuple[bool, Any]) -> None:
         _, future = self._unsettled.pop(index)
         if future:
             future.set_result(outcome)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import logging
 import threading
 from collections import deque
@@ -20,6 +22,17 @@ _LOG_LINES_PER_INTERVAL = 10
 
 log = logging.getLogger("tallyring")
 _in_handler = ContextVar("tallyring_in_handler", default=False)
+
+
+def waker(done: asyncio.Event) -> Callable[[object], None]:
+    """Returns a callback with which any thread can set an event of the running loop."""
+    loop = asyncio.get_running_loop()
+
+    def wake(_: object) -> None:
+        with contextlib.suppress(RuntimeError):  # The loop is closed.
+            loop.call_soon_threadsafe(done.set)
+
+    return wake
 
 
 class CallbackQueue:
@@ -119,7 +132,7 @@ class Reporter:
             with self._lock:
                 self._suppressed += 1
         elif _in_handler.get():  # A handler that records again would recurse without end.
-            self._log(increment, error)
+            self.log(increment, error)
         else:
             self._deliver(increment, error)
 
@@ -137,18 +150,22 @@ class Reporter:
 
     def _deliver(self, increment: Increment, error: TallyringError) -> None:
         if self._handler is None:
-            self._log(increment, error)
+            self.log(increment, error)
             return
         token = _in_handler.set(True)
         try:
             self._handler(increment, error)
         except Exception as cause:
-            self._log(increment, error, cause)
+            self.log(increment, error, cause)
         finally:
             _in_handler.reset(token)
 
-    def _log(
-        self, increment: Increment, error: TallyringError, cause: Exception | None = None
+    def log(
+        self,
+        increment: Increment,
+        error: TallyringError,
+        cause: Exception | None = None,
+        outcome: str = "",
     ) -> None:
         self.tick()
         with self._lock:
@@ -160,7 +177,7 @@ class Reporter:
             "increment of metric %.80r, key %.80r %s: %s",
             increment.metric,
             increment.key,
-            "may not have counted" if error.in_doubt else "did not count",
+            outcome or ("may not have counted" if error.in_doubt else "did not count"),
             error,
             exc_info=cause,
         )

@@ -3,22 +3,23 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import os
+import sys
 import weakref
 from collections.abc import Coroutine, Mapping, Sequence
 from concurrent.futures import Future
 from datetime import datetime
 from decimal import Decimal
 from time import monotonic
-from typing import Any
+from typing import Any, NamedTuple, cast
 from uuid import UUID
 
-from ._batch import MAX_SPAN, RequestIds
-from ._callbacks import FailureHandler, OutcomeFuture
-from ._decision import Decision, Period, QuotaResult
+from ._batch import MAX_SPAN
+from ._callbacks import FailureHandler, OutcomeFuture, waker
+from ._decider import Decider
 from ._model import Increment, Outcome, TallyringError
 from ._queries import TIMEOUT, Number, Queries, Result
+from ._quota import Limit, Period, QuotaResult, encode_quota
 from ._recorder import Recorder, Settings
 from ._transport import Credentials, File, Server, Transport
 
@@ -26,6 +27,14 @@ from ._transport import Credentials, File, Server, Transport
 _MAX_DEADLINE = 1800
 
 _clients: weakref.WeakSet[Client] = weakref.WeakSet()
+
+
+class _Runtime(NamedTuple):
+    """The connections, locks and threads of a client in one process."""
+
+    transport: Transport
+    recorder: Recorder
+    decider: Decider
 
 
 class Client(Queries[Result, dict[str, Any]]):
@@ -65,6 +74,7 @@ class Client(Queries[Result, dict[str, Any]]):
         on_failure: FailureHandler | None = None,
     ) -> None:
         super().__init__(namespace)
+        self._created: list[_Runtime] = []
         _check_range("deadline", deadline, 0.001, _MAX_DEADLINE)
         _check_range("max_block", max_block, 0, _MAX_DEADLINE)
         _check_range("max_buffered", max_buffered, 1, 2**31)
@@ -88,13 +98,22 @@ class Client(Queries[Result, dict[str, Any]]):
         self._settings = Settings(
             self._path, deadline, max_buffered, linger, exit_timeout, on_failure
         )
-        self._reset()
         _clients.add(self)
 
     @property
     def aio(self) -> AsyncClient:
         """The same client with awaitable methods."""
         return AsyncClient(self)
+
+    @property
+    def failed_open(self) -> int:
+        """The number of quota checks that this process allowed without a decision."""
+        return self._runtime.decider.failed[True]
+
+    @property
+    def failed_closed(self) -> int:
+        """The number of quota checks that this process denied without a decision."""
+        return self._runtime.decider.failed[False]
 
     def record(
         self,
@@ -114,7 +133,7 @@ class Client(Queries[Result, dict[str, Any]]):
         A `max`, `min` or `last` metric takes a `value`. With `amounts`, the metric is `None`.
         """
         increment = Increment(metric, key, delta, time, event_id, user, labels, value, amounts)
-        self._recorder.put(increment, None, monotonic(), self._max_block)
+        self._runtime.recorder.put(increment, None, monotonic(), self._max_block)
 
     def try_record(
         self,
@@ -130,7 +149,7 @@ class Client(Queries[Result, dict[str, Any]]):
     ) -> bool:
         """Like `record`, but returns false at once, without a report, if the buffer is full."""
         increment = Increment(metric, key, delta, time, event_id, user, labels, value, amounts)
-        return self._recorder.offer(increment, None, monotonic(), 0)
+        return self._runtime.recorder.offer(increment, None, monotonic(), 0)
 
     def record_async(
         self,
@@ -146,8 +165,8 @@ class Client(Queries[Result, dict[str, Any]]):
     ) -> Future[Outcome]:
         """Like `record`, but only the returned future receives the outcome or the error."""
         increment = Increment(metric, key, delta, time, event_id, user, labels, value, amounts)
-        future = OutcomeFuture(self._recorder.callbacks)
-        self._recorder.put(increment, future, monotonic(), self._max_block)
+        future = OutcomeFuture(self._runtime.recorder.callbacks)
+        self._runtime.recorder.put(increment, future, monotonic(), self._max_block)
         return future
 
     def record_and_count(
@@ -164,37 +183,37 @@ class Client(Queries[Result, dict[str, Any]]):
         `fields` are the other arguments of `record`. Raises a `TallyringError`.
         """
         increment = Increment(metric, key, delta, **fields)
-        decision = Decision(increment)
-        if self._recorder.needs_order(increment):
-            timeout = self._recorder.await_values(timeout)
-        return decision.count(self._decide(decision, timeout))
+        if self._runtime.recorder.needs_order(increment):
+            timeout = self._runtime.recorder.await_values(timeout)
+        return cast("Number", self._runtime.decider.decide(increment, b"", timeout)[1])
 
     def try_acquire(
         self,
         metric: str,
         key: str,
-        maximum: int | Decimal,
+        maximum: int | Decimal | None = None,
         *,
         per: Period | None = None,
         last: str | None = None,
+        limits: Sequence[Limit] = (),
         timeout: float = 1.0,
         fail_open: bool = False,
         **fields: Any,
     ) -> QuotaResult:
         """Counts an increment only if the key stays within `maximum`, `per` window or `last` span.
 
+        Several `limits` replace those three arguments, and pass together or not at all.
         The result is true if it counted. Without a decision within `timeout`, the result has a
         `failure` and is `fail_open`. An invalid call, such as one with an unknown metric, raises a
         `TallyringError`. `fields` are the other arguments of `record`.
         """
+        increment = Increment(metric, key, **fields)
+        quota = encode_quota(maximum, per, last, limits)
+        decider = self._runtime.decider
         try:
-            quota = {"maximum": maximum, "per": per, "last": last}
-            decision = Decision(Increment(metric, key, **fields), quota)
-            return decision.quota(self._decide(decision, timeout))
+            return decider.result(metric, *decider.decide(increment, quota, timeout))
         except TallyringError as failure:
-            if not failure.in_doubt:
-                raise
-            return QuotaResult(fail_open, failure=failure)
+            return decider.fall_back(increment, failure, fail_open)
 
     def flush(self, timeout: float | None = None) -> bool:
         """Waits until all earlier increments have an outcome, and their callbacks have run.
@@ -202,11 +221,13 @@ class Client(Queries[Result, dict[str, Any]]):
         Returns false after `timeout`, which defaults to slightly more than the deadline.
         """
         limit = self._settings.deadline + 15 if timeout is None else timeout
-        return self._recorder.flush(monotonic() + limit)
+        return self._runtime.recorder.flush(monotonic() + limit)
 
     def close(self, timeout: float | None = None) -> None:
         """Flushes for `timeout` or `exit_timeout`, fails the rest, and stops the threads."""
-        self._recorder.close(self._settings.exit_timeout if timeout is None else timeout)
+        deadline = monotonic() + (self._settings.exit_timeout if timeout is None else timeout)
+        for recorder in self._runtime.recorder, self._runtime.decider:
+            recorder.close(deadline - monotonic())
 
     def __enter__(self) -> Client:
         return self
@@ -214,17 +235,26 @@ class Client(Queries[Result, dict[str, Any]]):
     def __exit__(self, *exception: object) -> None:
         self.close()
 
+    def __del__(self) -> None:
+        # A program that only awaits decisions has nothing to flush, and may never call `close`.
+        if not sys.is_finalizing():
+            for runtime in getattr(self, "_created", ()):
+                runtime.decider.close(0)
+
     def _call(self, method: str, path: str, body: bytes | None, timeout: float) -> Any:
-        return self._transport.call(method, path, body, timeout)
+        return self._runtime.transport.call(method, path, body, timeout)
 
-    def _decide(self, decision: Decision, timeout: float) -> Any:
-        with decision.request(self._request_ids) as (route, body):
-            return self._call("POST", self._path + route, body, timeout)
+    def _return(self, result: Result) -> Result:
+        return result
 
-    def _reset(self) -> None:
-        self._request_ids = RequestIds()
-        self._transport = Transport(self._servers, self._credentials)
-        self._recorder = Recorder(self._settings, self._transport)
+    @property
+    def _runtime(self) -> _Runtime:
+        """Created at first use, because a gevent worker patches `threading` only after its fork."""
+        if not self._created:
+            transport = Transport(self._servers, self._credentials)
+            decider = Decider(self._settings._replace(deadline=_MAX_DEADLINE), transport)
+            self._created.append(_Runtime(transport, Recorder(self._settings, transport), decider))
+        return self._created[0]  # Threads that race agree on the first.
 
 
 class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[str, Any]]]):
@@ -251,20 +281,15 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
         Cancellation does not withdraw the increment. A failure then goes to `on_failure`.
         """
         increment = Increment(metric, key, delta, time, event_id, user, labels, value, amounts)
-        recorder = self._client._recorder
+        recorder = self._client._runtime.recorder
         future = OutcomeFuture(recorder.callbacks)
-        loop = asyncio.get_running_loop()
         done = asyncio.Event()
-
-        def wake(_: object) -> None:
-            with contextlib.suppress(RuntimeError):  # The loop is closed.
-                loop.call_soon_threadsafe(done.set)
 
         def report(_: object) -> None:
             if isinstance(error := future.exception(), TallyringError):
                 recorder.reporter.report(increment, error)
 
-        future.add_inline_callback(wake)
+        future.add_inline_callback(waker(done))
         try:
             await self._put(increment, future)
             await done.wait()
@@ -284,32 +309,33 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
     ) -> Number:
         """See `Client.record_and_count`."""
         increment = Increment(metric, key, delta, **fields)
-        decision = Decision(increment)
-        if self._client._recorder.needs_order(increment):
-            timeout = await asyncio.to_thread(self._client._recorder.await_values, timeout)
-        return decision.count(await self._decide(decision, timeout))
+        recorder = self._client._runtime.recorder
+        if recorder.needs_order(increment):
+            timeout = await asyncio.to_thread(recorder.await_values, timeout)
+        _, count = await self._client._runtime.decider.decide_async(increment, b"", timeout)
+        return cast("Number", count)
 
     async def try_acquire(
         self,
         metric: str,
         key: str,
-        maximum: int | Decimal,
+        maximum: int | Decimal | None = None,
         *,
         per: Period | None = None,
         last: str | None = None,
+        limits: Sequence[Limit] = (),
         timeout: float = 1.0,
         fail_open: bool = False,
         **fields: Any,
     ) -> QuotaResult:
         """See `Client.try_acquire`."""
+        increment = Increment(metric, key, **fields)
+        quota = encode_quota(maximum, per, last, limits)
+        decider = self._client._runtime.decider
         try:
-            quota = {"maximum": maximum, "per": per, "last": last}
-            decision = Decision(Increment(metric, key, **fields), quota)
-            return decision.quota(await self._decide(decision, timeout))
+            return decider.result(metric, *await decider.decide_async(increment, quota, timeout))
         except TallyringError as failure:
-            if not failure.in_doubt:
-                raise
-            return QuotaResult(fail_open, failure=failure)
+            return decider.fall_back(increment, failure, fail_open)
 
     async def flush(self, timeout: float | None = None) -> bool:
         """See `Client.flush`."""
@@ -320,7 +346,7 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
         await asyncio.to_thread(self._client.close, timeout)
 
     async def _put(self, increment: Increment, future: OutcomeFuture) -> None:
-        recorder = self._client._recorder
+        recorder = self._client._runtime.recorder
         called = monotonic()
         buffered = False
         try:
@@ -333,9 +359,8 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
             if not buffered:
                 recorder.put(increment, future, called, 0)
 
-    async def _decide(self, decision: Decision, timeout: float) -> Any:
-        with decision.request(self._client._request_ids) as (route, body):
-            return await self._call("POST", self._path + route, body, timeout)
+    async def _return(self, result: Result) -> Result:
+        return result
 
     async def _call(self, method: str, path: str, body: bytes | None, timeout: float) -> Any:
         call = asyncio.to_thread(self._client._call, method, path, body, timeout)
@@ -358,8 +383,8 @@ def _check_range(name: str, value: float, minimum: float, maximum: float) -> Non
 def _reset_after_fork() -> None:
     """Gives the child new buffers, locks, ids and connections. The parent sends its buffer."""
     for client in list(_clients):
-        client._transport.close_inherited()
-        client._reset()
+        while client._created:
+            client._created.pop().transport.close_inherited()
 
 
 if hasattr(os, "register_at_fork"):

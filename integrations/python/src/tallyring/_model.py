@@ -46,7 +46,7 @@ class Increment(NamedTuple):
     amounts: Mapping[str, int | Decimal | float] | None = None
 
 
-def encode_increment(increment: Increment) -> bytes:
+def encode_increment(increment: Increment, quota: bytes = b"") -> bytes:
     """Encodes an event. Rejects values that could make the server reject the whole request."""
     metric, key, delta, time, event_id, user, labels, value, amounts = increment
     parts = [b'{"key":', _string("key", key, "BAD_KEY")]
@@ -67,6 +67,8 @@ def encode_increment(increment: Increment) -> bytes:
         parts += b',"user":', _string("user", user, "BAD_USER")
     if labels is not None:
         parts += b',"labels":', _labels(labels)
+    if quota:
+        parts += b",", quota
     parts.append(b"}")
     event = b"".join(parts)
     if len(event) > _MAX_EVENT_BYTES:

@@ -17,6 +17,8 @@ R = TypeVar("R")
 D = TypeVar("D")
 
 TIMEOUT = 15.0
+# A longer list of keys is sent in a body. nginx limits a URI to 8 KiB by default.
+_MAX_KEYS_IN_URI = 6_000
 
 
 class Row(TypedDict, total=False):
@@ -96,7 +98,7 @@ class Queries(ABC, Generic[R, D]):
 
     def top_k(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns the top `k` keys as `items`. With `key`, a list, it ranks only those."""
-        return self._of(metric, "top-k", parameters, timeout)
+        return self._ranked(metric, "top-k", {"by": "key", "k": 1_000}, parameters, timeout)
 
     def total(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns the sum over keys as `total`, or a breakdown `by` a label as `rows`."""
@@ -116,7 +118,7 @@ class Queries(ABC, Generic[R, D]):
 
     def ranking(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns one page of the ranking as `items`, and the `next_page_token`."""
-        return self._of(metric, "ranking", parameters, timeout)
+        return self._ranked(metric, "ranking", {"page_size": 100}, parameters, timeout)
 
     def series(
         self,
@@ -164,6 +166,28 @@ class Queries(ABC, Generic[R, D]):
     def _call(self, method: str, path: str, body: bytes | None, timeout: float) -> Any:
         """Sends a request, and returns its JSON document as `R` or `D`."""
 
+    @abstractmethod
+    def _return(self, result: Result) -> Any:
+        """Returns a result that needs no request, as `R`."""
+
+    def _ranked(
+        self,
+        metric: str,
+        route: str,
+        defaults: dict[str, Parameter],
+        parameters: dict[str, Parameter],
+        timeout: float,
+    ) -> R:
+        """Runs a ranking. `defaults` make the general query equivalent to its route."""
+        keys = parameters.get("key")
+        if isinstance(keys, (list, tuple)):
+            if not (keys or parameters.get("by") or parameters.get("step")):
+                return cast("R", self._return({"items": [], "next_page_token": None}))
+            if len(urlencode({"key": keys}, True, quote_via=quote)) > _MAX_KEYS_IN_URI:
+                given = {name: value for name, value in parameters.items() if value is not None}
+                return self.query(metric=metric, timeout=timeout, **defaults | given)
+        return self._of(metric, route, parameters, timeout)
+
     def _post(self, path: str, body: Mapping[str, object], timeout: float) -> Any:
         return self._call("POST", path, encode_document(body).encode(), timeout)
 
@@ -176,8 +200,10 @@ class Queries(ABC, Generic[R, D]):
             (name, _text(each))
             for name, value in parameters.items()
             if value is not None
-            # A key may contain a comma.
-            for each in (value if name == "key" and isinstance(value, (list, tuple)) else [value])
+            # A key may contain a comma. The server rejects the empty value of an empty list.
+            for each in (
+                value if name == "key" and value and isinstance(value, (list, tuple)) else [value]
+            )
         ]
         target = f"{path}?{urlencode(pairs, quote_via=quote)}"
         return cast("R", self._call("GET", target, None, timeout))

@@ -6,15 +6,15 @@ import atexit
 import os
 import sys
 import threading
+from concurrent.futures import Future
 from time import monotonic
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ._batch import MAX_SPAN, Batch, RequestIds
 from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter
 from ._model import Increment, TallyringError, encode_increment
 from ._transport import Response, Transport, backoff
 
-_SENDERS = 4
 _MIN_CALLBACK_GRACE = 1.0
 
 _running: set[Recorder] = set()
@@ -38,6 +38,9 @@ class Recorder:
     Batches with gauges are sent one at a time. A batch counts at its arrival minus its age, which
     is late by its time in transit, so the next one measures its age from no earlier than that.
     """
+
+    decides = False
+    senders = 4
 
     def __init__(self, settings: Settings, transport: Transport) -> None:
         self.settings = settings
@@ -75,17 +78,9 @@ class Recorder:
             with self._lock:
                 if not self._has_room() and not self._progress.wait_for(self._has_room, max_block):
                     return False
-                if self._closed:
-                    raise TallyringError("CLIENT_CLOSED", "the client is closed; create a new one")
-                batch = self._open
-                if batch is None or not batch.accepts(called):
-                    batch = self._open = Batch(called, self.reporter)
-                    self._batches[batch] = None
-                    self._work.notify()
-                batch.add(increment, event, future)
+                batch = self._add(increment, event, future, called, called + self.settings.deadline)
                 if self.needs_order(increment):
                     batch.note_value(called)
-                self._buffered += 1
         except TallyringError as error:
             self._fail(increment, future, error.with_traceback(None))
         return True
@@ -95,11 +90,7 @@ class Recorder:
     ) -> None:
         """Like `offer`, but fails the increment if the buffer stays full."""
         if not self.offer(increment, future, called, max_block):
-            message = (
-                f"the buffer holds {self.settings.max_buffered} increments; check the cluster,"
-                " or raise max_buffered or max_block"
-            )
-            self._fail(increment, future, TallyringError("BUFFER_FULL", message))
+            self._fail(increment, future, self._buffer_full())
 
     def flush(self, deadline: float) -> bool:
         done = self._await_batches(deadline) and self._await_callbacks(deadline)
@@ -135,6 +126,34 @@ class Recorder:
         self._transport.close()
         _running.discard(self)
 
+    def _add(
+        self,
+        increment: Increment,
+        event: bytes,
+        future: Future[Any] | None,
+        called: float,
+        deadline: float,
+    ) -> Batch:
+        if self._closed:
+            raise TallyringError("CLIENT_CLOSED", "the client is closed; create a new one")
+        batch = self._open
+        if batch is None or not batch.accepts(called):
+            batch = self._open = Batch(called, self.reporter)
+            self._batches[batch] = None
+        batch.add(increment, event, future)
+        if deadline > batch.deadline:
+            batch.deadline = deadline
+        if deadline < batch.first_deadline:
+            batch.first_deadline = deadline
+            self._work.notify()
+        self._buffered += 1
+        return batch
+
+    def _buffer_full(self) -> TallyringError:
+        advice = "check the cluster, or raise max_buffered or max_block"
+        message = f"the buffer holds {self.settings.max_buffered} increments; {advice}"
+        return TallyringError("BUFFER_FULL", message)
+
     def _has_room(self) -> bool:
         return self._buffered < self.settings.max_buffered or self._closed
 
@@ -154,7 +173,7 @@ class Recorder:
             try:
                 self.reporter.queue.thread.start()
                 self.callbacks.thread.start()
-                for _ in range(_SENDERS):
+                for _ in range(self.senders):
                     threading.Thread(target=self._run, name="tallyring-sender", daemon=True).start()
             except RuntimeError:  # The interpreter is shutting down, or has no threads left.
                 self.close(0)
@@ -197,10 +216,12 @@ class Recorder:
                 if not waiting:
                     self._work.wait()
                     continue
-                oldest = min(waiting, key=lambda batch: batch.created)
-                expiry = oldest.created + self.settings.deadline
+                oldest = min(waiting, key=lambda batch: batch.deadline)
+                expiry = oldest.deadline
                 if now >= expiry:
-                    message = f"no acknowledgement within {self.settings.deadline:g} s"
+                    message = (
+                        f"no acknowledgement within {oldest.first_deadline - oldest.created:.4g} s"
+                    )
                     self._abandon(oldest, "DEADLINE", message)
                     continue
                 batch = min(waiting, key=self._due)
@@ -222,26 +243,29 @@ class Recorder:
         return batch.created + (self.settings.linger if len(self._batches) == 1 else MAX_SPAN)
 
     def _send(self, batch: Batch) -> None:
-        deadline = batch.created + self.settings.deadline
+        deadline = batch.deadline
         connection = self._transport.connect(deadline, batch.cluster)
         if isinstance(connection, Response):
             with self._lock:
                 self._conclude(batch, connection, has_rows=False)
             return
         with self._lock:
-            if batch.settled:  # `close` has reported it as not counted.
+            if batch not in self._batches:  # It has been reported as not counted.
                 connection.http.close()
                 return
-            batch.in_flight = True
             if batch.has_values and not batch.request_id:
                 batch.origin = max(batch.origin, self._values_until)
-            request_id = batch.request_id = batch.request_id or self._request_ids.take()
-        body = b"[" + b",".join(batch.events) + b"]"
+            request_id, events = batch.start_attempt(self._request_ids)
+        body = b"[" + b",".join(events) + b"]"
         age = int((monotonic() - batch.origin) * 1000)
-        if batch.first_age is None:
-            batch.first_age = age
-        query = f"partial=true&age_ms={age}&sequence={request_id.sequence}"
-        path = f"{self.settings.path}/events?{query}"
+        if (first_age := batch.first_age) is None:
+            first_age = batch.first_age = age
+            if self.decides and len(events) > 1:
+                # An unavailable range must not hold back the decisions of the others.
+                remaining = max(1, int((batch.first_deadline - monotonic()) * 750))
+                connection.headers["tallyring-timeout-ms"] = str(remaining)
+        query = "returning=count" if self.decides else f"age_ms={age}"
+        path = f"{self.settings.path}/events?partial=true&{query}&sequence={request_id.sequence}"
         connection.headers["tallyring-request-id"] = request_id.uuid
         response = self._transport.exchange(connection, "POST", path, body, deadline)
         with self._lock:
@@ -251,23 +275,26 @@ class Recorder:
             duplicate = response.document.get("duplicate")
             if batch.has_values and (duplicate or response.document.get("applied")):
                 # Any attempt may have counted a duplicate, and the first had the lowest age.
-                counted = monotonic() - (batch.first_age if duplicate else age) / 1000
+                counted = monotonic() - (first_age if duplicate else age) / 1000
                 self._values_until = max(self._values_until, counted)
             self._conclude(batch, response, batch.apply(response))
 
     def _conclude(self, batch: Batch, response: Response, has_rows: bool) -> None:
         """Removes a batch after an attempt, or schedules its retry."""
         batch.claimed = False
-        if not response.retryable:
+        error = response.error()
+        final = not response.retryable or (self.decides and error.reason == "BAD_CREDENTIALS")
+        self._last_error = None if final else error
+        if final:
             self._failures = 0
-            self._last_error = None
-            batch.abandon(response.error())
+            batch.fail_request(response)
+            batch.end_request(self._request_ids)
         if batch.settled:
             self._remove(batch)
+        if final or batch.settled:
             return
-        self._last_error = response.error()
-        if has_rows and response.status != 429:
-            # Only some ranges are unavailable, so other batches continue.
+        if self.decides or (has_rows and response.status != 429):
+            # Other batches continue: only some ranges are unavailable, or their callers wait.
             batch.failures += 1
             batch.due = monotonic() + max(response.retry_after, backoff(batch.failures))
         else:
@@ -275,10 +302,12 @@ class Recorder:
             resume = monotonic() + max(response.retry_after, backoff(self._failures))
             self._paused_until = max(self._paused_until, resume)
 
+    def _error(self, reason: str, message: str) -> TallyringError:
+        cause = f"; last error: {self._last_error}" if self._last_error else ""
+        return TallyringError(reason, message + cause)
+
     def _abandon(self, batch: Batch, reason: str, message: str) -> None:
-        if self._last_error:
-            message += f"; last error: {self._last_error}"
-        batch.abandon(TallyringError(reason, message))
+        batch.abandon(self._error(reason, message))
         self._remove(batch)
 
     def _remove(self, batch: Batch) -> None:
@@ -287,8 +316,7 @@ class Recorder:
         if batch in self._batches:
             del self._batches[batch]
             self._buffered -= len(batch.events)
-            if used := batch.request_id:
-                self._request_ids.release(used)
+            batch.end_request(self._request_ids)
             self._progress.notify_all()
 
 
@@ -298,5 +326,11 @@ def _close_all() -> None:
         recorder.close(recorder.settings.exit_timeout)
 
 
+def _disown_all() -> None:
+    """Stops the parent's senders in a child. Under gevent they survive a fork."""
+    while _running:
+        _running.pop()._batches.clear()
+
+
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_running.clear)
+    os.register_at_fork(after_in_child=_disown_all)

@@ -5,8 +5,9 @@ from __future__ import annotations
 import contextlib
 import socket
 import threading
+import time
 from collections.abc import Callable, Iterator
-from time import monotonic, sleep
+from time import monotonic
 
 _PROBE_AFTER = 0.5
 
@@ -36,7 +37,7 @@ class StallDetector:
 
     def _run(self) -> None:
         while True:
-            sleep(_PROBE_AFTER / 2)
+            time.sleep(_PROBE_AFTER / 2)  # Looked up late, because gevent replaces it.
             with self._lock:
                 if not self._started:
                     self._running = False

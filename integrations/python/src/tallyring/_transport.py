@@ -8,6 +8,7 @@ import random
 import selectors
 import socket
 import ssl
+import time
 import weakref
 from collections import deque
 from collections.abc import MutableMapping, Sequence
@@ -16,7 +17,7 @@ from decimal import Decimal
 from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
-from time import monotonic, sleep
+from time import monotonic
 from typing import Any, NamedTuple, Union
 from urllib.parse import urlsplit
 
@@ -86,6 +87,8 @@ class Response(NamedTuple):
     def error(self) -> TallyringError:
         fallback = "UNAVAILABLE" if self.retryable else "BAD_RESPONSE"
         message = f"HTTP {self.status} is not a response of Tallyring; check the server's address"
+        if self.status == 413:
+            message = "a proxy rejected the request with HTTP 413; raise its limit on bodies"
         return TallyringError(
             self.document.get("reason", fallback), self.document.get("message", message)
         )
@@ -123,14 +126,12 @@ class Transport:
         """Sends an idempotent request, and retries it until the timeout."""
         deadline = monotonic() + timeout
         failures = 0
-        cluster = ""
         while True:
-            connection = self.connect(deadline, cluster)
+            connection = self.connect(deadline)
             if isinstance(connection, Response):
                 response = connection
             else:
                 response = self.exchange(connection, method, path, body, deadline)
-                cluster = cluster or response.cluster
             if 200 <= response.status < 300 and response.document:
                 return response.document
             error = response.error()
@@ -142,7 +143,7 @@ class Transport:
                 raise TallyringError(
                     "DEADLINE", f"no result within {timeout:g} s; last error: {error}"
                 )
-            sleep(delay)
+            time.sleep(delay)  # Looked up late, because gevent replaces it.
 
     def connect(self, deadline: float, cluster: str = "") -> Connection | Response:
         """Borrows a connection, or returns the failure. Only `cluster` will accept its write."""
@@ -221,8 +222,8 @@ class Transport:
 
     def _stalled(self) -> Server | None:
         """The server that has just been left. No other is, so a retry gets its full timeout."""
-        server, time = self._last_stall
-        return server if monotonic() - time < _ATTEMPT_TIMEOUT else None
+        server, since = self._last_stall
+        return server if monotonic() - since < _ATTEMPT_TIMEOUT else None
 
     def _leave(self, server: Server) -> bool:
         """Moves to a healthier server, if this one is silent or cut off from shards."""

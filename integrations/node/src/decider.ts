@@ -1,0 +1,84 @@
+import type { Batch, Entry } from "./batch.js";
+import { closedError, describe, TallyringError } from "./error.js";
+import { hasExited } from "./exit.js";
+import { FailureReporter } from "./failure-reporter.js";
+import { type IncrementOptions, serialize } from "./increment.js";
+import { type CallOptions, MAX_DEADLINE } from "./options.js";
+import { decodeQuota, encodeQuota, type Quota, type QuotaResult, type Quotas, type Usage } from "./quota.js";
+import { Recorder, type RecorderSettings } from "./recorder.js";
+import type { Transport } from "./transport.js";
+import { wait } from "./wait.js";
+
+/** The reasons for which a valid call gets no decision. */
+const OUTAGES = ["DEADLINE", "CLIENT_CLOSED", "BUFFER_FULL", "TOO_MANY_KEYS", "NAMESPACE_FULL", "INTERNAL"];
+
+/**
+ * Sends the writes whose callers wait for a count or for the decision on a quota. It has its own
+ * recorder, so that no backlog delays them.
+ */
+export class Decider {
+  readonly reporter = new FailureReporter(undefined);
+  readonly recorder: Recorder;
+  readonly failed = { open: 0, closed: 0 };
+  readonly #warned = new Set<string>();
+  closed = false;
+
+  constructor(transport: Transport, settings: RecorderSettings) {
+    this.recorder = new Recorder(transport, this.reporter, { ...settings, deadline: MAX_DEADLINE, decides: true });
+  }
+
+  async acquire(
+    metric: string,
+    key: string,
+    options: Partial<Quota & Quotas> & IncrementOptions & CallOptions,
+  ): Promise<QuotaResult> {
+    const { maximum, per, last, limits, failOpen = false, signal, timeout = 1_000, ...fields } = options;
+    const json = serialize(metric, key, fields, encodeQuota({ maximum, per, last }, limits));
+    const entry: Entry = { json, increment: { metric, key }, field: "quotas" };
+    try {
+      await this.decide(entry, timeout, signal);
+    } catch (failure) {
+      if (!(failure instanceof TallyringError && (failure.inDoubt || OUTAGES.includes(failure.reason)))) {
+        throw failure;
+      }
+      const mode = failOpen ? "open" : "closed";
+      this.failed[mode]++;
+      this.reporter.log(entry.increment, failure, "", `failed ${mode}`);
+      return { allowed: failOpen, headers: {}, failure };
+    }
+    const usage = entry.returned as Usage;
+    if (usage.warning && !this.#warned.has(metric)) {
+      this.#warned.add(metric);
+      console.error(`tallyring: quota of ${describe(metric)}: ${usage.warning}`);
+    }
+    return decodeQuota(!entry.denied, usage);
+  }
+
+  /** Resolves when the entry has its `returned` element. */
+  decide(entry: Entry, timeout: number, signal: AbortSignal | undefined): Promise<unknown> {
+    let batch: Batch;
+    const timedOut = (): TallyringError =>
+      new TallyringError(
+        "DEADLINE",
+        `the call timed out after ${timeout} ms${this.recorder.cause()}`,
+        batch.sent.includes(entry),
+      );
+    return wait(
+      { signal, timeout },
+      (resolve, reject) => {
+        if (this.closed || hasExited()) {
+          throw closedError();
+        }
+        if (this.recorder.isFull()) {
+          throw this.recorder.bufferFull;
+        }
+        entry.waiter = { resolve, reject };
+        batch = this.recorder.add(entry, timeout);
+        return () => {
+          this.recorder.withdraw(batch, entry);
+        };
+      },
+      timedOut,
+    );
+  }
+}

@@ -1,0 +1,77 @@
+import { TallyringError } from "./error.js";
+import { type Amount, amountField } from "./increment.js";
+import type { Count } from "./queries.js";
+
+/** A limit on a key's count, in major units. It needs one of `per` and `last`. */
+export interface Limit {
+  maximum: Amount;
+  /** A calendar window in the namespace's time zone. */
+  per?: "minute" | "hour" | "day" | "week" | "month" | "all" | undefined;
+  /** A sliding span, such as "60s". */
+  last?: string | undefined;
+}
+
+export interface Quota extends Limit {
+  /** Whether to allow the call if the cluster makes no decision. Default: false. */
+  failOpen?: boolean | undefined;
+}
+
+/** Several limits, which pass together or not at all. */
+export interface Quotas extends Pick<Quota, "failOpen"> {
+  limits: readonly Limit[];
+}
+
+export interface QuotaResult {
+  /** Whether the increment counted, now or earlier under its event id. After a failure, `failOpen`. */
+  allowed: boolean;
+  /** The index of the limit that `count`, `remaining` and `reset` describe. */
+  tightest?: number;
+  count?: Count;
+  remaining?: Count;
+  /** The end of the window, or when the oldest increment leaves the span. */
+  reset?: Date | undefined;
+  /** The milliseconds until a denied increment can pass; undefined if it never can. */
+  retryAfter?: number | undefined;
+  /** The HTTP response headers `RateLimit` and `Retry-After`; none after a failure. */
+  headers: Record<string, string>;
+  /** Why the cluster made no decision. */
+  failure?: TallyringError;
+}
+
+/** An element of a response's `quotas`. */
+export interface Usage {
+  count: Count;
+  remaining: Count;
+  reset: string | null;
+  retry_after_ms?: number | string | null;
+  tightest?: number;
+  warning?: string;
+}
+
+/** Returns the fields of an event. One limit has the form that 0.4.0 accepts. */
+export function encodeQuota(single: Partial<Limit>, limits: readonly Limit[] | undefined): object {
+  const fields = (limits ?? [single]).map(({ maximum, per, last }) => ({
+    maximum: amountField("maximum", maximum),
+    per,
+    last,
+  }));
+  if (fields[0]?.maximum === undefined || (limits && (single.maximum ?? single.per ?? single.last) !== undefined)) {
+    throw new TallyringError("BAD_QUOTA", "pass either a maximum with per or last, or limits");
+  }
+  return fields.length === 1 ? fields[0] : { limits: fields };
+}
+
+export function decodeQuota(allowed: boolean, usage: Usage): QuotaResult {
+  const reset = usage.reset === null ? undefined : new Date(usage.reset);
+  const untilReset = reset ? Math.max(0, reset.getTime() - Date.now()) : null;
+  // 0.4.0 reports only the reset.
+  const { count, remaining, tightest = 0, retry_after_ms: delay = untilReset } = usage;
+  const retryAfter = allowed || delay === null ? undefined : Math.max(1, Number(delay));
+  const wait = retryAfter ?? untilReset;
+  const seconds = wait === null ? "" : String(Math.ceil(wait / 1_000));
+  const limit = `"default";r=${remaining.replace(/\..*/, "")}${seconds && ";t="}${seconds}`;
+  const headers: QuotaResult["headers"] = retryAfter
+    ? { RateLimit: limit, "Retry-After": seconds }
+    : { RateLimit: limit };
+  return { allowed, tightest, count, remaining, reset, retryAfter, headers };
+}

@@ -1,0 +1,82 @@
+"""Limits, and the result of a quota check."""
+
+from __future__ import annotations
+
+import json
+import math
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any, Literal, NamedTuple
+
+from ._model import TallyringError
+from ._queries import Number
+
+Period = Literal["minute", "hour", "day", "week", "month", "all"]
+_encode = json.JSONEncoder(allow_nan=False, default=str, separators=(",", ":")).encode
+
+
+class Limit(NamedTuple):
+    """A maximum in major units, `per` calendar window or for the `last` span, such as "60s"."""
+
+    maximum: Number
+    per: Period | None = None
+    last: str | None = None
+
+
+@dataclass(frozen=True)
+class QuotaResult:
+    """The decision on an increment with a quota. It is true if the increment is allowed.
+
+    `count`, `remaining` and `reset` describe the limit with the index `tightest`. `reset` is the
+    end of the window, or when the oldest increment leaves the span. A denied increment can pass in
+    `retry_after` seconds, or never if that is `None`. After a `failure`, `allowed` is `fail_open`,
+    and the other fields are empty.
+    """
+
+    allowed: bool
+    count: Number = 0
+    remaining: Number = 0
+    reset: datetime | None = None
+    failure: TallyringError | None = None
+    retry_after: float | None = None
+    tightest: int = 0
+
+    def __bool__(self) -> bool:
+        return self.allowed
+
+    @property
+    def headers(self) -> dict[str, str]:
+        """The HTTP response headers `RateLimit` and `Retry-After`; none after a failure."""
+        if self.failure:
+            return {}
+        limit = f'"default";r={int(self.remaining)}'
+        if self.retry_after is not None:
+            seconds = max(1, math.ceil(self.retry_after))
+            return {"RateLimit": f"{limit};t={seconds}", "Retry-After": str(seconds)}
+        return {"RateLimit": f"{limit};t={math.ceil(_until(self.reset))}" if self.reset else limit}
+
+
+def encode_quota(
+    maximum: Number | None, per: Period | None, last: str | None, limits: Sequence[Limit]
+) -> bytes:
+    """Encodes the fields of an event. One limit has the form that 0.4.0 accepts."""
+    fields = [each._asdict() for each in limits] or [{"maximum": maximum, "per": per, "last": last}]
+    if fields[0]["maximum"] is None or (limits and (maximum is not None or per or last)):
+        raise TallyringError("BAD_QUOTA", "pass either a maximum with per or last, or limits")
+    return _encode(fields[0] if len(fields) == 1 else {"limits": fields})[1:-1].encode()
+
+
+def decode_quota(allowed: bool, quota: dict[str, Any]) -> QuotaResult:
+    reset = quota["reset"] and datetime.fromisoformat(quota["reset"].replace("Z", "+00:00"))
+    if "retry_after_ms" in quota:
+        delay = quota["retry_after_ms"] and quota["retry_after_ms"] / 1000
+    else:  # 0.4.0 reports only the reset.
+        delay = _until(reset) if reset and not allowed else None
+    tightest = quota.get("tightest", 0)
+    return QuotaResult(allowed, quota["count"], quota["remaining"], reset, None, delay, tightest)
+
+
+def _until(moment: datetime) -> float:
+    return max(0, moment.timestamp() - time.time())
