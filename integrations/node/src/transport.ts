@@ -300,7 +300,11 @@ function unavailable(message: string, sent: boolean, cause?: unknown): Attempt {
 
 function interpret(server: URL, response: http.IncomingMessage, text: string): Attempt {
   const status = response.statusCode ?? 0;
-  const document = parse(text);
+  const document = parse(status === 200 ? text : quoteCounts(text));
+  if (document?.applied !== undefined) {
+    // `numbers=text` also quotes these.
+    [document.applied, document.duplicate] = [document.applied, document.duplicate ?? 0].map(Number);
+  }
   const gauges = response.headers["tallyring-gauges"]?.toString();
   if (status === 200) {
     return document === undefined
@@ -317,6 +321,13 @@ function interpret(server: URL, response: http.IncomingMessage, text: string): A
     sent: true,
     gauges,
   };
+}
+
+/** An error response ignores `numbers=text`, and `JSON.parse` would round its counts. */
+function quoteCounts(text: string): string {
+  return text.replace(/"counts":\[[^\]]*|"(count|remaining)":[^,}]*/g, (field) =>
+    field.replace(/(?<=[:,[])-?\d[^,]*/g, '"$&"'),
+  );
 }
 
 function parse(text: string): Document | undefined {

@@ -7,7 +7,12 @@ const daily = { maximum: 10, per: "day", timeout: 20_000 };
 const rejected = (reason, fields) => respond(200, { rows: [{ index: 0, outcome: "rejected", reason }], ...fields });
 
 test("values wait for the retry of an earlier value", async (t) => {
-  const server = await fakeServer(t, [disconnect, accept, accept, respond(200, { applied: 1, counts: ["3"] })]);
+  const server = await fakeServer(t, [
+    disconnect,
+    accept,
+    accept,
+    respond(200, { applied: "1", duplicate: "0", counts: ["3"] }),
+  ]);
   const { client } = connect(t, server);
   client.record("level", "tank", { value: 1 });
   await server.nextRequest();
@@ -31,7 +36,7 @@ test("amounts of sums do not wait for each other", async (t) => {
 test("a retry for a count has the same request id, and a rejection throws", async (t) => {
   const server = await fakeServer(t, [
     disconnect,
-    respond(200, { applied: 1, counts: ["7"] }),
+    respond(200, { applied: "1", duplicate: "0", counts: ["7"] }),
     rejected("BELOW_MINIMUM"),
   ]);
   const { client } = connect(t, server);
@@ -43,7 +48,7 @@ test("a retry for a count has the same request id, and a rejection throws", asyn
 });
 
 test("successive calls number one request id", async (t) => {
-  const decided = respond(200, { applied: 1, counts: ["1"], quotas });
+  const decided = respond(200, { applied: "1", duplicate: "0", counts: ["1"], quotas });
   const server = await fakeServer(t, [disconnect, decided, respond(404, {}), decided]);
   const { client } = connect(t, server);
   await client.tryAcquire("m", "a", daily);
@@ -57,25 +62,23 @@ test("successive calls number one request id", async (t) => {
 });
 
 test("concurrent calls share a request, and an unavailable range delays only its own", async (t) => {
+  const results = '"counts":[9007199254740993,9.50,null],"quotas":[null,{"count":9.50,"remaining":0.50,"reset":null}]';
   const rows = [
     { index: 1, outcome: "rejected", reason: "ABOVE_MAXIMUM" },
     { index: 2, outcome: "in_doubt" },
   ];
-  const server = await fakeServer(t, [
-    respond(504, { applied: 1, rows, counts: ["7"], quotas: [null, ...quotas] }),
-    hang,
-  ]);
+  const server = await fakeServer(t, [respond(504, `{"applied":1,"rows":${JSON.stringify(rows)},${results}}`), hang]);
   const { client } = connect(t, server);
   const count = client.recordAndCount("m", "a");
   const quota = client.tryAcquire("m", "b", daily);
   const late = assert.rejects(client.recordAndCount("m", "c"), { reason: "CLIENT_CLOSED", inDoubt: true });
-  assert.deepEqual([await count, (await quota).allowed], ["7", false]);
+  assert.deepEqual([await count, (await quota).allowed, (await quota).remaining], ["9007199254740993", false, "0.50"]);
   assert.ok(server.requests[0].headers["tallyring-timeout-ms"] < daily.timeout);
   await Promise.all([client.close({ timeout: 0 }), late]);
 });
 
 test("a call that is aborted before its first attempt is not sent, and close waits for the others", async (t) => {
-  const server = await fakeServer(t, [respond(200, { applied: 2, counts: ["1", "2"] })]);
+  const server = await fakeServer(t, [respond(200, { applied: "2", duplicate: "0", counts: ["1", "2"] })]);
   const { client } = connect(t, server);
   const controller = new AbortController();
   const aborted = assert.rejects(client.recordAndCount("m", "a", { signal: controller.signal }), {
@@ -91,7 +94,12 @@ test("a full quota is a result with headers, and no failure", async (t) => {
   const reset = new Date(quotas[0].reset);
   t.mock.method(Date, "now", () => reset - 29_500);
   const denied = (retry_after_ms) => rejected("ABOVE_MAXIMUM", { quotas: [{ ...quotas[0], retry_after_ms }] });
-  const server = await fakeServer(t, [respond(200, { applied: 1, quotas }), denied(1_001), denied(null), denied()]);
+  const server = await fakeServer(t, [
+    respond(200, { applied: "1", duplicate: "0", quotas }),
+    denied(1_001),
+    denied(null),
+    denied(),
+  ]);
   const { client } = connect(t, server);
   for (const [allowed, retryAfter, headers] of [
     [true, undefined, { RateLimit: '"default";r=0;t=30' }],
@@ -105,7 +113,7 @@ test("a full quota is a result with headers, and no failure", async (t) => {
 });
 
 test("only several limits are sent as a list, and none are rejected", async (t) => {
-  const server = await fakeServer(t, [respond(200, { applied: 1, quotas })]);
+  const server = await fakeServer(t, [respond(200, { applied: "1", duplicate: "0", quotas })]);
   const { client } = connect(t, server);
   const limits = [
     { maximum: "10", last: "1s" },
