@@ -201,7 +201,8 @@ public final class ServerGroup implements AutoCloseable {
         .thenRun(
             () ->
                 shardsByAddress.forEach(
-                    (address, shard) -> started.addInProcessShard(address, shard::collectTopK)));
+                    (address, shard) ->
+                        started.addInProcessShard(address, shard::collectTopK, shard::record)));
   }
 
   public PrometheusMeterRegistry metrics() {

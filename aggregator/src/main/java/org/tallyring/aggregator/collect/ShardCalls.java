@@ -20,8 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Caller;
-import org.tallyring.access.Role;
 import org.tallyring.proto.call.Departure;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
@@ -54,6 +52,9 @@ public final class ShardCalls {
    * this is known seconds before their ZooKeeper sessions expire and the topology changes.
    */
   private final Set<String> unreachableAddresses = ConcurrentHashMap.newKeySet();
+
+  /** The shards that have had no successful call since one timed out or could not connect. */
+  private final Set<String> silentAddresses = ConcurrentHashMap.newKeySet();
 
   public ShardCalls(Cluster cluster) {
     this.cluster = cluster;
@@ -99,6 +100,14 @@ public final class ShardCalls {
               } else if (!future.isCancelled()) {
                 unreachableAddresses.add(address);
               }
+              if (failure == null) {
+                silentAddresses.remove(address);
+              } else if (!future.isCancelled()
+                  && (!departure.wasPossible()
+                      || Status.fromThrowable(failure).getCode()
+                          == Status.Code.DEADLINE_EXCEEDED)) {
+                silentAddresses.add(address);
+              }
             });
     if (method.getType() == MethodDescriptor.MethodType.UNARY) {
       ClientCalls.asyncUnaryCall(call, request, future);
@@ -133,18 +142,12 @@ public final class ShardCalls {
     if (preferred != null && addresses.remove(preferred)) {
       addresses.add(0, preferred);
     }
-    if (addresses.isEmpty()) {
-      return CompletableFuture.failedFuture(noShard());
-    }
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    Attempts<R> attempts =
-        new Attempts<>(
-            address ->
-                to(address, method, request, Duration.ofNanos(deadlineNanos - System.nanoTime())),
-            retry,
-            addresses);
-    attempts.next();
-    return attempts.result;
+    return inOrder(
+        addresses,
+        retry,
+        address ->
+            to(address, method, request, Duration.ofNanos(deadlineNanos - System.nanoTime())));
   }
 
   /**
@@ -152,17 +155,25 @@ public final class ShardCalls {
    * if the shard is unreachable.
    */
   public <Q, R> CompletableFuture<R> toAnyForLast(MethodDescriptor<Q, R> method, Q request) {
-    List<String> addresses = rotatedAddresses();
+    return inOrder(
+        rotatedAddresses(),
+        Retry.UNSAFE,
+        address -> call(address, method, request, CallOptions.DEFAULT));
+  }
+
+  /** Calls the first address, and fails over to the next ones as {@link #toAny} does. */
+  static <R> CompletableFuture<R> inOrder(
+      List<String> addresses, Retry retry, Function<String, CompletableFuture<R>> call) {
     if (addresses.isEmpty()) {
       return CompletableFuture.failedFuture(noShard());
     }
-    Attempts<R> attempts =
-        new Attempts<>(
-            address -> call(address, method, request, CallOptions.DEFAULT),
-            Retry.UNSAFE,
-            addresses);
+    Attempts<R> attempts = new Attempts<>(call, retry, addresses);
     attempts.next();
     return attempts.result;
+  }
+
+  boolean isSilent(String address) {
+    return silentAddresses.contains(address);
   }
 
   /**
@@ -172,22 +183,6 @@ public final class ShardCalls {
   public @Nullable String anyAddress() {
     List<String> addresses = rotatedAddresses();
     return addresses.isEmpty() ? null : addresses.get(0);
-  }
-
-  /**
-   * Checks that every shard enforces a writer's roles. A shard before 0.5.0 ignores that a write is
-   * blind.
-   *
-   * @throws StatusRuntimeException UPGRADE_REQUIRED
-   */
-  public void checkEnforced(Caller writer) {
-    if (writer.grants().stream().anyMatch(grant -> grant.role() == Role.INGEST)
-        && !cluster.topology().shardsOlderThan("0.5.0").isEmpty()) {
-      throw Errors.of(
-          Status.Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "a live shard does not support the role ingest. Upgrade every shard, then retry");
-    }
   }
 
   /** Returns the error for a request that arrives while no live shard is known. */
@@ -207,13 +202,14 @@ public final class ShardCalls {
         RETRY_DELAY);
   }
 
-  private List<String> rotatedAddresses() {
+  List<String> rotatedAddresses() {
     List<String> addresses = new ArrayList<>(cluster.topology().addresses().values());
     Collections.sort(addresses);
     if (!addresses.isEmpty()) {
       Collections.rotate(addresses, -Math.floorMod(nextIndex.getAndIncrement(), addresses.size()));
     }
     unreachableAddresses.retainAll(addresses);
+    silentAddresses.retainAll(addresses);
     addresses.sort(Comparator.comparing(unreachableAddresses::contains));
     return addresses;
   }
@@ -267,7 +263,7 @@ public final class ShardCalls {
               }
               next();
             } else {
-              result.completeExceptionally(errorToReport(attempt, failure));
+              result.completeExceptionally(errorToReport(attempt, Errors.unwrap(failure)));
             }
           });
     }

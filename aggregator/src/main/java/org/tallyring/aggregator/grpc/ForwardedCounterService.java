@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.AuthorizationContext;
 import org.tallyring.aggregator.collect.Cluster;
+import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.namespace.Namespaces;
@@ -28,31 +29,24 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
 
   private final Cluster cluster;
   private final ShardCalls calls;
+  private final RecordCalls writes;
 
-  public ForwardedCounterService(Cluster cluster, ShardCalls calls) {
+  public ForwardedCounterService(Cluster cluster, ShardCalls calls, RecordCalls writes) {
     this.cluster = cluster;
     this.calls = calls;
+    this.writes = writes;
   }
 
   @Override
   public void record(RecordRequest request, StreamObserver<RecordResponse> observer) {
     checkWriter();
-    UnaryReply.of(
-        calls.toAny(
-            CounterServiceGrpc.getRecordMethod(),
-            request,
-            UnaryReply.timeout(),
-            request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE,
-            request.getIncrementsCount() == 1
-                ? ownerAddress(request.getNamespace(), request.getIncrements(0).getKey())
-                : null),
-        observer);
+    UnaryReply.of(writes.record(request, UnaryReply.timeout()), observer);
   }
 
   private void checkWriter() {
     AuthorizationContext authorization = AuthorizationContext.current();
     if (authorization != null) {
-      calls.checkEnforced(authorization.caller());
+      writes.checkEnforced(authorization.caller());
     }
   }
 

@@ -38,6 +38,7 @@ import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.collect.InProcessShard;
+import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.aggregator.grpc.OpenStreams;
 import org.tallyring.proto.credential.CertificateFiles;
@@ -247,10 +248,12 @@ public final class AggregatorServer implements AutoCloseable {
   }
 
   /**
-   * Registers a shard of this process, to be polled without gRPC. Its address is {@code host:port}.
+   * Registers a shard of this process, to be polled and written to without gRPC. Its address is
+   * {@code host:port}.
    */
-  public void addInProcessShard(String address, InProcessShard shard) {
-    services.addInProcessShard(address, shard);
+  public void addInProcessShard(
+      String address, InProcessShard shard, RecordCalls.Recorder recorder) {
+    services.addInProcessShard(address, shard, recorder);
   }
 
   /** Completes when the topology is known and a collection has covered every range. */

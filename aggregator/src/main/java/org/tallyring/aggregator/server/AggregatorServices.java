@@ -18,6 +18,7 @@ import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.OpenRankings;
+import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.SeededCluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
@@ -50,6 +51,7 @@ public final class AggregatorServices implements AutoCloseable {
   private final EventLoop loop;
   private final SeededCluster cluster;
   private final ShardCalls calls;
+  private final RecordCalls writes;
   private final CollectedRankings collected;
   private final NamespaceDirectory namespaces;
   private final Collector collector;
@@ -70,6 +72,7 @@ public final class AggregatorServices implements AutoCloseable {
                         .intercept(new CallerPropagation())),
             loop);
     calls = new ShardCalls(cluster);
+    writes = new RecordCalls(cluster, calls);
     collected = new CollectedRankings(System::nanoTime);
     OpenRankings rankings = new OpenRankings(collected);
     namespaces = new NamespaceDirectory(calls, loop);
@@ -110,7 +113,7 @@ public final class AggregatorServices implements AutoCloseable {
     return List.of(
         new QueryService(queries, watches),
         new TopKService(queries, watches),
-        new ForwardedCounterService(cluster, calls),
+        new ForwardedCounterService(cluster, calls, writes),
         admin,
         new TopologyService(cluster));
   }
@@ -124,6 +127,7 @@ public final class AggregatorServices implements AutoCloseable {
         namespaces,
         admin,
         calls,
+        writes,
         cluster,
         collected,
         config.metrics(),
@@ -139,7 +143,8 @@ public final class AggregatorServices implements AutoCloseable {
     cluster.lookNow();
   }
 
-  void addInProcessShard(String address, InProcessShard shard) {
+  void addInProcessShard(String address, InProcessShard shard, RecordCalls.Recorder recorder) {
+    writes.addInProcessShard(address, recorder);
     collector.addInProcessShard(address, shard);
   }
 

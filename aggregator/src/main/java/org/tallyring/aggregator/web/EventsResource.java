@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.web;
 
+import org.tallyring.aggregator.collect.RecordCalls;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Longs;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
@@ -48,14 +49,14 @@ final class EventsResource {
   private static final String CLUSTER_HEADER = "tallyring-cluster-id";
 
   private final Cluster cluster;
-  private final ShardCalls calls;
+  private final RecordCalls calls;
   private final NamespaceDirectory namespaces;
   private final Authenticator authenticator;
   private final MeterRegistry registry;
 
   EventsResource(
       Cluster cluster,
-      ShardCalls calls,
+      RecordCalls calls,
       NamespaceDirectory namespaces,
       Authenticator authenticator,
       MeterRegistry registry) {
@@ -225,9 +226,10 @@ final class EventsResource {
     GaugesHeader.add(context, request, namespaces);
     MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
     return malformed
-        .send(() -> send(context, request))
+        .send(() -> calls.record(request, Duration.ofMillis(context.requestTimeoutMillis())))
         .thenApply(response -> fromSdk ? forSdk(response) : response)
-        .thenCompose(reply::of)
+        // A direct call completes on a range's loop, which must not format responses.
+.thenComposeAsync(reply::of, context.eventLoop().withoutContext())
         .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
   }
 
@@ -240,14 +242,7 @@ final class EventsResource {
     return number;
   }
 
-  private CompletableFuture<RecordResponse> send(
-      ServiceRequestContext context, RecordRequest request) {
-    return calls.toAny(
-        CounterServiceGrpc.getRecordMethod(),
-        request,
-        Duration.ofMillis(context.requestTimeoutMillis()),
-        request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE);
-  }
+  
 
   /**
    * Meters the rejections, which the SDKs do not report, and fails a request without a valid event.

@@ -14,6 +14,7 @@ import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.OpenStreams;
@@ -38,6 +39,7 @@ public final class RestServices {
       NamespaceDirectory namespaces,
       ForwardedAdminService admin,
       ShardCalls calls,
+      RecordCalls writes,
       Cluster cluster,
       CollectedRankings collected,
       PrometheusMeterRegistry registry,
@@ -52,7 +54,7 @@ public final class RestServices {
         List.of(
             new QueryResource(queries),
             new TopKStreamResource(queries, watches, lifetime),
-            new EventsResource(cluster, calls, namespaces, authenticator, registry),
+            new EventsResource(cluster, writes, namespaces, authenticator, registry),
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(admin),
             new MetricsResource(admin),

@@ -29,7 +29,7 @@ import org.tallyring.shardserver.loop.Loop;
 final class CounterEndpoint extends CounterServiceImplBase {
 
   /** Converting this many increments to columns is cheaper than a thread switch. */
-  private static final int MAX_INLINE_INCREMENTS = 20;
+  static final int MAX_INLINE_INCREMENTS = 20;
 
   private final RowRecorder rows;
   private final BatchRouter router;

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
+import io.grpc.Deadline;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
@@ -17,6 +18,8 @@ import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
@@ -134,6 +137,11 @@ public final class ShardEndpoint implements AutoCloseable {
   /** Serves CollectTopK to an aggregator in this process, bypassing gRPC. */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return services.collectTopK(request);
+  }
+
+  /** Serves Record to an aggregator in this process, bypassing gRPC. */
+  public CompletableFuture<RecordResponse> record(RecordRequest request, Deadline deadline) {
+    return services.record(request, deadline);
   }
 
   public int port() {

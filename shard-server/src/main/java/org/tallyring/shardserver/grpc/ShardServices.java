@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.grpc;
 
 import io.grpc.BindableService;
+import io.grpc.Deadline;
 import io.grpc.ServerBuilder;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
@@ -23,6 +24,8 @@ import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
@@ -63,6 +66,7 @@ final class ShardServices implements AutoCloseable {
   private final HealthStatusManager health = new HealthStatusManager();
   private final String shardId;
   private final BatchRouter router;
+  private final DirectWrites writes;
   private final TopologyEndpoint topology;
   private final RangeEndpoint rangeEndpoint;
   private final RangeScans scans;
@@ -172,11 +176,13 @@ final class ShardServices implements AutoCloseable {
             formats,
             () -> coordination.watch().view().namespaces().size());
     String clusterId = coordination.watch().view().config().getId();
+    RowRecorder rows = new RowRecorder(clusterId, table, router, namespaces, clock, scheduler);
+    writes = new DirectWrites(rows::record, calls, executor);
     services =
         List.of(
             new CounterBinding(
                 new CounterEndpoint(
-                    new RowRecorder(clusterId, table, router, namespaces, clock, scheduler),
+                    rows,
                     router,
                     counts,
                     series,
@@ -230,6 +236,10 @@ final class ShardServices implements AutoCloseable {
 
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return rangeEndpoint.collectTopK(request);
+  }
+
+  CompletableFuture<RecordResponse> record(RecordRequest request, Deadline deadline) {
+    return writes.record(request, deadline);
   }
 
   /** Adds all services and interceptors to a server builder. */

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.server;
 
+import io.grpc.Deadline;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -23,6 +24,8 @@ import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.alert.Alerts;
 import org.tallyring.shardserver.controller.Controller;
 import org.tallyring.shardserver.controller.ControllerSettings;
@@ -452,6 +455,11 @@ public final class ShardServer implements AutoCloseable {
   /** Serves the CollectTopK RPC directly to an aggregator in this process. */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return endpoint.collectTopK(request);
+  }
+
+  /** Serves the Record RPC directly to an aggregator in this process. */
+  public CompletableFuture<RecordResponse> record(RecordRequest request, Deadline deadline) {
+    return endpoint.record(request, deadline);
   }
 
   public int port() {

@@ -46,16 +46,13 @@ public final class ErrorInterceptor implements ServerInterceptor {
         if (closed) {
           return;
         }
-        int bytes = message instanceof MessageLite lite ? lite.getSerializedSize() : 0;
-        if (bytes > MAX_MESSAGE_BYTES) {
-          close(
-              Errors.of(
-                  Code.RESOURCE_EXHAUSTED,
-                  ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
-                  "message: " + bytes + " bytes (expected: at most " + MAX_MESSAGE_BYTES + ")"));
-          return;
-        }
-        guarded(() -> super.onMessage(message));
+        guarded(
+            () -> {
+              if (message instanceof MessageLite lite) {
+                checkSize(lite);
+              }
+              super.onMessage(message);
+            });
       }
 
       @Override
@@ -83,6 +80,17 @@ public final class ErrorInterceptor implements ServerInterceptor {
         ErrorInterceptor.close(call, failure);
       }
     };
+  }
+
+  /** Throws MESSAGE_TOO_LARGE if a message exceeds the limit. */
+  public static void checkSize(MessageLite message) {
+    int bytes = message.getSerializedSize();
+    if (bytes > MAX_MESSAGE_BYTES) {
+      throw Errors.of(
+          Code.RESOURCE_EXHAUSTED,
+          ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
+          "message: " + bytes + " bytes (expected: at most " + MAX_MESSAGE_BYTES + ")");
+    }
   }
 
   /**

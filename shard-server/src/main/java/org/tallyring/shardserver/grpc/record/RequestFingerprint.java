@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc.record;
 
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.TreeMap;
 import org.tallyring.proto.v1.Increment;
@@ -36,8 +37,13 @@ final class RequestFingerprint {
       new TreeMap<>(increment.getAmountsMap())
           .forEach((metric, amount) -> hash.putString(metric).putByteArray(amount.toByteArray()));
       new TreeMap<>(increment.getLabelsMap())
-          .forEach((label, value) -> hash.putString(label).putString(value));
+          .forEach((label, value) -> hash.putString(asSent(label)).putString(asSent(value)));
     }
     return hash.getAsLong() | 1;
+  }
+
+  /** Replaces unpaired surrogates as protobuf does, because a direct call is not serialized. */
+  private static String asSent(String text) {
+    return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
   }
 }
