@@ -47,6 +47,7 @@ final class EventsResource {
           .toList();
 
   private static final String CLUSTER_HEADER = "tallyring-cluster-id";
+private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
 
   private final Cluster cluster;
   private final RecordCalls calls;
@@ -223,17 +224,26 @@ final class EventsResource {
             .setAgeMillis((int) number(parameters, "age_ms", Integer.MAX_VALUE))
             .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
             .build();
-    GaugesHeader.add(context, request, namespaces);
+    Duration timeout = timeout(context);
+GaugesHeader.add(context, request, namespaces);
     MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
     return malformed
-        .send(() -> calls.record(request, Duration.ofMillis(context.requestTimeoutMillis())))
+        .send(() -> calls.record(request, timeout))
         .thenApply(response -> fromSdk ? forSdk(response) : response)
         // A direct call completes on a range's loop, which must not format responses.
 .thenComposeAsync(reply::of, context.eventLoop().withoutContext())
         .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
   }
 
-  private static long number(Parameters parameters, String name, long max) {
+  /** A sender shortens the timeout so that one failed range does not delay the others' outcomes. */
+private static Duration timeout(ServiceRequestContext context) {
+String text = context.request().headers().get(TIMEOUT_HEADER);
+Long millis = text == null ? Long.valueOf(Long.MAX_VALUE) : Longs.tryParse(text);
+if (millis == null || millis < 1) { throw Parameters.bad(TIMEOUT_HEADER, text + " (expected: a positive integer)"); }
+return Duration.ofMillis(Math.min(millis, context.requestTimeoutMillis()));
+}
+
+private static long number(Parameters parameters, String name, long max) {
     String text = parameters.text(name, "0");
     Long number = Longs.tryParse(text);
     if (number == null || number < 0 || number > max) {
