@@ -33,8 +33,12 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
    * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if it is malformed
    */
   static EventsBody of(AggregatedHttpRequest request) {
-    byte[] bytes = decompress(request);
-    boolean binaryMode = request.headers().contains("ce-specversion");
+    return of(request, decompress(request));
+  }
+
+  /** Parses a body that is already decompressed. */
+  static EventsBody of(AggregatedHttpRequest request, byte[] bytes) {
+    boolean binaryMode = isBinaryCloudEvent(request);
     List<JsonNode> objects;
     try {
       objects = Json.readAll(bytes);
@@ -69,8 +73,12 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
     return new EventsBody(objects, alone);
   }
 
+  static boolean isBinaryCloudEvent(AggregatedHttpRequest request) {
+    return request.headers().contains("ce-specversion");
+  }
+
   /** Stops reading at the body size limit, because gzip data can expand 1,000-fold. */
-  private static byte[] decompress(AggregatedHttpRequest request) {
+  static byte[] decompress(AggregatedHttpRequest request) {
     byte[] bytes = request.content().array();
     String encoding = request.headers().get(HttpHeaderNames.CONTENT_ENCODING, "identity");
     switch (encoding.strip().toLowerCase(Locale.ROOT)) {

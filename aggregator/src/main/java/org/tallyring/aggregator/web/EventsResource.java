@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.web;
 
-import org.tallyring.aggregator.collect.RecordCalls;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Longs;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
@@ -14,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -25,10 +25,8 @@ import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
-import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.ShardCalls.Retry;
+import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
@@ -47,7 +45,7 @@ final class EventsResource {
           .toList();
 
   private static final String CLUSTER_HEADER = "tallyring-cluster-id";
-private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
+  private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
 
   private final Cluster cluster;
   private final RecordCalls calls;
@@ -83,7 +81,15 @@ private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
     try {
       context.addAdditionalResponseHeader(
           CLUSTER_HEADER, cluster.topology().topology().getClusterId());
-      EventsBody events = EventsBody.of(body);
+      byte[] bytes = EventsBody.decompress(body);
+      if (!EventsBody.isBinaryCloudEvent(body)
+          && Collections.disjoint(ForeignEvents.PARAMETERS, fields.all().keySet())) {
+        SentEvents plain = PlainEvents.read(bytes);
+        if (plain != null) {
+          return record(context, fields, namespace, plain, /* segment= */ false);
+        }
+      }
+      EventsBody events = EventsBody.of(body, bytes);
       return ForeignEvents.isForeign(fields, events)
           ? recordMapped(context, fields, namespace, events, /* allSegment= */ false)
           : record(context, fields, namespace, EventsDocument.read(events), /* segment= */ false);
@@ -225,25 +231,27 @@ private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
             .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
             .build();
     Duration timeout = timeout(context);
-GaugesHeader.add(context, request, namespaces);
+    GaugesHeader.add(context, request, namespaces);
     MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
     return malformed
         .send(() -> calls.record(request, timeout))
         .thenApply(response -> fromSdk ? forSdk(response) : response)
         // A direct call completes on a range's loop, which must not format responses.
-.thenComposeAsync(reply::of, context.eventLoop().withoutContext())
+        .thenComposeAsync(reply::of, context.eventLoop().withoutContext())
         .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
   }
 
   /** A sender shortens the timeout so that one failed range does not delay the others' outcomes. */
-private static Duration timeout(ServiceRequestContext context) {
-String text = context.request().headers().get(TIMEOUT_HEADER);
-Long millis = text == null ? Long.valueOf(Long.MAX_VALUE) : Longs.tryParse(text);
-if (millis == null || millis < 1) { throw Parameters.bad(TIMEOUT_HEADER, text + " (expected: a positive integer)"); }
-return Duration.ofMillis(Math.min(millis, context.requestTimeoutMillis()));
-}
+  private static Duration timeout(ServiceRequestContext context) {
+    String text = context.request().headers().get(TIMEOUT_HEADER);
+    Long millis = text == null ? Long.valueOf(Long.MAX_VALUE) : Longs.tryParse(text);
+    if (millis == null || millis < 1) {
+      throw Parameters.bad(TIMEOUT_HEADER, text + " (expected: a positive integer)");
+    }
+    return Duration.ofMillis(Math.min(millis, context.requestTimeoutMillis()));
+  }
 
-private static long number(Parameters parameters, String name, long max) {
+  private static long number(Parameters parameters, String name, long max) {
     String text = parameters.text(name, "0");
     Long number = Longs.tryParse(text);
     if (number == null || number < 0 || number > max) {
@@ -251,8 +259,6 @@ private static long number(Parameters parameters, String name, long max) {
     }
     return number;
   }
-
-  
 
   /**
    * Meters the rejections, which the SDKs do not report, and fails a request without a valid event.

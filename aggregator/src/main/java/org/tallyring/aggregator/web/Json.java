@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.BigIntegerNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
@@ -43,6 +44,9 @@ final class Json {
           .reader()
           .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
           .with(new ExactNodes());
+
+  private static final ObjectReader VALUE_READER =
+      READER.without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
   private Json() {}
 
@@ -93,14 +97,27 @@ final class Json {
    * @throws IOException if one is malformed
    */
   static List<JsonNode> readAll(byte[] documents) throws IOException {
-    ObjectReader reader = READER.without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
     List<JsonNode> all = new ArrayList<>();
-    try (JsonParser parser = MAPPER.createParser(PercentDecoder.text(documents))) {
+    try (JsonParser parser = parser(documents)) {
       while (parser.nextToken() != null) {
-        all.add(reader.readTree(parser));
+        all.add(value(parser));
       }
     }
     return all;
+  }
+
+  static JsonParser parser(byte[] documents) throws IOException {
+    return MAPPER.createParser(PercentDecoder.text(documents));
+  }
+
+  /** Reads the value that starts at the parser's current token. */
+  static JsonNode value(JsonParser parser) throws IOException {
+    return switch (parser.currentToken()) {
+      case VALUE_STRING -> text(parser.getText());
+      case VALUE_NUMBER_INT -> BigIntegerNode.valueOf(parser.getBigIntegerValue());
+      default -> VALUE_READER.readTree(parser);
+    };
   }
 
   static HttpResponse response(HttpStatus status, JsonNode document) {

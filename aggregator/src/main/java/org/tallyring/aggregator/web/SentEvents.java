@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.rpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.BitSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -34,7 +34,9 @@ record SentEvents(
 
   /** The number of objects that have no increment. */
   int ignored() {
-    return objects - new HashSet<>(indexes).size();
+    BitSet used = new BitSet(objects);
+    indexes.forEach(used::set);
+    return objects - used.cardinality();
   }
 
   static final class Builder {
