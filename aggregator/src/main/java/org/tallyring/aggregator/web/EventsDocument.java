@@ -1,7 +1,5 @@
 package org.tallyring.aggregator.web;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
@@ -203,9 +201,7 @@ final class EventsDocument {
               if (violation != null) {
                 throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_LABEL, name, violation);
               }
-              // Replaces unpaired surrogates as protobuf does, so that every shard computes one
-              // fingerprint.
-              values.put(new String(label.getKey().getBytes(UTF_8), UTF_8), text);
+              values.put(label.getKey(), text);
             });
     return values;
   }
