@@ -81,7 +81,8 @@ final class DescriptionTest {
       String name = described.path("name").textValue();
       String in = described.path("in").textValue();
       if (in.equals("header")) {
-        assertThat(name).isIn("tallyring-request-id", "tallyring-cluster-id");
+        assertThat(name)
+            .isIn("tallyring-request-id", "tallyring-cluster-id", "tallyring-timeout-ms");
       } else if (in.equals("path")) {
         assertThat(path).contains("{" + name + "}");
       } else if (name.equals("key") && described.path("required").booleanValue()) {
