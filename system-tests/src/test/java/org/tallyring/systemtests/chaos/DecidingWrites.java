@@ -82,13 +82,17 @@ public final class DecidingWrites implements AutoCloseable {
         client.recordAndCount(Increment.of("tickets", key)).thenApply(RecordedCount::count));
 
     long maximum = ticket / 2;
+    Quota quota = Quota.per(maximum, WindowLevel.ALL);
+    if (random.nextBoolean()) {
+      // A span never counts more than all time, so the outcome does not depend on the clock.
+      quota = quota.and(Quota.last(maximum, Duration.ofSeconds(1 + random.nextInt(120))));
+    }
     boolean fits = add("calls", key, 0) < maximum;
     expect(
         key + " quota",
         List.of(fits, add("calls", key, fits ? 1 : 0)),
         client
-            .tryAcquireAsync(
-                Increment.of("calls", key), Quota.per(maximum, WindowLevel.ALL).timeout(DEADLINE))
+            .tryAcquireAsync(Increment.of("calls", key), quota.timeout(DEADLINE))
             .thenApply(result -> List.of(result.allowed(), result.count())));
 
     long value = random.nextLong(-ticket, ticket);
