@@ -42,6 +42,9 @@ final class DecisionComparison implements Callable<Integer> {
   private static final int SCORES_PER_STEP = 1_000;
   private static final int MAX_SCORE = 1_000_000;
 
+  /** Only the small load generator needs JIT compilation. */
+  private static final int REDIS_WARM_UP_SECONDS = 10;
+
   private static final String QUOTA_SCRIPT =
       """
       local count = tonumber(redis.call('GET', KEYS[1]) or '0')
@@ -116,7 +119,7 @@ final class DecisionComparison implements Callable<Integer> {
                           .build());
                   return 0;
                 }),
-            () -> client.totals().applied());
+            () -> client.totals().applied(), comparison.warmUpSeconds());
       }
       List<Caller> callers = new ArrayList<>();
       for (int index = 0; index < comparison.callers(); index++) {
@@ -133,17 +136,18 @@ final class DecisionComparison implements Callable<Integer> {
                     ? 1
                     : 0);
       }
-      return measure(callers, () -> 0);
+      return measure(callers, () -> 0, comparison.warmUpSeconds());
     }
   }
 
   private double[] redis(Workload workload) throws IOException, InterruptedException {
     ZipfKeys keys = comparison.keys();
+    int warmUp = Math.min(comparison.warmUpSeconds(), REDIS_WARM_UP_SECONDS);
     try (RedisServer server = comparison.redis(RedisServer.Fsync.ALWAYS, 0);
         Closer connections = Closer.create()) {
       if (workload == Workload.SCORES) {
         RespConnection connection = connections.register(server.connect());
-        return measure(List.of(random -> addScores(connection, keys, random)), () -> 0);
+        return measure(List.of(random -> addScores(connection, keys, random)), () -> 0, warmUp);
       }
       List<Caller> callers = new ArrayList<>();
       for (int index = 0; index < comparison.callers(); index++) {
@@ -157,7 +161,7 @@ final class DecisionComparison implements Callable<Integer> {
               return 1;
             });
       }
-      return measure(callers, () -> 0);
+      return measure(callers, () -> 0, warmUp);
     }
   }
 
@@ -193,7 +197,7 @@ final class DecisionComparison implements Callable<Integer> {
    *
    * @param background counts the operations that complete after their step
    */
-  private double[] measure(List<Caller> callers, LongSupplier background)
+  private double[] measure(List<Caller> callers, LongSupplier background, int warmUpSeconds)
       throws IOException, InterruptedException {
     LongAdder[] done = {new LongAdder(), new LongAdder()};
     AtomicBoolean running = new AtomicBoolean(true);
@@ -213,7 +217,7 @@ final class DecisionComparison implements Callable<Integer> {
               }));
     }
     threads.shutdown();
-    pause("warm-up", comparison.warmUpSeconds());
+    pause("warm-up", warmUpSeconds);
     Stream.of(done).forEach(LongAdder::reset);
     long earlier = background.getAsLong();
     double seconds = pause("measure", comparison.seconds());
