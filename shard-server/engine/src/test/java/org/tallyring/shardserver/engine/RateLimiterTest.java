@@ -134,16 +134,28 @@ class RateLimiterTest {
   void aRefundDoesNotOutliveItsCharge(String setup, int format) {
     cluster = new ModelCluster(1, format, 0);
     define(setup);
-    for (Quota limit : List.of(last(100, 10 * SECOND), per(100, Window.WINDOW_MINUTE))) {
-      now = (now / MINUTE + 2) * MINUTE - SECOND;
-      assertThat(passes(100, limit)).isTrue();
-      now += 6 * SECOND;
-      record(KEY, -90);
-      now += 6 * SECOND;
-      assertThat(passes(190, limit)).isEqualTo(format == V4);
-      assertThat(passes(100, limit)).isEqualTo(format == V5);
-      assertThat(passes(1, limit)).isFalse();
-    }
+    Quota limit = last(100, 10 * SECOND);
+    now = (now / MINUTE + 2) * MINUTE - SECOND;
+    assertThat(passes(100, limit)).isTrue();
+    now += 6 * SECOND;
+    record(KEY, -90);
+    now += 6 * SECOND;
+    assertThat(passes(190, limit)).isEqualTo(format == V4);
+    assertThat(passes(100, limit)).isEqualTo(format == V5);
+    assertThat(passes(1, limit)).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1m, WINDOW_MONTH", "1m, WINDOW_WEEK", "1s, WINDOW_MINUTE", "sliding, WINDOW_MINUTE"})
+  void aNegativeCountIsACreditInACalendarWindow(String setup, Window window) {
+    define(setup);
+    record(KEY, -50);
+    now += SECOND;
+
+    assertThat(acquire(120, per(100, window)))
+        .extracting(RowCount::getCount, RowCount::getRemaining)
+        .containsExactly(70L, 30L);
+    assertThat(passes(31, per(100, window))).isFalse();
   }
 
   @ParameterizedTest

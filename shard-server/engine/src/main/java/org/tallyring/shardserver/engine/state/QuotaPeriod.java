@@ -17,9 +17,9 @@ import org.tallyring.topology.window.WindowLevel;
 /**
  * Reads what keys have used of a quota's window or span, at one time.
  *
- * <p>Usage is the highest sum from any point of the period to its end. So a refund cancels earlier
- * charges, but makes no room for later ones once those have left the period. Before storage format
- * 5, usage is the plain sum.
+ * <p>The usage of a span is the highest sum from any of its points to its end. So a refund cancels
+ * earlier charges, but makes no room for later ones once those have left the span. In a calendar
+ * window, and before storage format 5, usage is the plain sum.
  */
 final class QuotaPeriod {
   private static final WindowLevel BASE = WindowLevel.MINUTE;
@@ -37,7 +37,7 @@ final class QuotaPeriod {
   /** The calendar window, or the base buckets that the span overlaps. */
   private final Interval period;
 
-  /** Null unless the period is within the metric's horizon. */
+  /** Null without a horizon, and for a span beyond it. */
   private final @Nullable HitLog hits;
 
   QuotaPeriod(MetricCounts metric, Window per, long spanMillis, long nowMillis, boolean format5) {
@@ -49,8 +49,7 @@ final class QuotaPeriod {
     period = spanMillis > 0 ? untilNow(BASE, nowMillis - spanMillis + 1) : window(per);
     startMillis = spanMillis > 0 ? nowMillis - spanMillis + 1 : period.startMillis();
     HitLog log = metric.retainedHits();
-    long length = spanMillis > 0 ? spanMillis : period.endMillis() - startMillis;
-    hits = log != null && length <= log.horizonMillis() ? log : metric.log();
+    hits = log != null && spanMillis <= log.horizonMillis() ? log : metric.log();
   }
 
   private Interval window(Window per) {
@@ -72,7 +71,7 @@ final class QuotaPeriod {
     if (slot == KeyTable.NO_SLOT) {
       return 0;
     }
-    return format5 && period.level() != WindowLevel.ALL
+    return format5 && (spanMillis > 0 || isDropped(startMillis))
         ? usageFrom(slot, startMillis)
         : metric.reads().countWithin(period, slot);
   }
