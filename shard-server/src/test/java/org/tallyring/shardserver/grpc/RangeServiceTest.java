@@ -331,6 +331,21 @@ final class RangeServiceTest {
   }
 
   @Test
+  void pinsTheRankingOfNamedKeysButNeverReusesItForAFirstPage() {
+    ScanRequest.Builder start = topK(1, "clicks").setReading(17).addRanges(0);
+    start.getPlanBuilder().addKeys(key(0)).addKeys(key("default", 0, 2));
+    ScanRequest.Builder next = start.clone().setPinned(true);
+    next.getRowsBuilder().setAfter(rows(scans.scan(start.build())).get(0));
+
+    record("clicks", "clicks", "clicks");
+
+    assertThat(rows(scans.scan(start.setReading(19).build())))
+        .extracting(KeyRow::getValue)
+        .containsExactly(13L);
+    assertThat(rows(scans.scan(next.build()))).extracting(KeyRow::getValue).containsExactly(10L);
+  }
+
+  @Test
   void lookupsPagesAndIncludedMetricsReportCountQuality() {
     define(
         MetricDefinition.newBuilder().setName("clicks"),

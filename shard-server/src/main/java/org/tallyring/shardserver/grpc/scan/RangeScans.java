@@ -139,11 +139,12 @@ public final class RangeScans implements AutoCloseable {
       this.cancelled = cancelled;
       this.results = results;
       scan = new Scan(request.getPlan(), Namespaces.calendar(namespace));
+      int named = scan.plan().getKeysCount();
       boolean reused =
-          scan.isOneRanking()
-              && scan.plan().getKeysCount() == 0
-              && (request.getReading() != 0 || request.getRows().getProbesCount() > 0);
-      viewKey = reused ? request.getPlan().toByteString() : null;
+          named == 0
+              ? request.getReading() != 0 || request.getRows().getProbesCount() > 0
+              : request.getReading() != 0 && named >= request.getRows().getK();
+      viewKey = scan.isOneRanking() && reused ? request.getPlan().toByteString() : null;
     }
 
     CompletableFuture<Void> start() {
@@ -243,7 +244,8 @@ public final class RangeScans implements AutoCloseable {
       List<CountsVersion> version = reads.version(uid, scan);
       // An increment of any metric and time can add a key whose count is 0 here.
       RankedViews.View fresh = views.fresh(key, scan.plan().getZeros() ? null : version, now);
-      if (fresh != null) {
+      // The counts of named keys include every acknowledged write.
+      if (fresh != null && scan.plan().getKeysCount() == 0) {
         return () -> select(fresh);
       }
       RangeCounts counts = reads.freeze(uid, scan);

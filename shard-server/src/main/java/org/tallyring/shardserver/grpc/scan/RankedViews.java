@@ -107,7 +107,7 @@ final class RankedViews {
             asOfMillis);
     held.put(lastNumber, new CachedView(key, version, view, asOfMillis));
     newest.put(key, lastNumber);
-    bytes += ranking.bytes();
+    bytes += ranking.bytes() + key.plan().size();
     expire(asOfMillis);
     return view;
   }
@@ -163,7 +163,7 @@ final class RankedViews {
       }
       oldest.remove();
       newest.remove(each.key(), each.view().range().getVersion());
-      bytes -= each.view().ranking().bytes();
+      bytes -= each.view().ranking().bytes() + each.key().plan().size();
     }
     for (Iterator<Pins> oldest = readings.values().iterator(); oldest.hasNext(); ) {
       Pins each = oldest.next();
