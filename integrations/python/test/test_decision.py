@@ -119,7 +119,8 @@ class DecisionTest(ClientTestCase):
         ]:
             call = client.try_acquire("m", "a", 10, last="60s", timeout=20, fail_open=True)
             result = asyncio.run(call)
-            self.assertEqual(result, QuotaResult(allowed, 10, 0, RESET, retry_after=delay))
+            self.assertEqual(result, QuotaResult(allowed, 10, 0, RESET))
+            self.assertEqual(result.retry_after, delay)
             self.assertEqual(result.headers, headers)
         self.assertLessEqual(
             {("maximum", 10), ("last", "60s")}, self.server.requests[1].body[0].items()

@@ -6,7 +6,7 @@ import json
 import math
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, NamedTuple
 
@@ -40,7 +40,7 @@ class QuotaResult:
     remaining: Number = 0
     reset: datetime | None = None
     failure: TallyringError | None = None
-    retry_after: float | None = None
+    retry_after: float | None = field(default=None, compare=False)
     tightest: int = 0
 
     def __bool__(self) -> bool:

@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The decision on an increment with a {@link Quota}. Of several limits, it describes the one that
@@ -62,6 +64,22 @@ public record QuotaResult(
     }
     retryAfter.ifPresent(wait -> headers.put("Retry-After", Long.toString(seconds(wait))));
     return headers;
+  }
+
+  /** Ignores the durations and the scale, which the shorter constructor cannot set. */
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof QuotaResult that
+        && allowed == that.allowed
+        && count == that.count
+        && remaining == that.remaining
+        && resetTime.equals(that.resetTime)
+        && failure.equals(that.failure);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(allowed, count, remaining, resetTime, failure);
   }
 
   private static long seconds(Duration wait) {

@@ -1,6 +1,8 @@
 package org.tallyring.client;
 
 import java.math.BigDecimal;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
@@ -24,6 +26,17 @@ public record RecordedCount(RecordResult result, long count, int scale) {
    */
   public BigDecimal decimalCount() {
     return decimal(count, scale);
+  }
+
+  /** Ignores the scale, which the shorter constructor cannot set. */
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof RecordedCount that && result == that.result && count == that.count;
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(result, count);
   }
 
   static BigDecimal decimal(long minorUnits, int scale) {

@@ -15,6 +15,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -98,6 +99,18 @@ final class QuotaCallTest {
     assertThatThrownBy(
             () -> acquire("revenue", "c", Quota.perWeek(new BigDecimal("0.001")).failOpen()))
         .hasMessageContaining("maximum: 0.001 (expected: a number with at most 2 digits");
+  }
+
+  @Test
+  void resultsEqualThoseOfTheShorterConstructors() {
+    connect();
+    QuotaResult quota = new QuotaResult(true, 1, 4, Optional.empty(), Optional.empty());
+    RecordedCount count = new RecordedCount(RecordResult.APPLIED, 1);
+
+    assertThat(acquire("revenue", "a", PATIENT)).isEqualTo(quota).hasSameHashCodeAs(quota);
+    assertThat(new RecordedCount(RecordResult.APPLIED, 1, 2))
+        .isEqualTo(count)
+        .hasSameHashCodeAs(count);
   }
 
   @Test
