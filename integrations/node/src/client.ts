@@ -8,7 +8,7 @@ import { FailureReporter } from "./failure-reporter.js";
 import { type IncrementOptions, type Outcome, serialize } from "./increment.js";
 import { type CallOptions, type ClientOptions, inRange, MAX_DEADLINE, MAX_TIMER } from "./options.js";
 import type { Count, Query, QueryParameters, Ranking, Result } from "./queries.js";
-import type { Quota, QuotaResult, Quotas } from "./quota.js";
+import type { Quota, QuotaDecision, Quotas } from "./quota.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
 import { backoff, type Request, Transport } from "./transport.js";
 import { wait } from "./wait.js";
@@ -123,7 +123,7 @@ export class Client {
     metric: string,
     key: string,
     options: (Quota | Quotas) & IncrementOptions & CallOptions,
-  ): Promise<QuotaResult> {
+  ): Promise<QuotaDecision> {
     return this.#decider.acquire(metric, key, options);
   }
 

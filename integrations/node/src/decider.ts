@@ -4,7 +4,7 @@ import { hasExited } from "./exit.js";
 import { FailureReporter } from "./failure-reporter.js";
 import { type IncrementOptions, serialize } from "./increment.js";
 import { type CallOptions, MAX_DEADLINE } from "./options.js";
-import { decodeQuota, encodeQuota, type Quota, type QuotaResult, type Quotas, type Usage } from "./quota.js";
+import { decodeQuota, encodeQuota, type Quota, type QuotaDecision, type Quotas, type Usage } from "./quota.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
 import type { Transport } from "./transport.js";
 import { wait } from "./wait.js";
@@ -31,7 +31,7 @@ export class Decider {
     metric: string,
     key: string,
     options: Partial<Quota & Quotas> & IncrementOptions & CallOptions,
-  ): Promise<QuotaResult> {
+  ): Promise<QuotaDecision> {
     const { maximum, per, last, limits, failOpen = false, signal, timeout = 1_000, ...fields } = options;
     const json = serialize(metric, key, fields, encodeQuota({ maximum, per, last }, limits));
     const entry: Entry = { json, increment: { metric, key }, field: "quotas" };

@@ -32,10 +32,14 @@ export interface QuotaResult {
   reset?: Date | undefined;
   /** The milliseconds until a denied increment can pass; undefined if it never can. */
   retryAfter?: number | undefined;
-  /** The HTTP response headers `RateLimit` and `Retry-After`; none after a failure. */
-  headers: Record<string, string>;
   /** Why the cluster made no decision. */
   failure?: TallyringError;
+}
+
+/** The result of `tryAcquire`. */
+export interface QuotaDecision extends QuotaResult {
+  /** The HTTP response headers `RateLimit` and `Retry-After`; none after a failure. */
+  headers: Record<string, string>;
 }
 
 /** An element of a response's `quotas`. */
@@ -61,7 +65,7 @@ export function encodeQuota(single: Partial<Limit>, limits: readonly Limit[] | u
   return fields.length === 1 ? fields[0] : { limits: fields };
 }
 
-export function decodeQuota(allowed: boolean, usage: Usage): QuotaResult {
+export function decodeQuota(allowed: boolean, usage: Usage): QuotaDecision {
   const reset = usage.reset === null ? undefined : new Date(usage.reset);
   const untilReset = reset ? Math.max(0, reset.getTime() - Date.now()) : null;
   // 0.4.0 reports only the reset.
@@ -70,7 +74,7 @@ export function decodeQuota(allowed: boolean, usage: Usage): QuotaResult {
   const wait = retryAfter ?? untilReset;
   const seconds = wait === null ? "" : String(Math.ceil(wait / 1_000));
   const limit = `"default";r=${remaining.replace(/\..*/, "")}${seconds && ";t="}${seconds}`;
-  const headers: QuotaResult["headers"] = retryAfter
+  const headers: QuotaDecision["headers"] = retryAfter
     ? { RateLimit: limit, "Retry-After": seconds }
     : { RateLimit: limit };
   return { allowed, tightest, count, remaining, reset, retryAfter, headers };

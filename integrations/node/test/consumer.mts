@@ -1,5 +1,5 @@
 // `check` compiles and runs this file against the installed tarball.
-import { Client, type Count, type Outcome, TallyringError } from "tallyring";
+import { Client, type Count, type Outcome, type QuotaResult, TallyringError } from "tallyring";
 
 const client = new Client({ servers: ["127.0.0.1:7070"] });
 await client.close();
@@ -12,6 +12,8 @@ export async function topCounts(): Promise<Count[]> {
   const { items } = await client.topK("clicks", { k: 3, signal: AbortSignal.timeout(1_000) });
   return items.map((item) => item.count);
 }
+
+export const exempt: QuotaResult = { allowed: true };
 
 const outcome: Promise<Outcome> = client.recordAsync("clicks", "lamp", { delta: 2n });
 const error = await outcome.catch((thrown: unknown) => thrown);
