@@ -6,6 +6,12 @@ import net from "node:net";
 import { test } from "node:test";
 import { connect, fakeServer, hang, respond } from "./fake-server.mjs";
 
+test("require and import share their classes where Node.js can require an ES module", async () => {
+  const { TallyringError } = await import("tallyring");
+  const required = createRequire(import.meta.url)("tallyring");
+  assert.equal(required.TallyringError === TallyringError, Boolean(process.features.require_module));
+});
+
 test("each method requests its route, with exact numbers", async (t) => {
   const server = await fakeServer(t, [respond(200, { count: "9223372036854775807" })]);
   const { client } = connect(t, server);
@@ -60,7 +66,7 @@ test("an empty list of keys ranks nothing, and a long one is sent in a body", as
 });
 
 test("the CommonJS build sends requests", async (t) => {
-  const { Client } = createRequire(import.meta.url)("tallyring");
+  const { Client } = createRequire(import.meta.url)("../dist/cjs/index.js");
   const server = await fakeServer(t, [respond(200, { total: "7" })]);
   assert.deepEqual(await new Client({ servers: server.address }).total("m"), { total: "7" });
 });
