@@ -14,7 +14,7 @@ import org.tallyring.proto.window.Windows;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Limits on a key's count, for {@link TallyringClient#tryAcquire}. Immutable.
+ * Limits on a key's count, for {@link TallyringClient#decide}. Immutable.
  *
  * <pre>{@code
  * Quota.last(new BigDecimal(10), Duration.ofSeconds(1))

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.tallyring.client.recording.CountedOutcome;
 import org.tallyring.client.recording.Row;
 import org.tallyring.proto.v1.ErrorReason;
@@ -43,7 +44,7 @@ final class QuotaCall {
     outcome = runtime.recorder().recordAndCount(row.withQuota(quota.toRowQuota()));
   }
 
-  QuotaResult await() {
+  Decision await() {
     try {
       outcome.get(quota.timeoutNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
@@ -54,14 +55,14 @@ final class QuotaCall {
     return result();
   }
 
-  CompletableFuture<QuotaResult> future() {
-    CompletableFuture<QuotaResult> decided =
+  <T> CompletableFuture<T> future(Function<Decision, T> view) {
+    CompletableFuture<T> decided =
         outcome
             .copy()
             .orTimeout(quota.timeoutNanos(), TimeUnit.NANOSECONDS)
-            .handle((done, failure) -> result());
+            .handle((done, failure) -> view.apply(result()));
     // The application's callbacks must block neither the loop nor the JDK's timer thread.
-    CompletableFuture<QuotaResult> delivered =
+    CompletableFuture<T> delivered =
         decided.whenCompleteAsync((result, failure) -> {}, runtime.callbacks());
     var unused =
         delivered.whenComplete(
@@ -73,7 +74,7 @@ final class QuotaCall {
     return delivered;
   }
 
-  private QuotaResult result() {
+  private Decision result() {
     if (outcome.cancel(false)) {
       return undecided(runtime.recorder().timeout(row, outcome));
     }
@@ -86,12 +87,13 @@ final class QuotaCall {
         outcome.resetMillis() == 0
             ? Optional.empty()
             : Optional.of(Instant.ofEpochMilli(outcome.resetMillis()));
-    return new QuotaResult(
-        !outcome.isRejected(),
-        outcome.count(),
-        remaining(outcome.limit().getMaximum(), outcome.count()),
-        reset,
-        Optional.empty(),
+    return new Decision(
+        new QuotaResult(
+            !outcome.isRejected(),
+            outcome.count(),
+            remaining(outcome.limit().getMaximum(), outcome.count()),
+            reset,
+            Optional.empty()),
         retryAfter(reset),
         reset.map(time -> until(time, outcome.limit().getLastMillis())),
         runtime.scale(row.metric()));
@@ -117,12 +119,14 @@ final class QuotaCall {
     return count >= maximum ? 0 : maximum - count < 0 ? Long.MAX_VALUE : maximum - count;
   }
 
-  private QuotaResult undecided(TallyringException cause) {
+  private Decision undecided(TallyringException cause) {
     if (!cause.isRetryable() && !cause.isInDoubt() && !SERVER_FAILURES.contains(cause.reason())) {
       throw cause;
     }
     String note = quota.failsOpen() ? "The quota failed open." : "The quota failed closed.";
     runtime.undecided(quota.failsOpen()).add(new RecordFailure(row.toIncrement(), cause), 1, note);
-    return new QuotaResult(quota.failsOpen(), 0, 0, Optional.empty(), Optional.of(cause));
+    QuotaResult failed =
+        new QuotaResult(quota.failsOpen(), 0, 0, Optional.empty(), Optional.of(cause));
+    return new Decision(failed, Optional.empty(), Optional.empty(), 0);
   }
 }

@@ -119,8 +119,7 @@ public final class TallyringClient implements AutoCloseable {
             ? "amounts: several (expected: one, to return a count)"
             : null);
     CountedOutcome outcome = recorder.recordAndCount(validator.checked(increment));
-    return outcome.thenApply(
-        result -> new RecordedCount(result, outcome.count(), runtime.scale(increment.metric())));
+    return outcome.thenApply(result -> new RecordedCount(result, outcome.count()));
   }
 
   /**
@@ -130,26 +129,41 @@ public final class TallyringClient implements AutoCloseable {
    *
    * @throws TallyringException if the metric, the key, the quota or the token is invalid
    */
-  public QuotaResult tryAcquire(String metric, String key, Quota quota) {
-    return tryAcquire(one(metric, key, quota), quota);
+  public Decision decide(String metric, String key, Quota quota) {
+    return decide(one(metric, key, quota), quota);
   }
 
-  /** As {@link #tryAcquire(String, String, Quota)}, for a positive delta without an event time. */
-  public QuotaResult tryAcquire(Increment increment, Quota quota) {
+  /** As {@link #decide(String, String, Quota)}, for a positive delta without an event time. */
+  public Decision decide(Increment increment, Quota quota) {
     return new QuotaCall(runtime, validator.checked(increment), quota).await();
   }
 
-  /** As {@link #tryAcquire(String, String, Quota)}, without blocking. */
-  public CompletableFuture<QuotaResult> tryAcquireAsync(String metric, String key, Quota quota) {
-    return tryAcquireAsync(one(metric, key, quota), quota);
+  /** As {@link #decide(String, String, Quota)}, without blocking. */
+  public CompletableFuture<Decision> decideAsync(String metric, String key, Quota quota) {
+    return decideAsync(one(metric, key, quota), quota);
   }
 
   /**
-   * As {@link #tryAcquire(Increment, Quota)}, without blocking. Cancelling withdraws an unsent
-   * call.
+   * As {@link #decide(Increment, Quota)}, without blocking. Cancelling withdraws an unsent call.
    */
+  public CompletableFuture<Decision> decideAsync(Increment increment, Quota quota) {
+    return new QuotaCall(runtime, validator.checked(increment), quota).future(decision -> decision);
+  }
+
+  /** As {@link #decide(String, String, Quota)}, with a result in minor units. */
+  public QuotaResult tryAcquire(String metric, String key, Quota quota) {
+    return decide(metric, key, quota).inMinorUnits();
+  }
+
+  /** As {@link #decide(Increment, Quota)}, with a result in minor units. */
+  public QuotaResult tryAcquire(Increment increment, Quota quota) {
+    return decide(increment, quota).inMinorUnits();
+  }
+
+  /** As {@link #decideAsync(Increment, Quota)}, with a result in minor units. */
   public CompletableFuture<QuotaResult> tryAcquireAsync(Increment increment, Quota quota) {
-    return new QuotaCall(runtime, validator.checked(increment), quota).future();
+    return new QuotaCall(runtime, validator.checked(increment), quota)
+        .future(Decision::inMinorUnits);
   }
 
   private static Increment one(String metric, String key, Quota quota) {

@@ -74,8 +74,8 @@ final class QuotaCallTest {
     return call.join();
   }
 
-  private QuotaResult acquire(String metric, String key, Quota quota) {
-    return finish(client.tryAcquireAsync(metric, key, quota.timeout(NEVER)), Duration.ofMillis(50));
+  private Decision acquire(String metric, String key, Quota quota) {
+    return finish(client.decideAsync(metric, key, quota.timeout(NEVER)), Duration.ofMillis(50));
   }
 
   private void connect() {
@@ -87,14 +87,12 @@ final class QuotaCallTest {
   void decimalsAreInMajorUnitsAndLongsInMinorUnits() {
     connect();
 
-    QuotaResult major =
-        acquire("revenue", "a", Quota.per(new BigDecimal("100.5"), WindowLevel.ALL));
-    QuotaResult minor = acquire("revenue", "b", Quota.per(100, WindowLevel.ALL));
+    Decision major = acquire("revenue", "a", Quota.per(new BigDecimal("100.5"), WindowLevel.ALL));
+    Decision minor = acquire("revenue", "b", Quota.per(100, WindowLevel.ALL));
 
     assertThat(major.decimalCount()).isEqualTo("1.00");
     assertThat(major.decimalRemaining()).isEqualTo("99.50");
     assertThat(major.headers()).isEqualTo(Map.of("RateLimit", "\"default\";r=99"));
-    assertThat(minor.remaining()).isEqualTo(99);
     assertThat(minor.decimalRemaining()).isEqualTo("0.99");
     assertThatThrownBy(
             () -> acquire("revenue", "c", Quota.perWeek(new BigDecimal("0.001")).failOpen()))
@@ -102,15 +100,12 @@ final class QuotaCallTest {
   }
 
   @Test
-  void resultsEqualThoseOfTheShorterConstructors() {
+  void tryAcquireReturnsMinorUnits() {
     connect();
-    QuotaResult quota = new QuotaResult(true, 1, 4, Optional.empty(), Optional.empty());
-    RecordedCount count = new RecordedCount(RecordResult.APPLIED, 1);
+    var call = client.tryAcquireAsync(Increment.of("revenue", "a"), PATIENT.timeout(NEVER));
 
-    assertThat(acquire("revenue", "a", PATIENT)).isEqualTo(quota).hasSameHashCodeAs(quota);
-    assertThat(new RecordedCount(RecordResult.APPLIED, 1, 2))
-        .isEqualTo(count)
-        .hasSameHashCodeAs(count);
+    assertThat(finish(call, Duration.ofMillis(50)))
+        .isEqualTo(new QuotaResult(true, 1, 4, Optional.empty(), Optional.empty()));
   }
 
   @Test
@@ -121,9 +116,9 @@ final class QuotaCallTest {
     List<RecordBatch> sent =
         deny(QuotaDecision.newBuilder().setTightest(1).setRetryAfterMillis(2_001), Long.MAX_VALUE);
 
-    QuotaResult later = acquire("clicks", "a", plan);
+    Decision later = acquire("clicks", "a", plan);
     deny(QuotaDecision.newBuilder().setTightest(1).setRetryAfterMillis(-1), Long.MAX_VALUE);
-    QuotaResult never = acquire("clicks", "a", plan);
+    Decision never = acquire("clicks", "a", plan);
 
     assertThat(plan).hasToString("900 per week and 10 in the last 30s");
     assertThat(sent.get(0).getQuotas(0).getLimitsList())
@@ -176,13 +171,13 @@ final class QuotaCallTest {
     MeterRegistry registry = new SimpleMeterRegistry();
     new TallyringMetrics(client).bindTo(registry);
 
-    QuotaResult open = acquire("clicks", "no-room", PATIENT.failOpen());
-    QuotaResult closed = acquire("clicks", "no-room", PATIENT);
+    Decision open = acquire("clicks", "no-room", PATIENT.failOpen());
+    Decision closed = acquire("clicks", "no-room", PATIENT);
     closeClient();
-    QuotaResult late = client.tryAcquire("clicks", "a", PATIENT.failOpen());
+    Decision late = client.decide("clicks", "a", PATIENT.failOpen());
 
     assertThat(List.of(open, closed, late))
-        .map(QuotaResult::allowed)
+        .map(Decision::allowed)
         .containsExactly(true, false, true);
     assertThat(open.failure().orElseThrow().reason())
         .isEqualTo(ErrorReason.ERROR_REASON_TOO_MANY_KEYS);
@@ -196,9 +191,9 @@ final class QuotaCallTest {
   void anAbandonedCallIsNotSentWithTheOthersOfItsBatch() {
     connect();
 
-    QuotaResult timedOut = client.tryAcquire("clicks", "timed-out", HASTY);
-    client.tryAcquireAsync("clicks", "cancelled", PATIENT).cancel(false);
-    QuotaResult awaited = acquire("clicks", "awaited", PATIENT);
+    Decision timedOut = client.decide("clicks", "timed-out", HASTY);
+    client.decideAsync("clicks", "cancelled", PATIENT).cancel(false);
+    Decision awaited = acquire("clicks", "awaited", PATIENT);
 
     assertThat(cluster.rows()).map(FakeLedger.Row::key).containsExactly("first", "awaited");
     assertThat(timedOut.failure().orElseThrow().isInDoubt()).isFalse();
@@ -211,8 +206,7 @@ final class QuotaCallTest {
   void aSentCallIsInDoubt() throws Exception {
     connect();
     cluster.faults(request -> Fault.ANSWER_LOST);
-    FutureTask<QuotaResult> call =
-        new FutureTask<>(() -> client.tryAcquire("clicks", "a", PATIENT));
+    FutureTask<Decision> call = new FutureTask<>(() -> client.decide("clicks", "a", PATIENT));
     Thread caller = new Thread(call);
     caller.start();
     await()
@@ -237,9 +231,9 @@ final class QuotaCallTest {
       client.runtime().callbacks().execute(release::join);
     }
     try {
-      CompletableFuture<QuotaResult> call =
+      CompletableFuture<Decision> call =
           CompletableFuture.supplyAsync(
-              () -> client.tryAcquire("clicks", "a", PATIENT), task -> new Thread(task).start());
+              () -> client.decide("clicks", "a", PATIENT), task -> new Thread(task).start());
       await().until(() -> client.runtime().recorder().waiting() == 1);
       await()
           .pollInSameThread()
@@ -280,7 +274,7 @@ final class QuotaCallTest {
           .untilAsserted(
               () -> {
                 loop.advance(Duration.ofMillis(100));
-                assertThatThrownBy(() -> client.tryAcquire("clicks", "a", HASTY.failOpen()))
+                assertThatThrownBy(() -> client.decide("clicks", "a", HASTY.failOpen()))
                     .hasMessageContaining("the token is invalid");
               });
     } finally {

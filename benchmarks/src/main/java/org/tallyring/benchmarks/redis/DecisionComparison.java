@@ -119,7 +119,8 @@ final class DecisionComparison implements Callable<Integer> {
                           .build());
                   return 0;
                 }),
-            () -> client.totals().applied(), comparison.warmUpSeconds());
+            () -> client.totals().applied(),
+            comparison.warmUpSeconds());
       }
       List<Caller> callers = new ArrayList<>();
       for (int index = 0; index < comparison.callers(); index++) {

@@ -127,7 +127,7 @@ public final class Recorder implements AutoCloseable {
     CountedOutcome outcome = new CountedOutcome(row);
     try {
       if (append(row, null, outcome, row.quota() == null)) {
-        // The count needs its scale. Without a topology, the lookup also reveals an invalid token.
+        // A decision needs its scale. Without a topology, the lookup also reveals an invalid token.
         catalog.keepFresh();
       } else {
         outcome.completeExceptionally(

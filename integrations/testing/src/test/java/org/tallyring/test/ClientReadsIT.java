@@ -76,8 +76,8 @@ final class ClientReadsIT {
         .createMetric(server.namespace(), "lap", MetricOptions.defaults().min().scale(2));
     Increment.Builder lap = Increment.builder("lap", "desk");
 
-    assertThat(client.recordAndCount(lap.value(5795).build()).join().decimalCount())
-        .isEqualTo("57.95");
+    assertThat(client.recordAndCount(lap.value(5795).build()).join().count()).isEqualTo(5795);
+    assertThat(client.decimalCount("lap", "desk")).contains(new BigDecimal("57.95"));
     client.recordAsync(lap.value(0).build()).join();
 
     assertThat(client.decimalCount("lap", "desk")).contains(new BigDecimal("0.00"));

@@ -1,0 +1,99 @@
+package org.tallyring.client;
+
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.tallyring.proto.v1.ErrorReason;
+
+/**
+ * The result of {@link TallyringClient#decide}. Of several limits, it describes the one that
+ * rejects for longest, or else the one with the least remaining. Immutable.
+ */
+public final class Decision {
+
+  private final QuotaResult result;
+  private final Optional<Duration> retryAfter;
+  private final Optional<Duration> resetAfter;
+
+  /** -1 if the call was in minor units, and the lookup of its metric failed. */
+  private final int scale;
+
+  Decision(
+      QuotaResult result, Optional<Duration> retryAfter, Optional<Duration> resetAfter, int scale) {
+    this.result = result;
+    this.retryAfter = retryAfter;
+    this.resetAfter = resetAfter;
+    this.scale = scale;
+  }
+
+  /** See {@link QuotaResult#allowed}. */
+  public boolean allowed() {
+    return result.allowed();
+  }
+
+  /**
+   * The key's count in the window or span, in major units; 0 after a failure.
+   *
+   * @throws TallyringException if the quota is in minor units and the scale is unknown (NOT_READY)
+   */
+  public BigDecimal decimalCount() {
+    return decimal(result.count());
+  }
+
+  /** The maximum minus {@link #decimalCount}, and at least 0; 0 after a failure. */
+  public BigDecimal decimalRemaining() {
+    return decimal(result.remaining());
+  }
+
+  /** See {@link QuotaResult#resetTime}. */
+  public Optional<Instant> resetTime() {
+    return result.resetTime();
+  }
+
+  /** Why the cluster made no decision. If it is in doubt, the increment may still count. */
+  public Optional<TallyringException> failure() {
+    return result.failure();
+  }
+
+  /**
+   * How long until the denied increment would pass; empty if it never will, if it was allowed, and
+   * after a failure.
+   */
+  public Optional<Duration> retryAfter() {
+    return retryAfter;
+  }
+
+  /** The HTTP headers {@code RateLimit} and {@code Retry-After}; none after a failure. */
+  public Map<String, String> headers() {
+    Map<String, String> headers = new LinkedHashMap<>();
+    if (failure().isEmpty() && scale >= 0) {
+      String reset = retryAfter.or(() -> resetAfter).map(wait -> ";t=" + seconds(wait)).orElse("");
+      headers.put("RateLimit", "\"default\";r=" + decimalRemaining().toBigInteger() + reset);
+    }
+    retryAfter.ifPresent(wait -> headers.put("Retry-After", Long.toString(seconds(wait))));
+    return headers;
+  }
+
+  @Override
+  public String toString() {
+    return result + " " + headers();
+  }
+
+  QuotaResult inMinorUnits() {
+    return result;
+  }
+
+  private BigDecimal decimal(long minorUnits) {
+    Arguments.reject(
+        ErrorReason.ERROR_REASON_NOT_READY,
+        scale < 0 ? "no server returned the metric's scale. Use a decimal maximum" : null);
+    return BigDecimal.valueOf(minorUnits, scale);
+  }
+
+  private static long seconds(Duration wait) {
+    return wait.plusMillis(999).toSeconds();
+  }
+}
