@@ -84,6 +84,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private boolean closed;
   private boolean leading;
   private boolean graceOver;
+  private boolean lackedMostOwners;
 
   /** Identifies the current grace period, so that timers of earlier ones are ignored. */
   private int graceGeneration;
@@ -195,7 +196,18 @@ public final class Controller implements Rebalancer, AutoCloseable {
     return view.suspected().isEmpty() ? leading : view.controller().equals(shardId);
   }
 
+  /** Gives the last of the shards that restart together a full period after the majority. */
+  private void restartGraceWithMajority() {
+    boolean lacked = lackedMostOwners;
+    lackedMostOwners = !graceOver && planningInput().lacksMostOwners();
+    if (lacked && !lackedMostOwners && !graceOver) {
+      beginGrace();
+    }
+  }
+
   private synchronized void round() {
+    restartGraceWithMajority();
+
     if (!canPlan()) {
       return;
     }

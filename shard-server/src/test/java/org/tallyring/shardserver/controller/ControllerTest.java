@@ -352,6 +352,21 @@ final class ControllerTest {
   }
 
   @Test
+  void theLastShardGetsAFullGracePeriodAfterTheMajorityHasRejoined() {
+    List<Process> shards = threeStableShards();
+    shards.forEach(shard -> shard.coordination.expire());
+    time.runAll();
+    shards.get(0).coordination.resume();
+    time.advance(GRACE.minus(MOMENT));
+    shards.get(1).coordination.resume();
+    time.advance(GRACE.minus(MOMENT));
+    assertThat(version()).isZero();
+
+    time.advance(MOMENT);
+    assertThat(load()).containsOnlyKeys("shard-1", "shard-2");
+  }
+
+  @Test
   void nothingMovesIfAllShardsRejoinWithinTheGracePeriod() {
     List<Process> shards = threeStableShards();
     shards.forEach(shard -> shard.coordination.expire());
