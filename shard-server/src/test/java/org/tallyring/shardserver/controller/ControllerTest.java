@@ -332,6 +332,8 @@ final class ControllerTest {
     time.advance(GRACE.minus(MOMENT));
     assertThat(version()).isZero();
     shards.get(1).coordination.resume();
+    time.advance(GRACE.minus(MOMENT));
+    assertThat(version()).as("the majority's return restarts it again").isZero();
     time.advance(MOMENT);
 
     assertThat(version()).isEqualTo(1);
@@ -349,21 +351,6 @@ final class ControllerTest {
 
     time.advance(MOMENT);
     assertThat(owners()).containsOnly("shard-1");
-  }
-
-  @Test
-  void theLastShardGetsAFullGracePeriodAfterTheMajorityHasRejoined() {
-    List<Process> shards = threeStableShards();
-    shards.forEach(shard -> shard.coordination.expire());
-    time.runAll();
-    shards.get(0).coordination.resume();
-    time.advance(GRACE.minus(MOMENT));
-    shards.get(1).coordination.resume();
-    time.advance(GRACE.minus(MOMENT));
-    assertThat(version()).isZero();
-
-    time.advance(MOMENT);
-    assertThat(load()).containsOnlyKeys("shard-1", "shard-2");
   }
 
   @Test
