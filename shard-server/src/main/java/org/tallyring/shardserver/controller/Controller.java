@@ -86,6 +86,9 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private boolean graceOver;
   private boolean lackedMostOwners;
 
+  /** Allows only one restart, because a shard in a crash loop would prevent every failover. */
+  private boolean graceRestarted;
+
   /** Identifies the current grace period, so that timers of earlier ones are ignored. */
   private int graceGeneration;
 
@@ -149,6 +152,8 @@ public final class Controller implements Rebalancer, AutoCloseable {
       run(() -> endGrace(generation, extensions - 1), settings.rejoinGrace().toMillis());
     } else {
       graceOver = true;
+      graceRestarted = false;
+
       round();
     }
   }
@@ -200,7 +205,8 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private void restartGraceWithMajority() {
     boolean lacked = lackedMostOwners;
     lackedMostOwners = !graceOver && planningInput().lacksMostOwners();
-    if (lacked && !lackedMostOwners && !graceOver) {
+    if (lacked && !lackedMostOwners && !graceOver && !graceRestarted) {
+      graceRestarted = true;
       beginGrace();
     }
   }

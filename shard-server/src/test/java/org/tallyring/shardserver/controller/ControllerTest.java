@@ -354,6 +354,22 @@ final class ControllerTest {
   }
 
   @Test
+  void aCrashLoopCannotExtendTheGracePeriodForever() {
+    List<Process> shards = threeStableShards();
+    shards.forEach(shard -> shard.coordination.expire());
+    time.runAll();
+    shards.get(0).coordination.resume();
+    for (int crash = 0; crash < 20; crash++) {
+      time.advance(GRACE.dividedBy(4));
+      shards.get(1).coordination.resume();
+      time.advance(GRACE.dividedBy(4));
+      shards.get(1).coordination.expire();
+    }
+
+    assertThat(owners()).doesNotContain("shard-3");
+  }
+
+  @Test
   void nothingMovesIfAllShardsRejoinWithinTheGracePeriod() {
     List<Process> shards = threeStableShards();
     shards.forEach(shard -> shard.coordination.expire());
