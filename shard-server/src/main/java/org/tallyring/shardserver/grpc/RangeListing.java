@@ -7,9 +7,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeStatus;
@@ -34,9 +36,13 @@ public final class RangeListing implements LoadSource {
   private final String shardId;
   private final ClusterWatch watch;
   private final ShardRanges ranges;
-  private final PeerChannels peers;
+  private final Function<Member, CompletableFuture<List<RangeStatus>>> peers;
 
-  public RangeListing(String shardId, ClusterWatch watch, ShardRanges ranges, PeerChannels peers) {
+  public RangeListing(
+      String shardId,
+      ClusterWatch watch,
+      ShardRanges ranges,
+      Function<Member, CompletableFuture<List<RangeStatus>>> peers) {
     this.shardId = shardId;
     this.watch = watch;
     this.ranges = ranges;
@@ -44,13 +50,13 @@ public final class RangeListing implements LoadSource {
   }
 
   /** Lists the ranges of this shard, or of all owners that respond, sorted by id. */
-  CompletableFuture<List<RangeStatus>> list(boolean localOnly) {
+  public CompletableFuture<List<RangeStatus>> list(boolean localOnly) {
     List<CompletableFuture<List<RangeStatus>>> parts = new ArrayList<>();
     parts.add(local());
     if (!localOnly) {
       watch.view().members().values().stream()
           .filter(member -> !member.getId().equals(shardId))
-          .forEach(member -> parts.add(remote(member.getId(), member.getAddress())));
+          .forEach(member -> parts.add(remote(member)));
     }
     return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
         .thenApply(
@@ -104,16 +110,26 @@ public final class RangeListing implements LoadSource {
             });
   }
 
-  private CompletableFuture<List<RangeStatus>> remote(String id, String address) {
+  /** Requests the status of the ranges that a peer serves. */
+  public static CompletableFuture<List<RangeStatus>> request(PeerChannels channels, Member peer) {
     return Calls.toFuture(
-            peers
-                .admin(address)
+            channels
+                .admin(peer.getAddress())
                 .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
                 .listRanges(ListRangesRequest.newBuilder().setLocalOnly(true).build()))
-        .thenApply(ListRangesResponse::getRangesList)
+        .thenApply(ListRangesResponse::getRangesList);
+  }
+
+  private CompletableFuture<List<RangeStatus>> remote(Member peer) {
+    return peers
+        .apply(peer)
         .exceptionally(
             failure -> {
-              log.warn("{} at {}: cannot list ranges ({})", id, address, failure.toString());
+              log.warn(
+                  "{} at {}: cannot list ranges ({})",
+                  peer.getId(),
+                  peer.getAddress(),
+                  failure.toString());
               return List.of();
             });
   }

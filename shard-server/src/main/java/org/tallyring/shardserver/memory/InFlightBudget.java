@@ -18,11 +18,6 @@ public final class InFlightBudget {
   private final StateMemory memory;
   private final AtomicLong used = new AtomicLong();
 
-  /** Uses the process's memory budget. */
-  public InFlightBudget(long limit) {
-    this(limit, StateMemory.ofProcess());
-  }
-
   public InFlightBudget(long limit, StateMemory memory) {
     this.limit = limit;
     this.memory = memory;

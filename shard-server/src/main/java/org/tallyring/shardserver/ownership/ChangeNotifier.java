@@ -1,9 +1,11 @@
 package org.tallyring.shardserver.ownership;
 
 import java.time.Duration;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -17,11 +19,13 @@ public final class ChangeNotifier {
   private static final Duration PUBLISHED_AFTER = RangeQueries.PUBLISH_EVERY.plusMillis(10);
 
   private final LongSupplier nanoTime;
-  private final Set<CompletableFuture<Boolean>> waiting = ConcurrentHashMap.newKeySet();
+  private final ScheduledExecutorService timer;
+  private final Queue<CompletableFuture<Boolean>> waiting = new ConcurrentLinkedQueue<>();
   private volatile long changedAtNanos;
 
-  ChangeNotifier(LongSupplier nanoTime) {
+  ChangeNotifier(LongSupplier nanoTime, ScheduledExecutorService timer) {
     this.nanoTime = nanoTime;
+    this.timer = timer;
     this.changedAtNanos = nanoTime.getAsLong();
   }
 
@@ -45,7 +49,10 @@ public final class ChangeNotifier {
     boolean unpublished = nanoTime.getAsLong() - changedAtNanos < PUBLISHED_AFTER.toNanos();
     Duration longest =
         unpublished && timeout.compareTo(PUBLISHED_AFTER) > 0 ? PUBLISHED_AFTER : timeout;
-    return next.completeOnTimeout(unpublished, longest.toNanos(), TimeUnit.NANOSECONDS);
+    Future<?> pending =
+        timer.schedule(() -> next.complete(unpublished), longest.toNanos(), TimeUnit.NANOSECONDS);
+    next.thenAccept(changed -> pending.cancel(false));
+    return next;
   }
 
   /** A token that differs after each change. */

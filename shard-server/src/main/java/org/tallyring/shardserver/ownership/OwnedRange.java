@@ -2,7 +2,6 @@ package org.tallyring.shardserver.ownership;
 
 import io.grpc.Status.Code;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -27,11 +26,7 @@ import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
-import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.quota.Quota;
-import org.tallyring.shardserver.quota.Quotas;
-import org.tallyring.topology.range.RangeTable;
 
 /**
  * The interface through which services write to and query a range on this shard. {@link
@@ -45,9 +40,8 @@ public final class OwnedRange implements EventSource {
   private final int rangeId;
   private final String shardId;
   private final Executor loop;
-  private final InFlightBudget budget;
+  private final WriteBudgets budgets;
   private final StateMemory memory;
-  private final Quotas quotas;
   private final ShardMeters meters;
   private final OwnershipTerm term;
   private final QueryDispatcher dispatcher;
@@ -55,43 +49,18 @@ public final class OwnedRange implements EventSource {
 
   OwnedRange(
       int rangeId,
-      String shardId,
-      RangeTable table,
-      RangeSettings settings,
-      InstantSource clock,
-      Executor loop,
-      Executor replayer,
-      SnapshotThrottle snapshotThrottle,
-      InFlightBudget budget,
-      StateMemory memory,
-      Quotas quotas,
-      ShardMeters meters,
-      ChangeNotifier notifier,
-      @Nullable ReadLeases leases,
+      ShardContext shard,
+      RangeExecutors executors,
+      WriteBudgets budgets,
       Consumer<OwnedRange> onLost) {
     this.rangeId = rangeId;
-    this.shardId = shardId;
-    this.loop = loop;
-    this.budget = budget;
-    this.memory = memory;
-    this.quotas = quotas;
-    this.meters = meters;
+    this.shardId = shard.id();
+    this.loop = executors.loop();
+    this.budgets = budgets;
+    this.memory = shard.environment().memory();
+    this.meters = shard.meters();
     this.term =
-        new OwnershipTerm(
-            rangeId,
-            shardId,
-            table,
-            settings,
-            clock,
-            loop,
-            replayer,
-            snapshotThrottle,
-            memory,
-            quotas,
-            meters,
-            notifier,
-            leases,
-            () -> onLost.accept(this));
+        new OwnershipTerm(rangeId, shard, executors, budgets.quotas(), () -> onLost.accept(this));
     this.dispatcher = term.dispatcher();
     this.eventListeners = term.eventListeners();
   }
@@ -142,27 +111,10 @@ public final class OwnedRange implements EventSource {
       withIntake(RangeIntake::advanceTime);
       return;
     }
-    int bytes = submission.bytes();
-    NamespaceDefinition namespace = submission.namespace();
-    Quota quota = quotas.of(namespace);
-    long namespaceBytes = quota.takeBytes(namespace.getLimits(), bytes);
-    if (namespaceBytes == 0) {
-      meters.counting(submission).respond(BatchResponses.tooManyBytes(namespace));
+    Submission counted = budgets.charge(meters.counting(submission));
+    if (counted == null) {
       return;
     }
-    if (!budget.tryTake(bytes, namespaceBytes)) {
-      quota.giveBackBytes(bytes);
-      meters.counting(submission).respond(BatchResponses.overloaded());
-      return;
-    }
-    Submission counted =
-        meters
-            .counting(submission)
-            .beforeResponse(
-                () -> {
-                  budget.giveBack(bytes);
-                  quota.giveBackBytes(bytes);
-                });
     loop.execute(
         () -> {
           ServedRange open = term.serving();

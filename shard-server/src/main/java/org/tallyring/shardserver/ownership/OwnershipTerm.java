@@ -25,7 +25,6 @@ import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
-import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Elapsed;
 
 /**
@@ -46,14 +45,12 @@ final class OwnershipTerm {
   private static final long IDLE_MILLIS = 60_000;
 
   private final int rangeId;
-  private final RangeTable table;
+  private final ShardContext shard;
   private final InstantSource clock;
   private final Executor loop;
   private final StateMemory memory;
   private final Quotas quotas;
   private final ShardMeters meters;
-  private final ChangeNotifier notifier;
-  private final @Nullable ReadLeases leases;
   private final Runnable onLost;
   private final StateReservation reservation;
   private final SnapshotSchedule snapshots;
@@ -73,43 +70,20 @@ final class OwnershipTerm {
   private CompletableFuture<Void> whenOpen = CompletableFuture.completedFuture(null);
 
   OwnershipTerm(
-      int rangeId,
-      String shardId,
-      RangeTable table,
-      RangeSettings settings,
-      InstantSource clock,
-      Executor loop,
-      Executor replayer,
-      SnapshotThrottle snapshotThrottle,
-      StateMemory memory,
-      Quotas quotas,
-      ShardMeters meters,
-      ChangeNotifier notifier,
-      @Nullable ReadLeases leases,
-      Runnable onLost) {
+      int rangeId, ShardContext shard, RangeExecutors executors, Quotas quotas, Runnable onLost) {
     this.rangeId = rangeId;
-    this.table = table;
-    this.clock = clock;
-    this.loop = loop;
-    this.memory = memory;
+    this.shard = shard;
+    this.clock = shard.environment().clock();
+    this.loop = executors.loop();
+    this.memory = shard.environment().memory();
     this.quotas = quotas;
-    this.meters = meters;
-    this.notifier = notifier;
-    this.leases = leases;
+    this.meters = shard.meters();
     this.onLost = onLost;
-    this.reservation = new StateReservation(memory, shardId, rangeId);
+    this.reservation = new StateReservation(memory, shard.id(), rangeId);
     this.snapshots =
         new SnapshotSchedule(
-            rangeId,
-            settings,
-            clock,
-            loop,
-            snapshotThrottle,
-            reservation,
-            meters,
-            () -> state == RangeState.SERVING);
-    this.opening =
-        new RangeOpening(rangeId, shardId, clock, replayer, reservation, snapshots, leases);
+            rangeId, shard, executors, reservation, () -> state == RangeState.SERVING);
+    this.opening = new RangeOpening(rangeId, shard, executors.replayer(), reservation, snapshots);
     this.dispatcher = new QueryDispatcher(loop);
   }
 
@@ -307,6 +281,7 @@ final class OwnershipTerm {
   private void serve(RangeOpening.Opened opened) {
     RangeEngine engine = opened.engine();
     RangeJournal journal = opened.journal();
+    ReadLeases leases = shard.leases();
     ReadLease lease =
         leases == null ? null : new ReadLease(leases, rangeId, journal.epoch(), this::appendEmpty);
     RangeIntake intake =
@@ -314,7 +289,7 @@ final class OwnershipTerm {
             rangeId,
             engine,
             journal,
-            new BatchValidator(table),
+            new BatchValidator(shard.table()),
             clock,
             loop,
             reservation,
@@ -332,12 +307,12 @@ final class OwnershipTerm {
             clock,
             loop,
             journal.history().queries(),
-            memory.publishedBytes() / Math.max(1, table.rangeCount()),
+            memory.publishedBytes() / Math.max(1, shard.table().rangeCount()),
             lease));
     reservation.serve(engine, quotas, clock.millis());
     intake.reportKeys();
     state = state.to(RangeState.SERVING);
-    notifier.signal();
+    shard.notifier().signal();
     eventListeners.attend(engine);
     log.debug(
         "range {}: serving at epoch {}, {} keys", rangeId, journal.epoch(), engine.stats().keys());
@@ -360,7 +335,7 @@ final class OwnershipTerm {
     open.applied(position);
     reservation.applied(engine, entry, clock.millis());
     eventListeners.wake(engine.reads().eventCount());
-    notifier.signal();
+    shard.notifier().signal();
     snapshots.applied(open, entry);
   }
 
@@ -494,7 +469,7 @@ final class OwnershipTerm {
   /** Releases the state's memory reservation and key quotas. */
   private void releaseResources() {
     reservation.end();
-    notifier.signal();
+    shard.notifier().signal();
     ServedRange open = served;
     if (open != null) {
       quotas.release(open.engine());

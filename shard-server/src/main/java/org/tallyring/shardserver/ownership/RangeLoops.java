@@ -3,10 +3,8 @@ package org.tallyring.shardserver.ownership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.shardserver.environment.Environment;
 
 /**
  * The event loops of a shard. Each is the single writer of the ranges pinned to it.
@@ -32,19 +30,16 @@ public final class RangeLoops implements AutoCloseable {
    * @param name the thread name prefix
    * @param count the number of loops; 0 for one per core
    */
-  public RangeLoops(String name, int count) {
+  public RangeLoops(String name, int count, Environment environment) {
     int threads = count == 0 ? Runtime.getRuntime().availableProcessors() : count;
     for (int i = 0; i < threads; i++) {
-      loops.add(new Loop(name + "-loop-" + i));
+      loops.add(environment.newLoop(name + "-loop-" + i));
     }
-    AtomicInteger replayers = new AtomicInteger();
-    replayer =
-        Executors.newFixedThreadPool(
-            threads, task -> new Thread(task, name + "-replay-" + replayers.getAndIncrement()));
-    snapshotWriter =
-        Executors.newSingleThreadExecutor(task -> new Thread(task, name + "-snapshots"));
-    scanner = Executors.newSingleThreadExecutor(task -> new Thread(task, name + "-scans"));
-    snapshotThrottle = new SnapshotThrottle(snapshotWriter, System::nanoTime);
+    replayer = environment.newPool(name + "-replay", threads);
+    snapshotWriter = environment.newPool(name + "-snapshots", 1);
+    scanner = environment.newPool(name + "-scans", 1);
+    snapshotThrottle =
+        new SnapshotThrottle(snapshotWriter, environment::nanos, environment.memory());
   }
 
   /** The loop that a range is permanently pinned to. */
@@ -62,8 +57,8 @@ public final class RangeLoops implements AutoCloseable {
     return scanner;
   }
 
-  SnapshotThrottle snapshotThrottle() {
-    return snapshotThrottle;
+  RangeExecutors executorsOf(int rangeId) {
+    return new RangeExecutors(loopOf(rangeId), replayer, snapshotThrottle);
   }
 
   /** Lets the loops finish what was submitted, for a few seconds at most. */

@@ -2,17 +2,17 @@ package org.tallyring.shardserver.ownership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
-import java.time.InstantSource;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalReplay;
@@ -35,11 +35,11 @@ final class RangeOpening {
   record Opened(RangeEngine engine, RangeJournal journal, Position applied) {}
 
   /** BookKeeper's client can lose a response. The range is then opened without its standby. */
-  private static final long LAST_READ_TIMEOUT_SECONDS = 5;
+  private static final Duration LAST_READ_TIMEOUT = Duration.ofSeconds(5);
 
   private final int rangeId;
   private final String shardId;
-  private final InstantSource clock;
+  private final Environment environment;
   private final Executor replayer;
   private final StateReservation reservation;
   private final SnapshotSchedule snapshots;
@@ -69,19 +69,17 @@ final class RangeOpening {
    */
   RangeOpening(
       int rangeId,
-      String shardId,
-      InstantSource clock,
+      ShardContext shard,
       Executor replayer,
       StateReservation reservation,
-      SnapshotSchedule snapshots,
-      @Nullable ReadLeases leases) {
+      SnapshotSchedule snapshots) {
     this.rangeId = rangeId;
-    this.shardId = shardId;
-    this.clock = clock;
+    this.shardId = shard.id();
+    this.environment = shard.environment();
     this.replayer = replayer;
     this.reservation = reservation;
     this.snapshots = snapshots;
-    this.leases = leases;
+    this.leases = shard.leases();
     this.engine = new RangeEngine(rangeId);
   }
 
@@ -117,10 +115,7 @@ final class RangeOpening {
   /** Fails if the last read fails or does not end in time, because the state is then unknown. */
   private synchronized <T> CompletableFuture<T> afterLastRead(Supplier<CompletableFuture<T>> read) {
     CompletableFuture<T> result =
-        lastRead
-            .copy()
-            .orTimeout(LAST_READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .thenCompose(done -> read.get());
+        environment.orTimeout(lastRead.copy(), LAST_READ_TIMEOUT).thenCompose(done -> read.get());
     lastRead = result;
     return result;
   }
@@ -175,7 +170,7 @@ final class RangeOpening {
   private <T> CompletableFuture<T> withInitialRanking(CompletableFuture<T> rebuilt) {
     return rebuilt.thenApplyAsync(
         result -> {
-          RangeQueries.prepare(engine, clock);
+          RangeQueries.prepare(engine, environment.clock());
           return result;
         },
         replayer);
@@ -217,7 +212,7 @@ final class RangeOpening {
       engine = RangeEngine.restore(rangeId, chunks, files);
       discards.forEach(engine::apply);
       snapshots.restored(chunks);
-      reservation.measure(engine, clock.millis());
+      reservation.measure(engine, environment.clock().millis());
     }
 
     @Override
@@ -227,7 +222,7 @@ final class RangeOpening {
         engine.apply(parsed);
         applied = position;
         snapshots.replayed(position, parsed);
-        reservation.replayed(engine, parsed, clock.millis());
+        reservation.replayed(engine, parsed, environment.clock().millis());
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException(
             "journal of range " + rangeId + " at " + position + ": malformed entry", e);

@@ -8,6 +8,7 @@ import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.environment.Environment;
 
 /**
  * A shard's clock, timer and source of epochs for {@link ReadLease}s. Thread-safe.
@@ -21,10 +22,11 @@ public record ReadLeases(
     BiConsumer<Runnable, Duration> timer,
     IntFunction<CompletableFuture<Long>> epochs) {
 
-  /** Leases on the system clock. */
-  public static ReadLeases of(Coordination coordination, ScheduledExecutorService scheduler) {
+  /** Leases on the clock of an environment. */
+  public static ReadLeases of(
+      Coordination coordination, Environment environment, ScheduledExecutorService scheduler) {
     return new ReadLeases(
-        System::nanoTime,
+        environment::nanos,
         (task, delay) -> {
           var unused = scheduler.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
         },

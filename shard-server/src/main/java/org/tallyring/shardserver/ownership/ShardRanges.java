@@ -2,16 +2,16 @@ package org.tallyring.shardserver.ownership;
 
 import static java.util.Objects.requireNonNull;
 
-import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -23,13 +23,13 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.coordination.NamespaceStore;
+import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.quota.Quotas;
-import org.tallyring.topology.range.RangeTable;
 
 /**
  * Reconciles the ranges that this shard holds with its assignment.
@@ -55,20 +55,16 @@ public final class ShardRanges {
   /** The retry delay for a range that did not fit in memory. */
   private static final long MEMORY_RETRY_MILLIS = 5_000;
 
+  private record Leaving(OwnedRange range, CompletableFuture<Optional<HandOffResult>> released) {}
+
+  private final ShardContext shard;
   private final String shardId;
-  private final RangeTable table;
   private final RangeJournals journals;
   private final HandOffRequests requests;
   private final RangeLoops loops;
-  private final RangeSettings settings;
-  private final InstantSource clock;
   private final ScheduledExecutorService scheduler;
-  private final ShardMeters meters;
-  private final @Nullable ReadLeases leases;
-  private final InFlightBudget budget;
-  private final StateMemory memory = StateMemory.ofProcess();
-  private final Quotas quotas = new Quotas(System::nanoTime);
-  private final ChangeNotifier notifier = new ChangeNotifier(System::nanoTime);
+  private final StateMemory memory;
+  private final WriteBudgets budgets;
   private final NamespaceCleaner namespaceCleaner;
   private final RangeAudit audit;
   private final HistoryRepair repair;
@@ -83,8 +79,7 @@ public final class ShardRanges {
   private final Set<OwnedRange> arriving = ConcurrentHashMap.newKeySet();
 
   /** Released ranges whose journals are not closed yet. */
-  private final Map<OwnedRange, CompletableFuture<Optional<HandOffResult>>> leaving =
-      new ConcurrentHashMap<>();
+  private final Queue<Leaving> leaving = new ConcurrentLinkedQueue<>();
 
   private final LostRanges lost;
 
@@ -96,42 +91,33 @@ public final class ShardRanges {
    * Starts without ranges; {@link #reconcile} opens them.
    *
    * @param scheduler runs retries
-   * @param leases null if the ZooKeeper session alone guards reads
    */
   public ShardRanges(
-      String shardId,
-      RangeTable table,
+      ShardContext shard,
       RangeJournals journals,
       HandOffRequests requests,
       NamespaceStore namespaces,
       RangeLoops loops,
-      RangeSettings settings,
-      InstantSource clock,
-      ScheduledExecutorService scheduler,
-      ShardMeters meters,
-      @Nullable ReadLeases leases) {
-    this.shardId = shardId;
-    this.table = table;
+      ScheduledExecutorService scheduler) {
+    this.shard = shard;
+    this.shardId = shard.id();
     this.journals = journals;
     this.requests = requests;
     this.loops = loops;
-    this.settings = settings;
-    this.clock = clock;
     this.scheduler = scheduler;
-    this.meters = meters;
-    this.leases = leases;
-
-    this.budget = new InFlightBudget(settings.inFlightBytes(), memory);
+    Environment environment = shard.environment();
+    this.memory = environment.memory();
+    Quotas quotas = new Quotas(environment::nanos, environment.random().nextLong());
+    this.budgets =
+        new WriteBudgets(new InFlightBudget(shard.settings().inFlightBytes(), memory), quotas);
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
     this.namespaceCleaner = new NamespaceCleaner(namespaces, this::all, quotas);
-    this.audit = new RangeAudit(journals, loops.scanner(), scheduler, meters);
+    this.audit = new RangeAudit(journals, loops.scanner(), scheduler, shard.meters());
     this.repair = new HistoryRepair(journals, this::find);
-    this.standbys =
-        new Standbys(
-            shardId, journals, this::newRange, memory, clock, loops.replayer(), scheduler, meters);
-    meters.ranges(this::countIn);
+    this.standbys = new Standbys(shard, journals, this::newRange, loops.replayer(), scheduler);
+    shard.meters().ranges(this::countIn);
     // Asynchronous, because the caller is a metadata thread that must not wait for this lock.
-    journals.onBookiesAvailable(() -> ForkJoinPool.commonPool().execute(this::retryEarly));
+    journals.onBookiesAvailable(() -> environment.timer().execute(this::retryEarly));
   }
 
   /** Opens what the view assigns to this shard and is not held, releases the rest. */
@@ -140,11 +126,11 @@ public final class ShardRanges {
     if (closed) {
       return;
     }
-    for (int rangeId = 0; rangeId < table.rangeCount(); rangeId++) {
+    for (int rangeId = 0; rangeId < rangeCount(); rangeId++) {
       releaseIfUnwanted(rangeId, view);
     }
     fetchMissing(view);
-    if (settings.standbys()) {
+    if (shard.settings().standbys()) {
       standbys.reconcile(view);
     }
     namespaceCleaner.compare(view);
@@ -191,7 +177,7 @@ public final class ShardRanges {
   }
 
   private void fetchMissing(ClusterView view) {
-    for (int rangeId = 0; rangeId < table.rangeCount(); rangeId++) {
+    for (int rangeId = 0; rangeId < rangeCount(); rangeId++) {
       if (view.assigned(rangeId).equals(shardId)
           && !held.containsKey(rangeId)
           && !lost.isBackingOff(rangeId)) {
@@ -237,7 +223,7 @@ public final class ShardRanges {
               requests,
               loops.loopOf(rangeId),
               scheduler,
-              meters,
+              shard.meters(),
               this::take);
       incoming.put(rangeId, handOff);
       handOff.begin();
@@ -296,22 +282,7 @@ public final class ShardRanges {
   }
 
   private OwnedRange newRange(int rangeId) {
-    return new OwnedRange(
-        rangeId,
-        shardId,
-        table,
-        settings,
-        clock,
-        loops.loopOf(rangeId),
-        loops.replayer(),
-        loops.snapshotThrottle(),
-        budget,
-        memory,
-        quotas,
-        meters,
-        notifier,
-        leases,
-        this::afterLoss);
+    return new OwnedRange(rangeId, shard, loops.executorsOf(rangeId), budgets, this::afterLoss);
   }
 
   /** Takes over a followed range, unless it is no longer wanted. */
@@ -351,10 +322,10 @@ public final class ShardRanges {
   }
 
   private CompletableFuture<Optional<HandOffResult>> leave(OwnedRange range) {
-    CompletableFuture<Optional<HandOffResult>> released = range.term().release();
-    leaving.put(range, released);
-    released.thenRun(() -> leaving.remove(range));
-    return released;
+    Leaving left = new Leaving(range, range.term().release());
+    leaving.add(left);
+    left.released().thenRun(() -> leaving.remove(left));
+    return left.released();
   }
 
   /**
@@ -370,10 +341,10 @@ public final class ShardRanges {
       int rangeId, long epoch, String to) {
     OwnedRange range = held.get(rangeId);
     if (range == null) {
-      return leaving.entrySet().stream()
-          .filter(left -> left.getKey().rangeId() == rangeId)
+      return leaving.stream()
+          .filter(left -> left.range().rangeId() == rangeId)
           .findFirst()
-          .map(Map.Entry::getValue)
+          .map(Leaving::released)
           .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
     }
     if (latest != null && latest.outdated().contains(to)) {
@@ -451,16 +422,16 @@ public final class ShardRanges {
 
   /** Signals changes in this shard's ranges. */
   public ChangeNotifier notifier() {
-    return notifier;
+    return shard.notifier();
   }
 
   public boolean usesReadLeases() {
-    return leases != null;
+    return shard.leases() != null;
   }
 
   /** The number of ranges in the cluster. */
   public int rangeCount() {
-    return table.rangeCount();
+    return shard.table().rangeCount();
   }
 
   /**
@@ -472,7 +443,8 @@ public final class ShardRanges {
     if (range != null || leaving.isEmpty()) {
       return Optional.ofNullable(range);
     }
-    return leaving.keySet().stream()
+    return leaving.stream()
+        .map(Leaving::range)
         .filter(left -> left.rangeId() == rangeId && left.state() == RangeState.HANDING_OFF)
         .findFirst();
   }
@@ -491,14 +463,14 @@ public final class ShardRanges {
   }
 
   public Quotas quotas() {
-    return quotas;
+    return budgets.quotas();
   }
 
   private int countIn(RangeState state) {
     return (int)
         Stream.of(
                 held.values().stream(),
-                leaving.keySet().stream(),
+                leaving.stream().map(Leaving::range),
                 incoming.values().stream().map(HandOff::range))
             .flatMap(Function.identity())
             .filter(range -> range.state() == state)
@@ -519,7 +491,8 @@ public final class ShardRanges {
       incoming.clear();
       all().forEach(this::release);
     }
-    return CompletableFuture.allOf(leaving.values().toArray(CompletableFuture[]::new));
+    return CompletableFuture.allOf(
+        leaving.stream().map(Leaving::released).toArray(CompletableFuture[]::new));
   }
 
   /** The history files of all ranges. */

@@ -93,26 +93,22 @@ final class SnapshotSchedule {
   /**
    * Creates the schedule of one term.
    *
-   * @param throttle throttles and runs the serialization
    * @param serving whether the range still serves, so that a failed snapshot matters
    */
   SnapshotSchedule(
       int rangeId,
-      RangeSettings settings,
-      InstantSource clock,
-      Executor loop,
-      SnapshotThrottle throttle,
+      ShardContext shard,
+      RangeExecutors executors,
       StateReservation reservation,
-      ShardMeters meters,
       BooleanSupplier serving) {
     this.rangeId = rangeId;
-    this.settings = settings;
-    this.clock = clock;
-    this.loop = loop;
-    this.throttle = throttle;
+    this.settings = shard.settings();
+    this.clock = shard.environment().clock();
+    this.loop = executors.loop();
+    this.throttle = executors.snapshots();
     this.head = new HeadGauge(settings.headBytes(), reservation.memory());
     this.reservation = reservation;
-    this.meters = meters;
+    this.meters = shard.meters();
     this.serving = serving;
   }
 

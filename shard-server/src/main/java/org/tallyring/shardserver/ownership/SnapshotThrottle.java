@@ -42,15 +42,11 @@ final class SnapshotThrottle {
   private long freeAtNanos;
 
   /**
-   * Uses the process's memory budget.
+   * Creates a throttle whose turn is free.
    *
    * @param writer serializes snapshots
    * @param nanoTime a monotonic clock
    */
-  SnapshotThrottle(Executor writer, LongSupplier nanoTime) {
-    this(writer, nanoTime, StateMemory.ofProcess());
-  }
-
   SnapshotThrottle(Executor writer, LongSupplier nanoTime, StateMemory memory) {
     this.memory = memory;
     this.writer = writer;

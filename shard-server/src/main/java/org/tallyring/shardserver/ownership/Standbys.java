@@ -2,6 +2,7 @@ package org.tallyring.shardserver.ownership;
 
 import com.google.common.collect.Sets;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -23,9 +24,9 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.controller.PlanningInput;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.record.JournalLayout;
-import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.topology.window.Elapsed;
 
 /**
@@ -57,7 +58,7 @@ final class Standbys {
   static final long RETRY_MILLIS = 60_000;
 
   /** BookKeeper's client can lose a response, which must not stop all other standbys. */
-  private static final long READ_TIMEOUT_MINUTES = 5;
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(5);
 
   /** The delay between reads of a journal. It doubles while they find nothing. */
   static final long MIN_POLL_MILLIS = 5_000;
@@ -89,7 +90,7 @@ final class Standbys {
   private final String shardId;
   private final RangeJournals journals;
   private final IntFunction<OwnedRange> newRange;
-  private final StateMemory memory;
+  private final Environment environment;
   private final InstantSource clock;
   private final Executor background;
   private final ScheduledExecutorService scheduler;
@@ -111,22 +112,21 @@ final class Standbys {
    * @param background computes the placement, which runs the planner once per shard
    */
   Standbys(
-      String shardId,
+      ShardContext shard,
       RangeJournals journals,
       IntFunction<OwnedRange> newRange,
-      StateMemory memory,
-      InstantSource clock,
       Executor background,
-      ScheduledExecutorService scheduler,
-      ShardMeters meters) {
-    this.shardId = shardId;
+      ScheduledExecutorService scheduler) {
+    this.shardId = shard.id();
     this.journals = journals;
     this.newRange = newRange;
-    this.memory = memory;
-    this.clock = clock;
+    this.environment = shard.environment();
+    this.clock = environment.clock();
     this.background = background;
     this.scheduler = scheduler;
-    meters.standbys(() -> count(true), () -> count(false), memory::standbyBytes);
+    shard
+        .meters()
+        .standbys(() -> count(true), () -> count(false), environment.memory()::standbyBytes);
   }
 
   /** Drops the standbys that a view outdates, and continues loading. */
@@ -167,7 +167,7 @@ final class Standbys {
 
   /** Polls, retries, and drops all standbys while the heap is exhausted. Call every few seconds. */
   synchronized void maintain() {
-    if (!memory.takesIncrements()) {
+    if (!environment.memory().takesIncrements()) {
       wanted.values().forEach(standby -> fail(standby, standby.range));
     }
     proceed();
@@ -271,7 +271,8 @@ final class Standbys {
                 .standBy(journals)
                 .thenAcceptAsync(filters -> loaded(standby, range, filters), scheduler);
     var unused =
-        read.orTimeout(READ_TIMEOUT_MINUTES, TimeUnit.MINUTES)
+        environment
+            .orTimeout(read, READ_TIMEOUT)
             .whenCompleteAsync(
                 (done, failure) -> {
                   if (failure != null && fail(standby, range)) {

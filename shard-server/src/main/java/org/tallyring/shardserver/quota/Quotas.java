@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.quota;
 
-import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +21,7 @@ public final class Quotas {
   private final LongSupplier nanoTime;
   private final Map<Long, Quota> quotas = new ConcurrentHashMap<>();
   private final Set<Long> changed = ConcurrentHashMap.newKeySet();
-  private final long process = new SecureRandom().nextLong();
+  private final long process;
 
   /** The latest report of each namespace, by uid and by number. Guarded by this. */
   private final Map<Long, Report> reports = new HashMap<>();
@@ -30,7 +29,9 @@ public final class Quotas {
   private final NavigableMap<Long, Report> sequence = new TreeMap<>();
   private long lastNumber;
 
-  public Quotas(LongSupplier nanoTime) {
+  /** Creates empty quotas. Peers recognize a restart by the random {@code process} id. */
+  public Quotas(LongSupplier nanoTime, long process) {
+    this.process = process;
     this.nanoTime = nanoTime;
   }
 

@@ -8,19 +8,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
-import org.tallyring.proto.internal.v1.TellTimeRequest;
-import org.tallyring.proto.internal.v1.TellTimeResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Suspicions;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.environment.Environment;
 
 /**
  * Sends heartbeats to the shards that this one monitors, and reports those that do not respond. See
@@ -29,9 +25,6 @@ import org.tallyring.shardserver.grpc.peer.PeerChannels;
 final class PeerMonitor implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
-
-  /** Long, because a late response still ends a suspicion. */
-  private static final long HEARTBEAT_TIMEOUT_SECONDS = 5;
 
   private static final class Peer {
     final FailureDetector detector;
@@ -44,7 +37,8 @@ final class PeerMonitor implements AutoCloseable {
 
   private final String shardId;
   private final ClusterWatch watch;
-  private final PeerChannels channels;
+  private final Peers calls;
+  private final Environment environment;
   private final Duration timeout;
   private final ScheduledExecutorService thread;
 
@@ -53,15 +47,14 @@ final class PeerMonitor implements AutoCloseable {
 
   private volatile List<Long> suspected = List.of();
 
-  /** Closes the channels when it is closed. */
-  PeerMonitor(String shardId, ClusterWatch watch, PeerChannels channels, Duration timeout) {
+  PeerMonitor(
+      String shardId, ClusterWatch watch, Peers calls, Duration timeout, Environment environment) {
     this.shardId = shardId;
     this.watch = watch;
-    this.channels = channels;
+    this.calls = calls;
+    this.environment = environment;
     this.timeout = timeout;
-    this.thread =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> new Thread(task, shardId + "-heartbeats"));
+    this.thread = environment.newScheduler(shardId + "-heartbeats");
   }
 
   /** Starts monitoring, and calls the listener whenever {@link #suspected} changes. */
@@ -98,7 +91,7 @@ final class PeerMonitor implements AutoCloseable {
       long incarnation = member.getIncarnation();
       Peer peer =
           peers.computeIfAbsent(
-              incarnation, absent -> new Peer(new FailureDetector(timeout, System.nanoTime())));
+              incarnation, absent -> new Peer(new FailureDetector(timeout, environment.nanos())));
       boolean isSilent = peer.detector.check(allLate);
       if (isSilent) {
         silent.add(incarnation);
@@ -116,12 +109,7 @@ final class PeerMonitor implements AutoCloseable {
   }
 
   private void sendHeartbeat(Member member, Peer peer) {
-    CompletableFuture<TellTimeResponse> response =
-        Calls.toFuture(
-            channels
-                .ranges(member.getAddress())
-                .withDeadlineAfter(HEARTBEAT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .tellTime(TellTimeRequest.getDefaultInstance()));
+    CompletableFuture<?> response = calls.heartbeat(member);
     peer.awaited = true;
     var unused = response.whenComplete((time, failure) -> completed(peer, failure));
   }
@@ -129,7 +117,7 @@ final class PeerMonitor implements AutoCloseable {
   private synchronized void completed(Peer peer, @Nullable Throwable failure) {
     peer.awaited = false;
     if (failure == null) {
-      peer.detector.responded(System.nanoTime());
+      peer.detector.responded(environment.nanos());
     } else if (Throwables.getRootCause(failure) instanceof ConnectException) {
       peer.detector.refused();
     }
@@ -138,6 +126,5 @@ final class PeerMonitor implements AutoCloseable {
   @Override
   public void close() {
     thread.shutdownNow();
-    channels.close();
   }
 }

@@ -24,70 +24,70 @@ final class ShardGauges {
       MeterRegistry registry,
       String shardId,
       String zone,
-      ShardServer server,
+      Shard shard,
       ShardEndpoint endpoint,
       ClockSkewMonitor clocks,
       InstantSource clock) {
-    Tags shard = Tags.of("shard", shardId);
+    Tags tags = Tags.of("shard", shardId);
     FunctionCounter.builder("tallyring.received.bytes", endpoint, ShardEndpoint::receivedBytes)
         .description("Bytes of messages received over the network")
-        .tags(shard)
+        .tags(tags)
         .register(registry);
     gauge(
         registry,
+        tags,
         shard,
-        server,
         "tallyring.coordination.connected",
         "1 while the shard has a live session with ZooKeeper",
         s -> s.isConnected() ? 1 : 0);
     gauge(
         registry,
+        tags,
         shard,
-        server,
         "tallyring.degraded.ranges",
         "Ranges on this shard whose new entries are under-replicated",
-        ShardServer::degradedRanges);
+        Shard::degradedRanges);
     gauge(
         registry,
+        tags,
         shard,
-        server,
         "tallyring.under.replicated.ledgers",
         "Stored ledgers in the cluster that have too few replicas on running bookies",
         s -> counted(s, StoredReplicas::getUnderReplicatedLedgers));
     gauge(
         registry,
+        tags,
         shard,
-        server,
         "tallyring.replication.pending.bytes",
         "Bytes that remain to be copied, to add replicas to stored data or spread them over zones",
         s -> counted(s, StoredReplicas::getPendingBytes));
     gauge(
         registry,
-        shard.and("zone", zone),
-        server,
+        tags.and("zone", zone),
+        shard,
         "tallyring.shard.zone",
         "1 for the shard's failure zone",
         s -> 1);
     for (Task task : List.of(Task.TASK_BACKUP, Task.TASK_VERIFY)) {
       gauge(
           registry,
-          shard.and("task", task.name().substring("TASK_".length()).toLowerCase(Locale.ROOT)),
-          server,
+          tags.and("task", task.name().substring("TASK_".length()).toLowerCase(Locale.ROOT)),
+          shard,
           "tallyring.task.success.age.seconds",
           "Time since a backup or a verification last succeeded; NaN if none has",
           s -> secondsSince(s.view().tasks().getLastMillisOrDefault(task.getNumber(), 0), clock));
     }
     gauge(
         registry,
+        tags,
         shard,
-        server,
         "tallyring.unserved.ranges",
         "Ranges in the cluster that accept no writes, as seen by this shard",
-        ShardServer::unservedRanges);
+        Shard::unservedRanges);
     gauge(
         registry,
+        tags,
         shard,
-        server,
         "tallyring.suspected.shards",
         "Shards that have a ZooKeeper session but count as failed, as seen by this shard",
         s -> s.view().suspected().size());
@@ -97,7 +97,7 @@ final class ShardGauges {
             TimeUnit.MILLISECONDS,
             monitor -> monitor.error().toMillis())
         .description("Clock skew relative to the other shards; positive when ahead")
-        .tags(shard)
+        .tags(tags)
         .register(registry);
     // Per process, without a shard label: a sum over shards would otherwise count them twice.
     if (registry.find("tallyring.state.memory.used").gauge() == null) {
@@ -107,12 +107,12 @@ final class ShardGauges {
 
   private static void gauge(
       MeterRegistry registry,
-      Tags shard,
-      ShardServer server,
+      Tags tags,
+      Shard shard,
       String name,
       String description,
-      ToDoubleFunction<ShardServer> value) {
-    Gauge.builder(name, server, value).description(description).tags(shard).register(registry);
+      ToDoubleFunction<Shard> value) {
+    Gauge.builder(name, shard, value).description(description).tags(tags).register(registry);
   }
 
   private static void memory(MeterRegistry registry) {
@@ -128,8 +128,8 @@ final class ShardGauges {
   }
 
   /** A total of the replica count; NaN instead of a 0 that no count confirms. */
-  private static double counted(ShardServer server, ToDoubleFunction<StoredReplicas> total) {
-    StoredReplicas replicas = server.view().storedReplicas();
+  private static double counted(Shard shard, ToDoubleFunction<StoredReplicas> total) {
+    StoredReplicas replicas = shard.view().storedReplicas();
     double value = total.applyAsDouble(replicas);
     return value == 0 && replicas.getByRangeCount() == 0 ? Double.NaN : value;
   }

@@ -3,18 +3,15 @@ package org.tallyring.shardserver.server;
 import io.grpc.Deadline;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.LoadMeters;
@@ -27,35 +24,19 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.alert.Alerts;
-import org.tallyring.shardserver.controller.Controller;
-import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.coordination.SessionState;
-import org.tallyring.shardserver.grpc.RangeListing;
+import org.tallyring.shardserver.environment.SystemEnvironment;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
-import org.tallyring.shardserver.grpc.peer.PeerHandOffs;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.EventSource;
-import org.tallyring.shardserver.ownership.OwnedRange;
-import org.tallyring.shardserver.ownership.RangeLoops;
-import org.tallyring.shardserver.ownership.RangeState;
-import org.tallyring.shardserver.ownership.ReadLeases;
 import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.UsageSampler;
-import org.tallyring.topology.range.RangeTable;
 
-/**
- * A shard: joins the cluster and serves its assigned ranges over gRPC. The elected shard also runs
- * the controller.
- *
- * <p>The coordination and the journals are injected and never closed here, because the shards of a
- * process share them.
- */
+/** Serves a {@link Shard} over gRPC, and runs its webhooks and its clock and replica monitors. */
 public final class ShardServer implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ShardServer.class);
@@ -68,25 +49,14 @@ public final class ShardServer implements AutoCloseable {
 
   private final ShardServerSettings settings;
   private final Coordination coordination;
-  private final RangeTable table;
-  private final ScheduledExecutorService scheduler;
-  private final RangeJournals journals;
-  private final RangeLoops loops;
-  private final PeerHandOffs handOffs;
-  private final ShardRanges ranges;
-  private final PeerChannels peers;
-  private final Controller controller;
+  private final GrpcPeers peers;
+  private final Shard shard;
   private final ShardEndpoint endpoint;
   private final UsageSampler usageSampler;
   private final Alerts alerts;
   private final ClockSkewMonitor clocks;
-  private final PeerMonitor monitor;
-  private final WriteOutages outages;
   private final ReplicaMonitor replicas;
   private final ShardDrain drain;
-
-  /** Null before the start. */
-  private volatile @Nullable MemberLifecycle lifecycle;
 
   private ShardServer(
       ShardServerSettings settings,
@@ -97,40 +67,13 @@ public final class ShardServer implements AutoCloseable {
       MeterRegistry registry) {
     this.settings = settings;
     this.coordination = coordination;
-    this.journals = journals;
-    this.table = new RangeTable(coordination.watch().view().config().getRangeCount());
-    this.scheduler =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> new Thread(task, settings.shardId() + "-scheduler"));
-    this.loops = new RangeLoops(settings.shardId(), settings.loops());
-    ShardMeters meters = new ShardMeters(registry, settings.shardId());
-    this.peers = PeerChannels.overNetwork(settings.security().peers());
-    this.handOffs =
-        PeerHandOffs.overNetwork(
-            settings.shardId(), coordination.watch(), settings.security().peers());
-    this.ranges =
-        new ShardRanges(
-            settings.shardId(),
-            table,
-            journals,
-            handOffs,
-            coordination.namespaces(),
-            loops,
-            settings.ranges(),
-            clock,
-            scheduler,
-            meters,
-            settings.failureTimeout().isZero() ? null : ReadLeases.of(coordination, scheduler));
-    this.monitor =
-        new PeerMonitor(
-            settings.shardId(),
-            coordination.watch(),
-            PeerChannels.overNetwork(settings.security().peers()),
-            settings.failureTimeout());
-    this.outages =
-        new WriteOutages(
-            settings.shardId(),
-            rangeId -> ranges.find(rangeId).map(OwnedRange::isWritable).orElse(false));
+    this.peers =
+        new GrpcPeers(settings.shardId(), coordination.watch(), settings.security().peers());
+    this.shard =
+        new Shard(settings, coordination, journals, peers, new SystemEnvironment(clock), registry);
+    ShardRanges ranges = shard.ranges();
+    ShardMeters meters = shard.context().meters();
+    ScheduledExecutorService scheduler = shard.scheduler();
     this.replicas =
         new ReplicaMonitor(
             journals.bookies(),
@@ -140,32 +83,21 @@ public final class ShardServer implements AutoCloseable {
             settings.copyBytesPerSecond(),
             System::nanoTime);
     this.usageSampler = new UsageSampler(ranges, meters, settings.maxExportedMetrics(), scheduler);
-    RangeListing listing =
-        new RangeListing(settings.shardId(), coordination.watch(), ranges, peers);
-    this.controller =
-        new Controller(
-            settings.shardId(),
-            coordination,
-            new ControllerSettings(
-                settings.rejoinGrace(), settings.expectedMembers(), settings.movesAtOnce()),
-            listing,
-            clock,
-            scheduler);
     this.endpoint =
         new ShardEndpoint(
             settings.cluster(),
             settings.shardId(),
             settings.host(),
             settings.port(),
-            table,
+            shard.context().table(),
             ranges,
             coordination,
-            listing,
-            controller,
+            shard.listing(),
+            shard.controller(),
             archive,
             journals.bookies(),
             meters,
-            peers,
+            peers.channels(),
             clock,
             scheduler,
             settings.security(),
@@ -173,7 +105,7 @@ public final class ShardServer implements AutoCloseable {
     this.drain = new ShardDrain(settings.shardId(), coordination);
     this.clocks =
         new ClockSkewMonitor(
-            settings.shardId(), coordination.watch(), peers, clock, drain::request);
+            settings.shardId(), coordination.watch(), peers.channels(), clock, drain::request);
     this.alerts =
         new Alerts(
             settings.cluster(),
@@ -187,7 +119,7 @@ public final class ShardServer implements AutoCloseable {
     LoadMeters.register(
         registry, settings.shardId(), settings.limits(), endpoint.calls(), endpoint::connections);
     ShardGauges.register(
-        registry, settings.shardId(), settings.zone(), this, endpoint, clocks, clock);
+        registry, settings.shardId(), settings.zone(), shard, endpoint, clocks, clock);
   }
 
   /**
@@ -227,9 +159,9 @@ public final class ShardServer implements AutoCloseable {
   public static void connectColocated(List<ShardServer> neighbours) {
     List<ShardEndpoint> endpoints = neighbours.stream().map(each -> each.endpoint).toList();
     List<String> ids = neighbours.stream().map(each -> each.settings.shardId()).toList();
-    for (ShardServer shard : neighbours) {
-      shard.endpoint.setColocated(endpoints);
-      shard.clocks.setColocated(ids);
+    for (ShardServer server : neighbours) {
+      server.endpoint.setColocated(endpoints);
+      server.clocks.setColocated(ids);
     }
   }
 
@@ -242,7 +174,7 @@ public final class ShardServer implements AutoCloseable {
     // No other live process can have this shard's address.
     if (sameId != null
         && !sameId.getAddress().equals(address)
-        && peers.isRunning(settings.shardId(), sameId.getAddress())) {
+        && peers.channels().isRunning(settings.shardId(), sameId.getAddress())) {
       throw new IllegalStateException(
           "shard.id "
               + settings.shardId()
@@ -253,68 +185,26 @@ public final class ShardServer implements AutoCloseable {
   }
 
   private void start() throws IOException {
-    int port = endpoint.start();
-    requireUniqueId(settings.host() + ":" + port);
+    String address = settings.host() + ":" + endpoint.start();
+    requireUniqueId(address);
     clocks.requireSynchronized();
-    MemberLifecycle starting =
-        new MemberLifecycle(
-            coordination.membership(),
-            coordination
-                .membership()
-                .withLoginFingerprint(
-                    Member.newBuilder()
-                        .setId(settings.shardId())
-                        .setAddress(settings.host() + ":" + port)
-                        .setWeight(settings.weight())
-                        .setZone(settings.zone())
-                        .setIncarnation(new SecureRandom().nextLong())
-                        .setVersion(VERSION)
-                        .setStorageFormat(StorageFormat.LATEST)
-                        .setUsesReadLeases(ranges.usesReadLeases())
-                        // Shards of the previous release read these flags.
-                        .setReadsSharedLedgers(true)
-                        .setReadsHistoryFiles(true)
-                        .setReadsCompactBatches(true)
-                        .setWarning(settings.security().warning(settings.host()).orElse(""))
-                        .build()),
-            this::withCurrentState);
-    lifecycle = starting;
+    Member fixed =
+        Member.newBuilder()
+            .setAddress(address)
+            .setVersion(VERSION)
+            .setWarning(settings.security().warning(settings.host()).orElse(""))
+            .build();
+    shard.start(() -> withCurrentState(fixed));
     coordination.watch().listen(this::changed);
-    coordination.listenToSession(starting::onSession);
-    starting.join();
-    controller.start();
-    if (ranges.usesReadLeases()) {
-      monitor.start(() -> starting.follow(coordination.watch().view()));
-    }
-    replicas.start(() -> starting.follow(coordination.watch().view()));
+    replicas.start(shard::updateRegistration);
     usageSampler.start();
-    clocks.start(scheduler);
-    repeat(() -> checkWrites(starting), Duration.ofSeconds(1));
-    repeat(ranges::maintain, Duration.ofSeconds(10));
+    clocks.start(shard.scheduler());
     watchSecurityFiles();
-    log.info("{} is listening on {}:{}", settings.shardId(), settings.host(), port);
-  }
-
-  /** Runs a task periodically. The scheduler would silently cancel it after an exception. */
-  private void repeat(Runnable task, Duration interval) {
-    Runnable guarded =
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException e) {
-            log.error("{}: a periodic task failed, and will run again", settings.shardId(), e);
-          }
-        };
-    var unused =
-        scheduler.scheduleWithFixedDelay(
-            guarded, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+    log.info("{} is listening on {}", settings.shardId(), address);
   }
 
   private Member withCurrentState(Member fixed) {
-    Member.Builder member =
-        fixed.toBuilder()
-            .addAllUnwritableRanges(outages.unwritable())
-            .addAllSuspectedIncarnations(monitor.suspected());
+    Member.Builder member = fixed.toBuilder();
     settings
         .security()
         .certificateExpiry()
@@ -323,42 +213,14 @@ public final class ShardServer implements AutoCloseable {
     return member.build();
   }
 
-  /**
-   * Publishes write outages in the shard's registration, from which clients and aggregators learn
-   * of them.
-   */
-  private void checkWrites(MemberLifecycle registration) {
-    ClusterView view = coordination.watch().view();
-    if (outages.check(view)) {
-      if (outages.unwritable().isEmpty()) {
-        log.info("{}: all its ranges are writable again", settings.shardId());
-      } else if (!registration.hasJoined() && health() == ShardHealth.NOT_SERVING) {
-        log.info(
-            "{}: {} ranges are still recovering or moving",
-            settings.shardId(),
-            outages.unwritable().size());
-      } else {
-        log.warn(
-            "{}: cannot write to {} ranges; check the bookies, the heap, and whether writes"
-                + " arrive faster than they are flushed",
-            settings.shardId(),
-            outages.unwritable().size());
-      }
-      try {
-        registration.follow(view);
-      } catch (RuntimeException e) {
-        // An exception would end the periodic check. The next view publishes the outage.
-        log.warn("{}: cannot publish its unwritable ranges", settings.shardId(), e);
-      }
-    }
+  private void changed(ClusterView view) {
+    endpoint.healthy(shard.servesItsShare(view));
+    alerts.follow(view);
   }
 
   private void reloadSecurityFiles() {
     settings.security().reload();
-    MemberLifecycle started = lifecycle;
-    if (started != null) {
-      started.follow(coordination.watch().view());
-    }
+    shard.updateRegistration();
   }
 
   private void watchSecurityFiles() {
@@ -367,89 +229,18 @@ public final class ShardServer implements AutoCloseable {
         .warning(settings.host())
         .ifPresent(warning -> log.warn("{}: {}", settings.shardId(), warning));
     if (security.isFromFiles()) {
-      repeat(this::reloadSecurityFiles, Credentials.READ_EVERY);
+      shard.repeat(this::reloadSecurityFiles, Credentials.READ_EVERY);
     }
-  }
-
-  private void changed(ClusterView view) {
-
-    journals.allowFormat(view.readableFormat());
-    ranges.reconcile(view);
-    endpoint.healthy(servesItsShare(view));
-    alerts.follow(view);
-    MemberLifecycle started = lifecycle;
-    if (started != null) {
-      started.follow(view);
-    }
-  }
-
-  private boolean servesItsShare(ClusterView view) {
-    var owners = view.assignment().value().getOwnersList();
-    for (int rangeId = 0; rangeId < owners.size(); rangeId++) {
-      if (owners.get(rangeId).equals(settings.shardId())
-          && ranges.find(rangeId).map(range -> range.state() != RangeState.SERVING).orElse(true)) {
-        return false;
-      }
-    }
-    return !owners.isEmpty();
   }
 
   /** Whether the shard serves its assigned ranges and can reach its dependencies. */
   public ShardHealth health() {
-    if (coordination.watch().view().suspected().contains(settings.shardId())) {
-      return ShardHealth.UNREACHABLE;
-    }
-    if (!servesItsShare(coordination.watch().view())) {
-      return coordination.watch().view().assignment().value().getOwnersCount() == 0
-          ? ShardHealth.UNASSIGNED
-          : ShardHealth.NOT_SERVING;
-    }
-    if (!outages.unwritable().isEmpty()) {
-      return ShardHealth.REJECTS_WRITES;
-    }
-    if (!isConnected()) {
-      return ShardHealth.DISCONNECTED;
-    }
-    if (clocks.isSkewed()) {
-      return ShardHealth.CLOCK_SKEW;
-    }
-    if (degradedRanges() > 0) {
-      return ShardHealth.UNDER_REPLICATED;
-    }
-    if (view().storedReplicas().getCountFailed()) {
-      return ShardHealth.REPLICAS_UNKNOWN;
-    }
-    return view().storedReplicas().getUnderReplicatedLedgers() > 0
-        ? ShardHealth.REPLICAS_MISSING
-        : ShardHealth.SERVING;
+    return shard.health(clocks.isSkewed());
   }
 
-  /**
-   * Whether the shard has received and serves its share of the ranges, so that the next shard may
-   * be stopped. A joining shard is healthy before that, and a drained one stays healthy without
-   * ranges.
-   */
+  /** See {@link Shard#isReady}. */
   public boolean isReady() {
-    MemberLifecycle started = lifecycle;
-    return started != null && started.hasJoined() && health().isServing();
-  }
-
-  boolean isConnected() {
-    return coordination.sessionState() == SessionState.CONNECTED;
-  }
-
-  /** The number of its ranges whose new entries get fewer replicas than configured. */
-  long degradedRanges() {
-    return ranges.all().stream().filter(OwnedRange::isDegraded).count();
-  }
-
-  /** The number of unwritable ranges in the cluster, as far as this shard knows. */
-  long unservedRanges() {
-    return outages.inCluster(coordination.watch().view());
-  }
-
-  ClusterView view() {
-    return coordination.watch().view();
+    return shard.isReady();
   }
 
   /** Serves the CollectTopK RPC directly to an aggregator in this process. */
@@ -477,7 +268,7 @@ public final class ShardServer implements AutoCloseable {
 
   /** Stops the controller; for a process that stops several shards at once. */
   public void resign() {
-    controller.close();
+    shard.controller().close();
   }
 
   /**
@@ -491,7 +282,7 @@ public final class ShardServer implements AutoCloseable {
     alerts.close();
     replicas.close();
     try {
-      ranges.close().get(RELEASE_SECONDS, TimeUnit.SECONDS);
+      shard.release().get(RELEASE_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       log.warn(
           "{}: cannot close all journals; the next owners will recover them", settings.shardId());
@@ -500,15 +291,9 @@ public final class ShardServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    MemberLifecycle started = lifecycle;
-    if (started != null) {
-      started.leave();
-    }
-    monitor.close();
+    shard.leave();
     endpoint.close();
     peers.close();
-    handOffs.close();
-    loops.close();
-    scheduler.shutdownNow();
+    shard.close();
   }
 }

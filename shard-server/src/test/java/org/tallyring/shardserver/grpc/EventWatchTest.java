@@ -112,7 +112,7 @@ final class EventWatchTest {
             new NamespaceDirectory(view, new MapStore()),
             address -> shard(address).stub(),
             executor,
-            new Quotas(System::nanoTime));
+            new Quotas(System::nanoTime, 1));
     String name = InProcessServerBuilder.generateName();
     server =
         InProcessServerBuilder.forName(name)

@@ -40,6 +40,8 @@ import org.tallyring.shardserver.controller.Rebalancer.Rebalancing;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.engine.EngineReads;
+import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.environment.SystemEnvironment;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.PeerHandOffs;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -50,6 +52,7 @@ import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeLoops;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.shardserver.ownership.RangeState;
+import org.tallyring.shardserver.ownership.ShardContext;
 import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.assignment.Assignment;
@@ -141,24 +144,20 @@ final class ShardCluster {
     coordination.namespaces().tamper(DEFAULT.getName(), before -> DEFAULT);
     connection.holdViews();
     connections.put(id, connection);
-    RangeLoops loops = new RangeLoops(id, loopsPerShard);
+    Environment environment = new SystemEnvironment(() -> Instant.ofEpochMilli(nowMillis));
+    RangeLoops loops = new RangeLoops(id, loopsPerShard, environment);
     grpc.closeAtEnd(loops);
     ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     grpc.closeAtEnd(scheduler::shutdownNow);
     schedulers.put(id, scheduler);
     ShardRanges held =
         new ShardRanges(
-            id,
-            TABLE,
+            new ShardContext(id, TABLE, settings, environment, meters, null),
             journals,
             new PeerHandOffs(id, connection, grpc.peers()),
             connection.namespaces(),
             loops,
-            settings,
-            () -> Instant.ofEpochMilli(nowMillis),
-            scheduler,
-            meters,
-            null);
+            scheduler);
     ranges.put(id, held);
     String address = InProcessServerBuilder.generateName();
     PeerChannels peers = grpc.peers();
@@ -169,7 +168,7 @@ final class ShardCluster {
             TABLE,
             held,
             connection,
-            new RangeListing(id, connection, held, peers),
+            new RangeListing(id, connection, held, peer -> RangeListing.request(peers, peer)),
             dryRun -> rebalance(id, dryRun),
             archive,
             RegisteredBookies.NONE,

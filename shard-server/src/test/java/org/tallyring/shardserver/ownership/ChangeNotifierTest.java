@@ -4,21 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.tallyring.testkit.Waits;
+import org.tallyring.testkit.ManualScheduler;
 
 final class ChangeNotifierTest {
 
   private static final Duration LONG = Duration.ofMinutes(10);
   private static final Duration SHORT = Duration.ofMillis(1);
 
-  private long nanos;
-  private final ChangeNotifier notifier = new ChangeNotifier(() -> nanos);
+  private final ManualScheduler timer = new ManualScheduler();
+  private final ChangeNotifier notifier = new ChangeNotifier(timer::nanoTime, timer);
 
   @Test
   void notifiesAWaiterOfTheNextChange() {
-    nanos += LONG.toNanos();
+    timer.advance(LONG);
     CompletableFuture<Boolean> next = notifier.next(LONG);
     assertThat(next).isNotDone();
 
@@ -30,22 +29,28 @@ final class ChangeNotifierTest {
 
   @Test
   void timesOutWithoutAChange() {
-    nanos += LONG.toNanos();
-    assertThat(notifier.next(SHORT)).succeedsWithin(Waits.TIMEOUT).isEqualTo(false);
-    Awaitility.await().untilAsserted(() -> assertThat(notifier.waiting()).isZero());
+    timer.advance(LONG);
+    CompletableFuture<Boolean> next = notifier.next(SHORT);
+    timer.advance(SHORT);
+
+    assertThat(next).isCompletedWithValue(false);
+    assertThat(notifier.waiting()).isZero();
   }
 
   @Test
   void reportsARecentChangeOnceItIsPublished() {
-    nanos += LONG.toNanos();
+    timer.advance(LONG);
     notifier.signal();
 
-    assertThat(notifier.next(LONG)).succeedsWithin(Waits.TIMEOUT).isEqualTo(true);
+    CompletableFuture<Boolean> next = notifier.next(LONG);
+    timer.advance(Duration.ofSeconds(1));
+
+    assertThat(next).isCompletedWithValue(true);
   }
 
   @Test
   void removesACompletedWaiter() {
-    nanos += LONG.toNanos();
+    timer.advance(LONG);
     notifier.next(LONG).complete(false);
     assertThat(notifier.waiting()).isZero();
   }

@@ -70,7 +70,7 @@ class EventIdIntakeTest {
         () -> Instant.ofEpochMilli(now),
         Runnable::run,
         new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
-        new Quotas(System::nanoTime),
+        new Quotas(System::nanoTime, 1),
         new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
         null,
         (position, entry) -> {},

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.protobuf.ByteString;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -31,10 +30,6 @@ import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.memory.InFlightBudget;
-import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.quota.Quotas;
-import org.tallyring.topology.range.RangeTable;
 
 /** Tests a watcher that resumes on the next owner after the previous one is fenced. */
 final class EventsAfterFailoverTest {
@@ -64,23 +59,7 @@ final class EventsAfterFailoverTest {
   }
 
   private OwnedRange open(String owner, long snapshotBytes) {
-    OwnedRange range =
-        new OwnedRange(
-            0,
-            owner,
-            new RangeTable(1),
-            new RangeSettings(snapshotBytes, Long.MAX_VALUE, 1 << 20),
-            () -> NOON,
-            loop,
-            loop,
-            new SnapshotThrottle(Runnable::run, () -> 0),
-            new InFlightBudget(1 << 20),
-            StateMemory.ofProcess(),
-            new Quotas(System::nanoTime),
-            new ShardMeters(new SimpleMeterRegistry(), owner),
-            new ChangeNotifier(System::nanoTime),
-            null,
-            lost -> {});
+    OwnedRange range = RangeHarness.newRange(owner, snapshotBytes, () -> NOON, loop, null);
     assertThat(range.term().open(journals, List.of())).succeedsWithin(TIMEOUT);
     return range;
   }

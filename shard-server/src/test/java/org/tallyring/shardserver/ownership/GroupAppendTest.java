@@ -34,7 +34,7 @@ final class GroupAppendTest {
           () -> Instant.ofEpochMilli(RangeHarness.NOON),
           Runnable::run,
           new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
-          new Quotas(() -> 0),
+          new Quotas(() -> 0, 1),
           new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
           null,
           (position, entry) -> happened.add("entry " + position.entry()),

@@ -21,7 +21,7 @@ final class MetricMetersTest {
 
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private final Quotas quotas = new Quotas(() -> 0);
+  private final Quotas quotas = new Quotas(() -> 0, 1);
 
   private static List<NamespaceDefinition> tenants(int from, int to) {
     List<NamespaceDefinition> tenants = new ArrayList<>();

@@ -38,7 +38,7 @@ class QuotaIntakeTest {
           () -> Instant.ofEpochMilli(1_709_208_000_000L),
           Runnable::run,
           new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
-          new Quotas(System::nanoTime),
+          new Quotas(System::nanoTime, 1),
           new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
           null,
           (position, entry) -> {},

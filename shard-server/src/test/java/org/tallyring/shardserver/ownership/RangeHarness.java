@@ -6,9 +6,11 @@ import io.micrometer.core.instrument.simple.SimpleConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -22,7 +24,10 @@ import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.environment.SystemEnvironment;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.quota.Quotas;
@@ -72,32 +77,63 @@ final class RangeHarness {
   final ShardMeters meters = new ShardMeters(registry, "shard-1");
   final List<OwnedRange> lost = new ArrayList<>();
   RangeSettings settings = RangeSettings.DEFAULT;
-  SnapshotThrottle snapshotThrottle = new SnapshotThrottle(Runnable::run, () -> 0);
-  InFlightBudget budget = new InFlightBudget(Long.MAX_VALUE);
-  StateMemory memory = StateMemory.ofProcess();
+  StateMemory memory = newMemory();
+  SnapshotThrottle snapshotThrottle = new SnapshotThrottle(Runnable::run, () -> 0, memory);
+  InFlightBudget budget = new InFlightBudget(Long.MAX_VALUE, memory);
+
   long nanos;
-  final Quotas quotas = new Quotas(() -> nanos);
-  final ChangeNotifier notifier = new ChangeNotifier(() -> nanos);
+  final Quotas quotas = new Quotas(() -> nanos, 1);
+  final ChangeNotifier notifier = new ChangeNotifier(() -> nanos, new ManualScheduler());
   long now = NOON;
   @Nullable ReadLeases leases;
+
+  /** A shared budget would shrink with each range that an earlier test has left open. */
+  private static StateMemory newMemory() {
+    return new StateMemory(new HeapMonitor(1L << 30, 1L << 30, () -> {}, () -> 0));
+  }
+
+  ShardContext context(String shardId) {
+    return new ShardContext(
+        shardId,
+        new RangeTable(1),
+        settings,
+        new SystemEnvironment(() -> Instant.ofEpochMilli(now), memory),
+        meters,
+        leases,
+        notifier);
+  }
 
   OwnedRange newRange() {
     return new OwnedRange(
         RANGE,
-        "shard-1",
-        new RangeTable(1),
-        settings,
-        () -> Instant.ofEpochMilli(now),
-        loop,
-        replayer,
-        snapshotThrottle,
-        budget,
-        memory,
-        quotas,
-        meters,
-        notifier,
-        leases,
+        context("shard-1"),
+        new RangeExecutors(loop, replayer, snapshotThrottle),
+        new WriteBudgets(budget, quotas),
         lost::add);
+  }
+
+  /** The range on a shard of its own, which does all its work on one executor. */
+  static OwnedRange newRange(
+      String shardId,
+      long snapshotBytes,
+      InstantSource clock,
+      Executor loop,
+      @Nullable ReadLeases leases) {
+    Environment environment = new SystemEnvironment(clock, newMemory());
+    return new OwnedRange(
+        RANGE,
+        new ShardContext(
+            shardId,
+            new RangeTable(1),
+            new RangeSettings(snapshotBytes, Long.MAX_VALUE, Long.MAX_VALUE),
+            environment,
+            new ShardMeters(new SimpleMeterRegistry(), shardId),
+            leases),
+        new RangeExecutors(
+            loop, loop, new SnapshotThrottle(Runnable::run, () -> 0, environment.memory())),
+        new WriteBudgets(
+            new InFlightBudget(Long.MAX_VALUE, environment.memory()), new Quotas(() -> 0, 1)),
+        lost -> {});
   }
 
   /** The range, serving. */

@@ -20,6 +20,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.memory.InFlightBudget;
+import org.tallyring.shardserver.memory.StateMemory;
 
 /** Tests the write path of a range step by step. */
 final class RangeIntakeTest {
@@ -370,7 +371,7 @@ final class RangeIntakeTest {
   @Test
   void bytesInFlightAreBoundedAndReleased() {
     RangeHarness small = new RangeHarness();
-    small.budget = new InFlightBudget(20 << 10);
+    small.budget = new InFlightBudget(20 << 10, StateMemory.ofProcess());
     OwnedRange owner = small.open();
     small.submit(owner, A, large(1, 17 << 10));
     small.submit(owner, A, large(2, 17 << 10));

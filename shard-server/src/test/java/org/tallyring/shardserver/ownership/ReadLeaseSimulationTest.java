@@ -2,7 +2,6 @@ package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -21,10 +20,6 @@ import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.memory.InFlightBudget;
-import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.quota.Quotas;
-import org.tallyring.topology.range.RangeTable;
 
 /**
  * Runs real ranges in virtual time. Shards take the range from owners that are never notified, and
@@ -172,23 +167,13 @@ final class ReadLeaseSimulationTest {
 
       Shard() {
         range =
-            new OwnedRange(
-                RangeHarness.RANGE,
+            RangeHarness.newRange(
                 "shard-" + shards.size(),
-                new RangeTable(1),
-                new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE),
+                Long.MAX_VALUE,
                 () -> Instant.ofEpochMilli(RangeHarness.NOON),
                 this,
-                this,
-                new SnapshotThrottle(Runnable::run, () -> 0),
-                new InFlightBudget(Long.MAX_VALUE),
-                StateMemory.ofProcess(),
-                new Quotas(() -> now),
-                new ShardMeters(new SimpleMeterRegistry(), "shard"),
-                new ChangeNotifier(() -> now),
                 new ReadLeases(
-                    () -> clockOffset + (long) (now * clockSpeed), this::schedule, this::epoch),
-                lost -> {});
+                    () -> clockOffset + (long) (now * clockSpeed), this::schedule, this::epoch));
         shards.add(this);
       }
 

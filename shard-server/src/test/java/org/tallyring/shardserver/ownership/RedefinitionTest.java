@@ -45,7 +45,7 @@ class RedefinitionTest {
         InstantSource.fixed(Instant.parse("2024-02-29T12:00:00Z")),
         Runnable::run,
         new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
-        new Quotas(System::nanoTime),
+        new Quotas(System::nanoTime, 1),
         new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
         null,
         (position, entry) -> {},

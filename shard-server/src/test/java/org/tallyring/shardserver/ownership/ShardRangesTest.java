@@ -36,6 +36,8 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.environment.SystemEnvironment;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalHealth;
@@ -69,7 +71,9 @@ final class ShardRangesTest {
   private final InMemoryRangeStore store = new InMemoryRangeStore();
   private final RangeJournals journals = new InMemoryJournals(store);
   private final FakeNamespaceStore namespaces = new FakeNamespaceStore();
-  private final RangeLoops loops = new RangeLoops("test", 2);
+  private final Environment environment =
+      new SystemEnvironment(() -> Instant.ofEpochMilli(RangeHarness.NOON));
+  private final RangeLoops loops = new RangeLoops("test", 2, environment);
   private final ManualScheduler scheduler = new ManualScheduler.Direct();
 
   private final FakeHandOffRequests requests = new FakeHandOffRequests();
@@ -90,17 +94,12 @@ final class ShardRangesTest {
     registry = new SimpleMeterRegistry();
     meters = new ShardMeters(registry, ME);
     return new ShardRanges(
-        ME,
-        new RangeTable(count),
+        new ShardContext(ME, new RangeTable(count), settings, environment, meters, null),
         from,
         requests,
         namespaces,
         loops,
-        settings,
-        () -> Instant.ofEpochMilli(RangeHarness.NOON),
-        scheduler,
-        meters,
-        null);
+        scheduler);
   }
 
   private ClusterView view(List<String> owners, NamespaceDefinition... definitions) {

@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
+import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.testkit.ManualScheduler;
 
 /** Tests turns and pauses with simulated serialization times. */
@@ -17,7 +18,8 @@ final class SnapshotThrottleTest {
   private final ManualScheduler writer = new ManualScheduler();
   private long nanos = Long.MAX_VALUE - 1000;
   private long writing;
-  private final SnapshotThrottle turns = new SnapshotThrottle(writer, this::time);
+  private final SnapshotThrottle turns =
+      new SnapshotThrottle(writer, this::time, StateMemory.ofProcess());
 
   /** Each clock read advances the time by this much. */
   private long time() {

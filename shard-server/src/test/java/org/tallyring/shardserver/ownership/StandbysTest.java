@@ -6,7 +6,6 @@ import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
 
 import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -124,14 +123,11 @@ final class StandbysTest {
     harness.journals.allowFormat(StorageFormat.LATEST);
     standbys =
         new Standbys(
-            STANDBY,
+            harness.context(STANDBY),
             journals,
             rangeId -> harness.newRange(),
-            memory,
-            () -> Instant.ofEpochMilli(harness.now),
             harness.loop,
-            scheduler,
-            harness.meters);
+            scheduler);
     owner = harness.open();
   }
 

@@ -3,7 +3,6 @@ package org.tallyring.shardserver.ownership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -29,11 +28,7 @@ import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.memory.InFlightBudget;
-import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.testkit.ManualScheduler;
-import org.tallyring.topology.range.RangeTable;
 
 /**
  * Tests a watcher of window and span rules across failovers at any moment, with any mix of snapshot
@@ -85,22 +80,8 @@ final class ThresholdsAcrossFailoverTest {
     private int owners;
 
     private OwnedRange newOwner(long snapshotBytes) {
-      return new OwnedRange(
-          0,
-          "shard-" + ++owners,
-          new RangeTable(1),
-          new RangeSettings(snapshotBytes, Long.MAX_VALUE, 1 << 20),
-          () -> Instant.ofEpochMilli(now),
-          loop,
-          loop,
-          new SnapshotThrottle(Runnable::run, () -> 0),
-          new InFlightBudget(1 << 20),
-          StateMemory.ofProcess(),
-          new Quotas(System::nanoTime),
-          new ShardMeters(new SimpleMeterRegistry(), "shard"),
-          new ChangeNotifier(System::nanoTime),
-          null,
-          lost -> {});
+      return RangeHarness.newRange(
+          "shard-" + ++owners, snapshotBytes, () -> Instant.ofEpochMilli(now), loop, null);
     }
 
     /** Starts the next owner, which fences the previous one in any state. */

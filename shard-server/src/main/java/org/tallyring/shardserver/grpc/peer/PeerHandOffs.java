@@ -3,7 +3,6 @@ package org.tallyring.shardserver.grpc.peer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.Member;
@@ -26,16 +25,6 @@ public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
     this.watch = watch;
     this.peers = peers;
     peers.abortCallsToFailedShards(watch);
-  }
-
-  /**
-   * Creates an instance with its own network channels.
-   *
-   * @param shardId the requesting shard
-   */
-  public static PeerHandOffs overNetwork(
-      String shardId, ClusterWatch watch, Credentials credentials) {
-    return new PeerHandOffs(shardId, watch, PeerChannels.overNetwork(credentials));
   }
 
   @Override

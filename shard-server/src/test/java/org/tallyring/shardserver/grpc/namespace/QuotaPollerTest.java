@@ -25,8 +25,8 @@ final class QuotaPollerTest {
   private long now;
   private int transferred;
   private boolean peerIsOld;
-  private final Quotas own = new Quotas(() -> now);
-  private Quotas peer = new Quotas(() -> now);
+  private final Quotas own = new Quotas(() -> now, 1);
+  private Quotas peer = new Quotas(() -> now, 1);
   private ClusterView view = view("own", "peer");
   private final QuotaPoller poller =
       new QuotaPoller("own", () -> view, own, (member, request) -> respond(request));
@@ -91,7 +91,7 @@ final class QuotaPollerTest {
   void followsAPeerThroughAnUpgradeARestartAndItsDeparture() {
     for (int uid = 1; uid <= 3; uid++) {
       peerIsOld = uid == 1;
-      peer = new Quotas(() -> now);
+      peer = new Quotas(() -> now, uid);
       peer.of(uid).holdMemory("range", 5);
       poll();
       assertThat(own.of(uid).memory()).isEqualTo(5);

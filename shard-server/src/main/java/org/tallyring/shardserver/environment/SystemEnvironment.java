@@ -1,0 +1,60 @@
+package org.tallyring.shardserver.environment;
+
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.random.RandomGenerator;
+import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.shardserver.memory.StateMemory;
+
+/** The environment of a real process: platform threads and the JVM's monotonic clock. */
+public record SystemEnvironment(InstantSource clock, StateMemory memory) implements Environment {
+
+  private static final ScheduledThreadPoolExecutor TIMER =
+      new ScheduledThreadPoolExecutor(
+          1, new ThreadFactoryBuilder().setNameFormat("shard-timeouts").setDaemon(true).build());
+
+  static {
+    // Most timeouts are cancelled, and would retain their results until they are due.
+    TIMER.setRemoveOnCancelPolicy(true);
+  }
+
+  /** Uses the heap budget of this process. */
+  public SystemEnvironment(InstantSource clock) {
+    this(clock, StateMemory.ofProcess());
+  }
+
+  @Override
+  public long nanos() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return new SecureRandom();
+  }
+
+  @Override
+  public ScheduledExecutorService timer() {
+    return TIMER;
+  }
+
+  @Override
+  public ScheduledExecutorService newScheduler(String name) {
+    return Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, name));
+  }
+
+  @Override
+  public ExecutorService newLoop(String name) {
+    return new Loop(name);
+  }
+
+  @Override
+  public ExecutorService newPool(String name, int threads) {
+    return Executors.newFixedThreadPool(threads, task -> new Thread(task, name));
+  }
+}

@@ -1,0 +1,19 @@
+package org.tallyring.shardserver.server;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.RangeStatus;
+import org.tallyring.shardserver.ownership.HandOffRequests;
+
+/** The calls of a {@link Shard} to other shards. Each has a deadline. Thread-safe. */
+public interface Peers {
+
+  HandOffRequests handOffs();
+
+  /** Fails with the root cause {@link java.net.ConnectException} if the peer's port is closed. */
+  CompletableFuture<?> heartbeat(Member peer);
+
+  /** The status of the ranges that the peer serves. */
+  CompletableFuture<List<RangeStatus>> listRanges(Member peer);
+}

@@ -1,0 +1,307 @@
+package org.tallyring.shardserver.server;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.controller.Controller;
+import org.tallyring.shardserver.controller.ControllerSettings;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.coordination.SessionState;
+import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.grpc.RangeListing;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.ownership.OwnedRange;
+import org.tallyring.shardserver.ownership.RangeLoops;
+import org.tallyring.shardserver.ownership.RangeState;
+import org.tallyring.shardserver.ownership.ReadLeases;
+import org.tallyring.shardserver.ownership.ShardContext;
+import org.tallyring.shardserver.ownership.ShardMeters;
+import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.topology.range.RangeTable;
+
+/**
+ * A shard without its transport: joins the cluster, monitors its peers and holds its assigned
+ * ranges. The elected shard also runs the controller. Thread-safe.
+ *
+ * <p>To stop it, call {@link #release}, {@link #leave} and {@link #close} in this order. The
+ * coordination and the journals stay open, because the shards of a process share them.
+ */
+public final class Shard implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(Shard.class);
+
+  private final String id;
+  private final ShardServerSettings settings;
+  private final Coordination coordination;
+  private final RangeJournals journals;
+  private final ScheduledExecutorService scheduler;
+  private final ShardContext context;
+  private final RangeLoops loops;
+  private final ShardRanges ranges;
+  private final RangeListing listing;
+  private final Controller controller;
+  private final PeerMonitor monitor;
+  private final WriteOutages outages;
+
+  /** Null before the start. */
+  private volatile @Nullable MemberLifecycle lifecycle;
+
+  /** Does nothing before {@link #start}. */
+  public Shard(
+      ShardServerSettings settings,
+      Coordination coordination,
+      RangeJournals journals,
+      Peers peers,
+      Environment environment,
+      MeterRegistry registry) {
+    this.id = settings.shardId();
+    this.settings = settings;
+    this.coordination = coordination;
+    this.journals = journals;
+    ClusterWatch watch = coordination.watch();
+    scheduler = environment.newScheduler(id + "-scheduler");
+    context =
+        new ShardContext(
+            id,
+            new RangeTable(watch.view().config().getRangeCount()),
+            settings.ranges(),
+            environment,
+            new ShardMeters(registry, id),
+            settings.failureTimeout().isZero()
+                ? null
+                : ReadLeases.of(coordination, environment, scheduler));
+    loops = new RangeLoops(id, settings.loops(), environment);
+    ranges =
+        new ShardRanges(
+            context, journals, peers.handOffs(), coordination.namespaces(), loops, scheduler);
+    listing = new RangeListing(id, watch, ranges, peers::listRanges);
+    ControllerSettings planning =
+        new ControllerSettings(
+            settings.rejoinGrace(), settings.expectedMembers(), settings.movesAtOnce());
+    controller =
+        new Controller(id, coordination, planning, listing, environment.clock(), scheduler);
+    monitor = new PeerMonitor(id, watch, peers, settings.failureTimeout(), environment);
+    outages =
+        new WriteOutages(
+            id, rangeId -> ranges.find(rangeId).map(OwnedRange::isWritable).orElse(false));
+  }
+
+  /**
+   * Joins the cluster. The ranges follow as the controller assigns them.
+   *
+   * @param details the current values of further fields of the registration, such as the address
+   */
+  public void start(Supplier<Member> details) {
+    Member member =
+        Member.newBuilder()
+            .setId(id)
+            .setWeight(settings.weight())
+            .setZone(settings.zone())
+            .setIncarnation(context.environment().random().nextLong())
+            .setStorageFormat(StorageFormat.LATEST)
+            .setUsesReadLeases(ranges.usesReadLeases())
+            // Shards of the previous release read these flags.
+            .setReadsSharedLedgers(true)
+            .setReadsHistoryFiles(true)
+            .setReadsCompactBatches(true)
+            .build();
+    MemberLifecycle starting =
+        new MemberLifecycle(
+            coordination.membership(),
+            coordination.membership().withLoginFingerprint(member),
+            fixed ->
+                fixed.toBuilder()
+                    .mergeFrom(details.get())
+                    .addAllUnwritableRanges(outages.unwritable())
+                    .addAllSuspectedIncarnations(monitor.suspected())
+                    .build());
+    lifecycle = starting;
+    coordination
+        .watch()
+        .listen(
+            view -> {
+              journals.allowFormat(view.readableFormat());
+              ranges.reconcile(view);
+              starting.follow(view);
+            });
+    coordination.listenToSession(starting::onSession);
+    starting.join();
+    controller.start();
+    if (!settings.failureTimeout().isZero()) {
+      monitor.start(this::updateRegistration);
+    }
+    repeat(() -> checkWrites(starting), Duration.ofSeconds(1));
+    repeat(ranges::maintain, Duration.ofSeconds(10));
+  }
+
+  /** Publishes the registration if it has changed. */
+  void updateRegistration() {
+    MemberLifecycle started = lifecycle;
+    if (started != null) {
+      started.follow(view());
+    }
+  }
+
+  /** Runs a task periodically. The scheduler would silently cancel it after an exception. */
+  void repeat(Runnable task, Duration interval) {
+    Runnable guarded =
+        () -> {
+          try {
+            task.run();
+          } catch (RuntimeException e) {
+            log.error("{}: a periodic task failed, and will run again", id, e);
+          }
+        };
+    var unused =
+        scheduler.scheduleWithFixedDelay(
+            guarded, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Publishes write outages in the shard's registration, from which clients and aggregators learn
+   * of them.
+   */
+  private void checkWrites(MemberLifecycle registration) {
+    ClusterView view = view();
+    if (outages.check(view)) {
+      if (outages.unwritable().isEmpty()) {
+        log.info("{}: all its ranges are writable again", id);
+      } else if (!registration.hasJoined() && health(false) == ShardHealth.NOT_SERVING) {
+        log.info("{}: {} ranges are still recovering or moving", id, outages.unwritable().size());
+      } else {
+        log.warn(
+            "{}: cannot write to {} ranges; check the bookies, the heap, and whether writes"
+                + " arrive faster than they are flushed",
+            id,
+            outages.unwritable().size());
+      }
+      try {
+        registration.follow(view);
+      } catch (RuntimeException e) {
+        // An exception would end the periodic check. The next view publishes the outage.
+        log.warn("{}: cannot publish its unwritable ranges", id, e);
+      }
+    }
+  }
+
+  boolean servesItsShare(ClusterView view) {
+    var owners = view.assignment().value().getOwnersList();
+    for (int rangeId = 0; rangeId < owners.size(); rangeId++) {
+      if (owners.get(rangeId).equals(id)
+          && ranges.find(rangeId).map(range -> range.state() != RangeState.SERVING).orElse(true)) {
+        return false;
+      }
+    }
+    return !owners.isEmpty();
+  }
+
+  /** Whether the shard serves its assigned ranges and can reach its dependencies. */
+  ShardHealth health(boolean clockIsSkewed) {
+    if (view().suspected().contains(id)) {
+      return ShardHealth.UNREACHABLE;
+    }
+    if (!servesItsShare(view())) {
+      return view().assignment().value().getOwnersCount() == 0
+          ? ShardHealth.UNASSIGNED
+          : ShardHealth.NOT_SERVING;
+    }
+    if (!outages.unwritable().isEmpty()) {
+      return ShardHealth.REJECTS_WRITES;
+    }
+    if (!isConnected()) {
+      return ShardHealth.DISCONNECTED;
+    }
+    if (clockIsSkewed) {
+      return ShardHealth.CLOCK_SKEW;
+    }
+    if (degradedRanges() > 0) {
+      return ShardHealth.UNDER_REPLICATED;
+    }
+    if (view().storedReplicas().getCountFailed()) {
+      return ShardHealth.REPLICAS_UNKNOWN;
+    }
+    return view().storedReplicas().getUnderReplicatedLedgers() > 0
+        ? ShardHealth.REPLICAS_MISSING
+        : ShardHealth.SERVING;
+  }
+
+  /**
+   * Whether the shard has received and serves its share of the ranges, so that the next shard may
+   * be stopped. A joining shard is healthy before that, and a drained one stays healthy without
+   * ranges.
+   */
+  public boolean isReady() {
+    MemberLifecycle started = lifecycle;
+    return started != null && started.hasJoined() && health(false).isServing();
+  }
+
+  boolean isConnected() {
+    return coordination.sessionState() == SessionState.CONNECTED;
+  }
+
+  /** The number of its ranges whose new entries get fewer replicas than configured. */
+  long degradedRanges() {
+    return ranges.all().stream().filter(OwnedRange::isDegraded).count();
+  }
+
+  /** The number of unwritable ranges in the cluster, as far as this shard knows. */
+  long unservedRanges() {
+    return outages.inCluster(view());
+  }
+
+  ClusterView view() {
+    return coordination.watch().view();
+  }
+
+  public ShardRanges ranges() {
+    return ranges;
+  }
+
+  public RangeListing listing() {
+    return listing;
+  }
+
+  Controller controller() {
+    return controller;
+  }
+
+  ShardContext context() {
+    return context;
+  }
+
+  ScheduledExecutorService scheduler() {
+    return scheduler;
+  }
+
+  /** Stops the controller and finishes writes in flight. Completes when all journals are closed. */
+  public CompletableFuture<Void> release() {
+    controller.close();
+    return ranges.close();
+  }
+
+  /** Leaves the cluster. */
+  public void leave() {
+    MemberLifecycle started = lifecycle;
+    if (started != null) {
+      started.leave();
+    }
+    monitor.close();
+  }
+
+  /** Stops the threads. */
+  @Override
+  public void close() {
+    loops.close();
+    scheduler.shutdownNow();
+  }
+}
