@@ -22,17 +22,37 @@ _LOG_LINES_PER_INTERVAL = 10
 
 log = logging.getLogger("tallyring")
 _in_handler = ContextVar("tallyring_in_handler", default=False)
+_thread = threading.local()
+
+
+class _Wakeups:
+    """Sets events of one loop from any thread. Those that arrive together share a system call."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self.loop = loop
+        self._events: deque[asyncio.Event] = deque()
+        self._scheduled = False
+
+    def add(self, event: asyncio.Event, _: object) -> None:
+        self._events.append(event)
+        if not self._scheduled:
+            self._scheduled = True
+            with contextlib.suppress(RuntimeError):  # The loop is closed.
+                self.loop.call_soon_threadsafe(self._set_all)
+
+    def _set_all(self) -> None:
+        self._scheduled = False  # First, so that an event that this call misses schedules another.
+        while self._events:
+            self._events.popleft().set()
 
 
 def waker(done: asyncio.Event) -> Callable[[object], None]:
     """Returns a callback with which any thread can set an event of the running loop."""
     loop = asyncio.get_running_loop()
-
-    def wake(_: object) -> None:
-        with contextlib.suppress(RuntimeError):  # The loop is closed.
-            loop.call_soon_threadsafe(done.set)
-
-    return wake
+    wakeups: _Wakeups | None = getattr(_thread, "wakeups", None)
+    if wakeups is None or wakeups.loop is not loop:
+        wakeups = _thread.wakeups = _Wakeups(loop)
+    return partial(wakeups.add, done)
 
 
 class CallbackQueue:
