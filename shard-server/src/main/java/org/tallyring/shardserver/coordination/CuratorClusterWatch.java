@@ -14,7 +14,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.cache.ChildData;
 import org.apache.zookeeper.KeeperException.Code;
@@ -70,18 +69,24 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
     this.guard = guard;
     decoder = new ViewDecoder(paths, config);
     view = decoder.view(members -> {});
+    // After a reconnect, the watches reload independently. A view with new range records and the
+    // old assignment would make this shard fence the new owners of its former ranges.
+    NodeWatch assignment = watch(paths.assignment());
+    guard.refreshBeforeTrusting(assignment);
     // Snapshots are not in a view, but the guard observes them.
     watches =
-        Stream.of(
-                paths.members(),
-                paths.controller(),
-                paths.assignment(),
-                paths.ranges(),
-                paths.tasks(),
-                paths.namespaces(),
-                paths.snapshots())
-            .map(path -> new NodeWatch(client, path, this::changed))
-            .toList();
+        List.of(
+            watch(paths.members()),
+            watch(paths.controller()),
+            assignment,
+            watch(paths.ranges()),
+            watch(paths.tasks()),
+            watch(paths.namespaces()),
+            watch(paths.snapshots()));
+  }
+
+  private NodeWatch watch(String path) {
+    return new NodeWatch(client, path, this::changed);
   }
 
   /** Starts a watch, and blocks until its first view is complete. */

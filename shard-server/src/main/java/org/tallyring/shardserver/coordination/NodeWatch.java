@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -17,8 +18,11 @@ import org.apache.curator.framework.api.BackgroundPathable;
 import org.apache.curator.framework.api.CuratorEvent;
 import org.apache.curator.framework.recipes.cache.ChildData;
 import org.apache.curator.framework.recipes.watch.PersistentWatcher;
+import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.Stat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -109,14 +113,37 @@ final class NodeWatch implements AutoCloseable {
           if (node.getResultCode() == Code.NONODE.intValue()) {
             deleted(path);
           } else {
-            Long zxid = node.getStat().getMzxid();
-            if (!zxid.equals(zxids.put(path, zxid))) {
-              listener.accept(
-                  path, Optional.of(new ChildData(path, node.getStat(), node.getData())));
-            }
+            report(path, node.getStat(), node.getData());
           }
           then.run();
         });
+  }
+
+  /** Reads the root on this connection, and blocks until any change of it has been reported. */
+  void refresh(ZooKeeper connection) throws ExecutionException, InterruptedException {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    // Asynchronous, so that the event thread reports it in order with the other reads.
+    connection.getData(
+        root,
+        false,
+        (result, path, context, data, stat) -> {
+          Code code = Code.get(result);
+          switch (code) {
+            case OK -> report(root, stat, data);
+            case NONODE -> deleted(root);
+            default -> done.completeExceptionally(KeeperException.create(code, root));
+          }
+          done.complete(null);
+        },
+        null);
+    done.get();
+  }
+
+  private void report(String path, Stat stat, byte[] data) {
+    Long zxid = stat.getMzxid();
+    if (!zxid.equals(zxids.put(path, zxid))) {
+      listener.accept(path, Optional.of(new ChildData(path, stat, data)));
+    }
   }
 
   private void deleted(String path) {

@@ -10,6 +10,7 @@ import org.apache.curator.framework.recipes.cache.ChildData;
 import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.framework.state.ConnectionStateListener;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,7 @@ final class ReconnectGuard implements ConnectionStateListener, AutoCloseable {
   /** Null until the process has joined a cluster. */
   private volatile @Nullable ClusterFingerprint fingerprint;
 
+  private volatile @Nullable NodeWatch refreshed;
   private volatile boolean trusted = true;
   private volatile Runnable onTrusted = () -> {};
 
@@ -52,6 +54,11 @@ final class ReconnectGuard implements ConnectionStateListener, AutoCloseable {
   /** Checks every reconnect from now on. */
   void expect(ClusterFingerprint expected) {
     fingerprint = expected;
+  }
+
+  /** Makes each check also bring this watch up to date. */
+  void refreshBeforeTrusting(NodeWatch watch) {
+    refreshed = watch;
   }
 
   /** Sets the action to run after each successful check. */
@@ -110,7 +117,12 @@ final class ReconnectGuard implements ConnectionStateListener, AutoCloseable {
     }
     Optional<String> mismatch;
     try {
-      mismatch = expected.mismatch(client.getZookeeperClient().getZooKeeper());
+      ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
+      mismatch = expected.mismatch(zooKeeper);
+      NodeWatch watch = refreshed;
+      if (watch != null && mismatch.isEmpty()) {
+        watch.refresh(zooKeeper);
+      }
     } catch (KeeperException.NoAuthException e) {
       mismatch = Optional.of("denies this shard access to the cluster");
     } catch (Exception e) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 import static org.tallyring.shardserver.coordination.CoordinationFixture.until;
 
+import com.google.common.net.HostAndPort;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.curator.framework.recipes.cache.ChildData;
@@ -13,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.proto.internal.v1.AssignmentTarget;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /** Tests a running shard whose ZooKeeper restarts with different data. */
@@ -89,6 +92,40 @@ final class ReconnectGuardTest {
 
       assertThat(fingerprint.mismatch(shard.client().getZookeeperClient().getZooKeeper()))
           .isEmpty();
+    }
+  }
+
+  @Test
+  void aReconnectedShardNeverSeesNewOwnersWithItsOldAssignment() throws Exception {
+    try (ReplaceableZooKeeper zooKeeper = new ReplaceableZooKeeper(directory);
+        CuratorCoordination peer = connect(zooKeeper);
+        SilencedLink link =
+            new SilencedLink(HostAndPort.fromString(zooKeeper.connectString()).getPort());
+        CuratorCoordination shard =
+            CuratorCoordination.connect(
+                new CoordinationSettings(
+                    "127.0.0.1:" + link.port(), PATHS.clusterName(), 4_000, 2))) {
+      List<ClusterView> views = CoordinationFixture.viewsOf(shard);
+      for (int round = 0; round < 10; round++) {
+        String owner = "owner-" + round;
+        link.cut();
+
+        get(
+            peer.assignment()
+                .compareAndSet(
+                    get(peer.assignment().read()).version(),
+                    AssignmentTarget.newBuilder().addOwners(owner).build()));
+        link.heal();
+        // Events of the range arrive at once, while the watches are still reloading.
+        RangeRecord record = RangeRecord.newBuilder().setOwner(owner).build();
+        int version = get(peer.ranges().read(0)).version();
+        while (!shard.watch().view().assigned(0).equals(owner)) {
+          version = get(peer.ranges().compareAndSet(0, version, record)).version();
+        }
+      }
+
+      assertThat(views)
+          .allMatch(view -> view.assigned(0).compareTo(view.ranges().get(0).getOwner()) >= 0);
     }
   }
 }
