@@ -20,15 +20,15 @@
     <module>query</module>
     <module>shard-server/engine</module>
     <module>shard-server</module>
-    <module>aggregator</module>
     <module>client</module>
+    <module>connectors/mapping</module>
+    <module>aggregator</module>
     <module>node</module>
     <module>integrations/bom</module>
     <module>integrations/client-shaded</module>
     <module>integrations/spring-boot-starter</module>
     <module>integrations/testing</module>
     <module>cli/console</module>
-    <module>connectors/mapping</module>
     <module>connectors/storage</module>
     <module>connectors/files</module>
     <module>connectors/kafka</module>
