@@ -12,6 +12,7 @@ import org.tallyring.files.accesslog.LogEntry;
 import org.tallyring.files.accesslog.LogField;
 import org.tallyring.files.accesslog.LogForm;
 import org.tallyring.files.accesslog.StaticFiles;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowCondition;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowOptions;
@@ -110,21 +111,20 @@ final class AccessLogReader implements RowReader {
     if (keyField != null && checksHosts) {
       warnOfMergedHosts(keyField, key, handler);
     }
-    if (!columns.labels().isEmpty()) {
-      Map<String, String> labels = new TreeMap<>();
-      columns.labels().forEach((label, field) -> labels.put(label, field.in(entry)));
-      handler.labels(labels);
-    }
-    handler.operands(columns.operands().stream().map(field -> field.in(entry)).toList(), Set.of());
+    Map<String, String> labels = new TreeMap<>();
+    columns.labels().forEach((label, field) -> labels.put(label, field.in(entry)));
     String metric = valueOf(columns.metric());
+    var amounts =
+        new RawRow.Amounts(
+            metric == null && methodIsMetric ? orEmpty(entry.get(LogField.METHOD)) : metric,
+            valueOf(columns.delta()),
+            columns.operands().stream().map(field -> field.in(entry)).toList(),
+            Set.of(),
+            /* retracts= */ false);
+    String time = orEmpty(entry.get(LogField.TIME));
     handler.row(
-        line,
-        key,
-        orEmpty(entry.get(LogField.TIME)),
-        metric == null && methodIsMetric ? orEmpty(entry.get(LogField.METHOD)) : metric,
-        valueOf(columns.delta()),
-        valueOf(columns.eventId()),
-        valueOf(columns.user()));
+        new RawRow(
+            line, key, time, amounts, valueOf(columns.eventId()), valueOf(columns.user()), labels));
   }
 
   /** Warns once if the key is a path that two hosts share. */

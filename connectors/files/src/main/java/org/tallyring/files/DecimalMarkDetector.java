@@ -18,6 +18,7 @@ import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.DecimalMark;
 import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.Quantity;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.topology.name.MetricSpelling;
 
@@ -52,8 +53,6 @@ final class DecimalMarkDetector implements RowHandler {
   /** The metric that reads each operand. */
   private final Map<Integer, String> metrics = new HashMap<>();
 
-  private List<String> operands = List.of();
-
   /**
    * Creates a detector.
    *
@@ -74,27 +73,17 @@ final class DecimalMarkDetector implements RowHandler {
   }
 
   @Override
-  public void operands(List<String> cells, Set<String> omitted) {
-    operands = cells;
-  }
-
-  @Override
-  public void row(
-      long line,
-      String key,
-      @Nullable String time,
-      @Nullable String metric,
-      @Nullable String delta,
-      @Nullable String eventId,
-      @Nullable String user) {
+  public void row(RawRow row) {
+    String metric = row.amounts().metric();
+    String delta = row.amounts().delta();
     for (int i = 0; i < columns.size(); i++) {
-      String text = delta == null ? operands.get(i) : delta;
+      String text = delta == null ? row.amounts().operands().get(i) : delta;
       Quantity number = Quantity.parse(text);
       if (number == null || number.mark() == null) {
         continue;
       }
       Evidence column = columns.get(i);
-      Cell cell = new Cell(line, text, number, isCounted.getAsBoolean());
+      Cell cell = new Cell(row.line(), text, number, isCounted.getAsBoolean());
       if (!number.isAmbiguous()) {
         column.marks.putIfAbsent(number.mark(), cell);
         continue;
@@ -110,11 +99,6 @@ final class DecimalMarkDetector implements RowHandler {
         column.withoutDefault = cell;
       }
     }
-  }
-
-  @Override
-  public void rejected(long line, String reason) {
-    // The import reports it.
   }
 
   /**

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
 
@@ -320,14 +321,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
     }
 
     @Override
-    public void row(
-        long line,
-        String key,
-        @Nullable String time,
-        @Nullable String metric,
-        @Nullable String delta,
-        @Nullable String eventId,
-        @Nullable String user) {}
+    public void row(RawRow row) {}
 
     @Override
     public void rejected(long line, String reason) {

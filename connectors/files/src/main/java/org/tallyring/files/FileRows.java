@@ -1,11 +1,9 @@
 package org.tallyring.files;
 
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.ColumnRef;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -40,44 +38,22 @@ final class FileRows implements RowHandler {
   }
 
   @Override
-  public void labels(Map<String, String> values) {
-    parser.labels(values);
-  }
-
-  @Override
-  public void operands(List<String> cells, Set<String> omitted) {
-    parser.operands(cells, omitted);
-  }
-
-  @Override
   public Map<String, String> state() {
     return parser.state();
   }
 
   @Override
-  public void retracts() {
-    parser.retracts();
-  }
-
-  @Override
-  public void row(
-      long line,
-      String key,
-      @Nullable String time,
-      @Nullable String metric,
-      @Nullable String delta,
-      @Nullable String eventId,
-      @Nullable String user) {
-    lastLine = line;
+  public void row(RawRow row) {
+    lastLine = row.line();
     effects.passed();
-    if (time != null) {
-      times.accept(time);
+    if (row.time() != null) {
+      times.accept(row.time());
     }
-    int query = dropQuery ? key.indexOf('?') : -1;
+    int query = dropQuery ? row.key().indexOf('?') : -1;
     if (query >= 0) {
       effects.droppedQuery();
     }
-    parser.row(line, query < 0 ? key : key.substring(0, query), time, metric, delta, eventId, user);
+    parser.row(query < 0 ? row : row.withKey(row.key().substring(0, query)));
   }
 
   @Override

@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.io.IOException;
 import org.tallyring.files.LineSource.Line;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -29,7 +30,7 @@ final class ItemsReader implements RowReader {
       if (end > start) {
         String item = text.substring(start, end);
         if (!item.equals(SEPARATOR) && !item.equals(END)) {
-          handler.row(line.number(), item, null, null, null, null, null);
+          handler.row(RawRow.ofKey(line.number(), item));
         }
       }
       start = end + 1;

@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.content.TextEncoding;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
 import org.tallyring.topology.name.KeyRules;
@@ -35,20 +36,13 @@ public final class KeyFile {
     RowHandler handler =
         new RowHandler() {
           @Override
-          public void row(
-              long line,
-              String key,
-              @Nullable String time,
-              @Nullable String metric,
-              @Nullable String delta,
-              @Nullable String eventId,
-              @Nullable String user) {
-            byte[] bytes = normalizer.of(key).getBytes(StandardCharsets.UTF_8);
+          public void row(RawRow row) {
+            byte[] bytes = normalizer.of(row.key()).getBytes(StandardCharsets.UTF_8);
             String violation = KeyRules.violation(bytes, 0, bytes.length);
             if (violation == null) {
               consumer.accept(bytes);
             } else {
-              rejected(line, violation);
+              rejected(row.line(), violation);
             }
           }
 
@@ -63,7 +57,7 @@ public final class KeyFile {
       LineSource.Line line = lines.nextNonEmpty(handler);
       while (line != null) {
         if (exact || !TextNormalizer.isBlank(line.text())) {
-          handler.row(line.number(), line.text(), null, null, null, null, null);
+          handler.row(RawRow.ofKey(line.number(), line.text()));
         }
         line = lines.nextNonEmpty(handler);
       }

@@ -1,8 +1,7 @@
 package org.tallyring.files;
 
-import java.util.Map;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -22,30 +21,18 @@ final class KeyInspector implements RowHandler {
   }
 
   @Override
-  public void labels(Map<String, String> values) {
-    next.labels(values);
-  }
-
-  @Override
-  public void row(
-      long line,
-      String key,
-      @Nullable String time,
-      @Nullable String metric,
-      @Nullable String delta,
-      @Nullable String eventId,
-      @Nullable String user) {
-    if (!warned && SCIENTIFIC_NOTATION.matcher(key.strip()).matches()) {
+  public void row(RawRow row) {
+    if (!warned && SCIENTIFIC_NOTATION.matcher(row.key().strip()).matches()) {
       warned = true;
       next.note(
           "line "
-              + line
+              + row.line()
               + " has the key "
-              + key.strip()
+              + row.key().strip()
               + ", a number that a spreadsheet has shortened, so several ids may be one key; save"
               + " the column as text");
     }
-    next.row(line, key, time, metric, delta, eventId, user);
+    next.row(row);
   }
 
   @Override

@@ -6,14 +6,13 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.Quantity;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
 import org.tallyring.proto.namespace.Decimals;
@@ -33,7 +32,6 @@ final class NewScales implements RowHandler {
   private final Consumer<String> notes;
   private final TextNormalizer normalizer;
   private final Map<String, Digits> digits = new HashMap<>();
-  private List<String> operands = List.of();
   private NumberReader numbers;
   private long fractions;
 
@@ -142,25 +140,17 @@ final class NewScales implements RowHandler {
   }
 
   @Override
-  public void operands(List<String> cells, Set<String> omitted) {
-    // A row that lacks an operand may be imported later, with --default.
-    operands = Lists.transform(cells, cell -> cell.isEmpty() ? "0" : cell);
-  }
-
-  @Override
-  public void row(
-      long line,
-      String key,
-      @Nullable String time,
-      @Nullable String metric,
-      @Nullable String delta,
-      @Nullable String eventId,
-      @Nullable String user) {
+  public void row(RawRow row) {
+    String metric = row.amounts().metric();
+    String delta = row.amounts().delta();
     if (delta != null) {
       inspect(
           metric == null ? plan.defaultMetric() : MetricSpelling.of(normalizer.of(metric)),
           List.of(delta));
     }
+    // A row that lacks an operand may be imported later, with --default.
+    List<String> operands =
+        Lists.transform(row.amounts().operands(), cell -> cell.isEmpty() ? "0" : cell);
     plan.columns().amounts().metrics().forEach(name -> inspect(name, operands));
   }
 
@@ -183,10 +173,5 @@ final class NewScales implements RowHandler {
       fractions++;
       seen.written = Math.max(seen.written, Math.min(number.scale(), Decimals.MAX_SCALE));
     }
-  }
-
-  @Override
-  public void rejected(long line, String reason) {
-    // The import reports it.
   }
 }

@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.time.DateTimeException;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.time.TimeFormat;
 
@@ -27,21 +28,11 @@ final class OldRowFinder implements RowHandler {
   }
 
   @Override
-  public void row(
-      long line,
-      String key,
-      @Nullable String time,
-      @Nullable String metric,
-      @Nullable String delta,
-      @Nullable String eventId,
-      @Nullable String user) {
+  public void row(RawRow row) {
     try {
-      found |= time != null && format != null && format.millis(time) < cutoffMillis;
+      found |= row.time() != null && format != null && format.millis(row.time()) < cutoffMillis;
     } catch (DateTimeException invalid) {
       // The import rejects the row.
     }
   }
-
-  @Override
-  public void rejected(long line, String reason) {}
 }

@@ -15,6 +15,7 @@ import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.ListAmounts;
 import org.tallyring.mapping.Quantity;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -104,33 +105,39 @@ record Positions(
 
   /** Passes a row to {@code handler}. The row must have all mapped fields. */
   void emit(long line, Fields fields, @Nullable ListAmounts list, RowHandler handler) {
-    if (!labels.isEmpty()) {
-      Map<String, String> values = new TreeMap<>();
-      labels.forEach(
-          (label, position) ->
-              values.put(label, text(fields, position, columns.labels().get(label))));
-      handler.labels(values);
+    List<String> cells = operands.isEmpty() ? List.of() : new ArrayList<>(operands.size());
+    for (int i = 0; i < operands.size(); i++) {
+      cells.add(number(fields, operands.get(i), columns.amounts().operands().get(i)));
     }
-    if (columns.hasNumbers()) {
-      List<String> cells = new ArrayList<>(operands.size());
-      for (int i = 0; i < operands.size(); i++) {
-        cells.add(number(fields, operands.get(i), columns.amounts().operands().get(i)));
-      }
-      handler.operands(cells, list == null ? Set.of() : list.nextOmitted(line));
-    }
+    var amounts =
+        new RawRow.Amounts(
+            metric == ABSENT ? null : text(fields, metric, columns.metric()),
+            delta == ABSENT ? null : number(fields, delta, columns.delta()),
+            cells,
+            list == null || !columns.hasNumbers() ? Set.of() : list.nextOmitted(line),
+            /* retracts= */ false);
     String keyText = text(fields, key, columns.key());
     String timeText = time == ABSENT ? null : text(fields, time, columns.time());
     String id = eventId == ABSENT ? null : fields.get(eventId);
     handler.row(
-        line,
-        keyText,
-        timeText == null || clock == ABSENT
-            ? timeText
-            : timeText + " " + text(fields, clock, columns.clock()),
-        metric == ABSENT ? null : text(fields, metric, columns.metric()),
-        delta == ABSENT ? null : number(fields, delta, columns.delta()),
-        list == null ? id : list.eventId(keyText, id),
-        user == ABSENT ? null : text(fields, user, columns.user()));
+        new RawRow(
+            line,
+            keyText,
+            timeText == null || clock == ABSENT
+                ? timeText
+                : timeText + " " + text(fields, clock, columns.clock()),
+            amounts,
+            list == null ? id : list.eventId(keyText, id),
+            user == ABSENT ? null : text(fields, user, columns.user()),
+            labels.isEmpty() ? Map.of() : labelValues(fields)));
+  }
+
+  private Map<String, String> labelValues(Fields fields) {
+    Map<String, String> values = new TreeMap<>();
+    labels.forEach(
+        (label, position) ->
+            values.put(label, text(fields, position, columns.labels().get(label))));
+    return values;
   }
 
   private static String text(Fields fields, int position, @Nullable ColumnRef column) {

@@ -23,6 +23,7 @@ import org.tallyring.files.content.TextEncoding;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.files.follow.RotatedFiles;
 import org.tallyring.mapping.LineSpan;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -237,19 +238,9 @@ final class SourceCheck {
     }
 
     @Override
-    public void row(
-        long line,
-        String key,
-        @Nullable String time,
-        @Nullable String metric,
-        @Nullable String delta,
-        @Nullable String eventId,
-        @Nullable String user) {
+    public void row(RawRow row) {
       found = true;
-      timed = time != null;
+      timed = row.time() != null;
     }
-
-    @Override
-    public void rejected(long line, String reason) {}
   }
 }

@@ -2,8 +2,8 @@ package org.tallyring.files;
 
 import java.time.Instant;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
 import org.tallyring.mapping.time.DateHours;
@@ -66,33 +66,25 @@ final class TimeInspector implements RowHandler {
   }
 
   @Override
-  public void row(
-      long line,
-      String key,
-      @Nullable String time,
-      @Nullable String metric,
-      @Nullable String delta,
-      @Nullable String eventId,
-      @Nullable String user) {
+  public void row(RawRow row) {
+    String time = row.time();
     if (time == null) {
       return;
     }
     if (!checked) {
       checked = true;
-      format.checkFirst(time, file + ":" + line);
+      format.checkFirst(time, file + ":" + row.line());
     }
     if (!formatGiven) {
       if (!anyParsed && !TextNormalizer.isBlank(time)) {
         anyParsed = DateOrders.isTime(time);
-        firstTime = firstTime.isEmpty() ? file + ":" + line + " has " + time.strip() : firstTime;
+        firstTime =
+            firstTime.isEmpty() ? file + ":" + row.line() + " has " + time.strip() : firstTime;
       }
-      orders.add(time, file + ":" + line);
-      dateHours.add(time, file + ":" + line);
+      orders.add(time, file + ":" + row.line());
+      dateHours.add(time, file + ":" + row.line());
     }
   }
-
-  @Override
-  public void rejected(long line, String reason) {}
 
   @Override
   public void note(String note) {

@@ -6,8 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -18,7 +17,6 @@ final class ReadRows implements RowHandler {
 
   final List<String> rows = new ArrayList<>();
   final List<String> rejected = new ArrayList<>();
-  private String labels = "";
 
   static ReadRows of(RowReader reader, String text) {
     return of(reader, text.getBytes(StandardCharsets.UTF_8));
@@ -38,23 +36,22 @@ final class ReadRows implements RowHandler {
   }
 
   @Override
-  public void labels(Map<String, String> values) {
-    labels = values.toString();
-  }
-
-  @Override
-  public void row(
-      long line,
-      String key,
-      @Nullable String time,
-      @Nullable String metric,
-      @Nullable String delta,
-      @Nullable String eventId,
-      @Nullable String user) {
-    String row = line + "|" + key + "|" + time + "|" + metric + "|" + delta;
+  public void row(RawRow row) {
+    String text =
+        row.line()
+            + "|"
+            + row.key()
+            + "|"
+            + row.time()
+            + "|"
+            + row.amounts().metric()
+            + "|"
+            + row.amounts().delta();
     rows.add(
-        row + (eventId == null ? "" : "|" + eventId) + (user == null ? "" : "|" + user) + labels);
-    labels = "";
+        text
+            + (row.eventId() == null ? "" : "|" + row.eventId())
+            + (row.user() == null ? "" : "|" + row.user())
+            + (row.labels().isEmpty() ? "" : row.labels()));
   }
 
   @Override

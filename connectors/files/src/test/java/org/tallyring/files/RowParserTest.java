@@ -17,6 +17,7 @@ import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.MappingOptions;
 import org.tallyring.mapping.MetricNames;
 import org.tallyring.mapping.Metrics;
+import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.Row;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.mapping.TextNormalizer;
@@ -60,7 +61,7 @@ final class RowParserTest {
 
   @Test
   void aRowIsParsed() {
-    parser.row(7, "größe", "1", "VIEWS", "-3", null, "ann");
+    parser.row(raw(7, "größe", "1", "VIEWS", "-3", null, "ann"));
 
     assertThat(rows)
         .singleElement()
@@ -77,7 +78,7 @@ final class RowParserTest {
 
   @Test
   void appliesDefaultsToMissingFields() {
-    parser.row(1, "k", null, null, null, null, null);
+    parser.row(raw(1, "k", null, null, null, null, null));
 
     assertThat(rows)
         .singleElement()
@@ -92,7 +93,7 @@ final class RowParserTest {
 
   @Test
   void aZeroAmountIsSkipped() {
-    parser.row(1, "k", null, null, "0.00", null, null);
+    parser.row(raw(1, "k", null, null, "0.00", null, null));
 
     assertThat(rows).isEmpty();
     assertThat(parser.leftOut()).isEqualTo(1);
@@ -101,8 +102,8 @@ final class RowParserTest {
 
   @Test
   void parsesHexAndStringEventIds() {
-    parser.row(1, "k", null, null, null, "0x00ff", null);
-    parser.row(2, "k", null, null, null, "order-17", null);
+    parser.row(raw(1, "k", null, null, null, "0x00ff", null));
+    parser.row(raw(2, "k", null, null, null, "order-17", null));
 
     assertThat(rows.get(0).eventId()).containsExactly(0, 0xff);
     assertThat(rows.get(1).eventId()).containsExactly("order-17".getBytes(StandardCharsets.UTF_8));
@@ -110,19 +111,19 @@ final class RowParserTest {
 
   @Test
   void rejectsInvalidRowsWithLineAndReason() {
-    parser.row(1, "", "1", null, null, null, null);
-    parser.row(2, "k".repeat(2049), "1", null, null, null, null);
-    parser.row(3, "a\u0001b", "1", null, null, null, null);
-    parser.row(4, "k", "", null, null, null, null);
-    parser.row(5, "k", "soon", null, null, null, null);
-    parser.row(6, "k", "1", "other", null, null, null);
-    parser.row(7, "k", "1", null, "none", null, null);
-    parser.row(8, "k", "1", null, "", null, null);
-    parser.row(9, "k", "1", null, "1.5", null, null);
-    parser.row(10, "k", "1", null, "9223372036854775808", null, null);
-    parser.row(11, "k", "1", null, null, "", null);
-    parser.row(12, "k", "1", null, null, "0x010", null);
-    parser.row(13, "k", "1", null, null, null, "u".repeat(2049));
+    parser.row(raw(1, "", "1", null, null, null, null));
+    parser.row(raw(2, "k".repeat(2049), "1", null, null, null, null));
+    parser.row(raw(3, "a\u0001b", "1", null, null, null, null));
+    parser.row(raw(4, "k", "", null, null, null, null));
+    parser.row(raw(5, "k", "soon", null, null, null, null));
+    parser.row(raw(6, "k", "1", "other", null, null, null));
+    parser.row(raw(7, "k", "1", null, "none", null, null));
+    parser.row(raw(8, "k", "1", null, "", null, null));
+    parser.row(raw(9, "k", "1", null, "1.5", null, null));
+    parser.row(raw(10, "k", "1", null, "9223372036854775808", null, null));
+    parser.row(raw(11, "k", "1", null, null, "", null));
+    parser.row(raw(12, "k", "1", null, null, "0x010", null));
+    parser.row(raw(13, "k", "1", null, null, null, "u".repeat(2049)));
 
     assertThat(rows).isEmpty();
     assertThat(rejections.count()).isEqualTo(13);
@@ -132,5 +133,17 @@ final class RowParserTest {
             "f.csv:1: rejected: key: 0 bytes (expected: 1-2048 bytes of UTF-8 without control"
                 + " characters)")
         .contains("f.csv:5: rejected: time: soon (expected: epoch_s)");
+  }
+
+  private static RawRow raw(
+      long line,
+      String key,
+      @Nullable String time,
+      @Nullable String metric,
+      @Nullable String delta,
+      @Nullable String eventId,
+      @Nullable String user) {
+    var amounts = new RawRow.Amounts(metric, delta, List.of(), Set.of(), false);
+    return new RawRow(line, key, time, amounts, eventId, user, Map.of());
   }
 }

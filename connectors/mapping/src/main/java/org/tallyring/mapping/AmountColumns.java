@@ -77,7 +77,7 @@ public final class AmountColumns {
     return formulas.isEmpty();
   }
 
-  /** The columns whose cells {@link RowHandler#operands} receives. */
+  /** The columns whose cells are the {@link RawRow.Amounts#operands} of a row. */
   public List<ColumnRef> operands() {
     return operands;
   }

@@ -7,7 +7,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -92,15 +91,12 @@ public final class AmountParser {
    * @param metric the row's metric, unless the mapping has amounts
    * @throws IllegalArgumentException with the reason, if a number is invalid
    */
-  List<Row.Amount> parse(
-      String metric,
-      @Nullable String delta,
-      List<String> operands,
-      Set<String> omitted,
-      boolean negated) {
+  List<Row.Amount> parse(String metric, RawRow.Amounts cells) {
+    String delta = cells.delta();
+    boolean negated = cells.retracts();
     List<Row.Amount> parsed = new ArrayList<>(1);
     boolean counts = false;
-    if (columns.amounts().isEmpty() && omitted.isEmpty()) {
+    if (columns.amounts().isEmpty() && cells.omitted().isEmpty()) {
       MetricDefinition definition = metrics.definition(metric);
       ColumnRef column = columns.delta();
       // REST counts an event without its quantity once, but a missing price is not 1.00.
@@ -124,13 +120,13 @@ public final class AmountParser {
     }
     for (String name : columns.amounts().metrics()) {
       MetricDefinition definition = metrics.definition(name);
-      boolean isOmitted = omitted.contains(name);
+      boolean isOmitted = cells.omitted().contains(name);
       if (isOmitted
           && (columns.labels().isEmpty() || (definition != null && Values.areKeptBy(definition)))) {
         continue;
       }
       BigDecimal number =
-          isOmitted ? BigDecimal.ZERO : numbers.amount(name, scale(definition), operands);
+          isOmitted ? BigDecimal.ZERO : numbers.amount(name, scale(definition), cells.operands());
       counts |=
           add(
               parsed,

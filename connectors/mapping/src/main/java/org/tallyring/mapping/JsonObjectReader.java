@@ -208,31 +208,27 @@ final class JsonObjectReader implements JsonEvents {
         row[i] = i > KEY && i < USER && isOptional ? null : "";
       }
     }
-    if (columns.hasNumbers()) {
-      handler.operands(
-          Arrays.stream(row, firstOperand, names.length).map(String::valueOf).toList(),
-          list == null ? Set.of() : list.nextOmitted(line));
+    var amounts =
+        new RawRow.Amounts(
+            row[METRIC],
+            row[DELTA],
+            firstOperand == names.length
+                ? List.of()
+                : Arrays.stream(row, firstOperand, names.length).map(String::valueOf).toList(),
+            list == null || !columns.hasNumbers() ? Set.of() : list.nextOmitted(line),
+            retracts);
+    if (retracts && !isEmpty(row[EVENT_ID])) {
+      row[EVENT_ID] += "-";
     }
-    if (retracts) {
-      handler.retracts();
-      row[EVENT_ID] = isEmpty(row[EVENT_ID]) ? row[EVENT_ID] : row[EVENT_ID] + "-";
+    Map<String, String> rowLabels = labels.isEmpty() ? Map.of() : new TreeMap<>();
+    for (int i = 0; i < labels.size(); i++) {
+      rowLabels.put(labels.get(i), String.valueOf(row[FIRST_LABEL + i]));
     }
-    if (!labels.isEmpty()) {
-      Map<String, String> rowLabels = new TreeMap<>();
-      for (int i = 0; i < labels.size(); i++) {
-        rowLabels.put(labels.get(i), String.valueOf(row[FIRST_LABEL + i]));
-      }
-      handler.labels(rowLabels);
-    }
-    String time = row[TIME];
+    String time =
+        row[TIME] == null || row[CLOCK] == null ? row[TIME] : row[TIME] + " " + row[CLOCK];
     handler.row(
-        line,
-        String.valueOf(row[KEY]),
-        time == null || row[CLOCK] == null ? time : time + " " + row[CLOCK],
-        row[METRIC],
-        row[DELTA],
-        row[EVENT_ID],
-        row[USER]);
+        new RawRow(
+            line, String.valueOf(row[KEY]), time, amounts, row[EVENT_ID], row[USER], rowLabels));
   }
 
   /** Reads the remaining fields of an object. {@code prefix} is its path, with a trailing dot. */

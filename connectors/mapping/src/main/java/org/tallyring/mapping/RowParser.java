@@ -6,7 +6,6 @@ import java.time.DateTimeException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.time.TimeFormat;
@@ -50,12 +49,6 @@ public final class RowParser implements RowHandler {
   private final AmountParser amounts;
   private final TextNormalizer normalizer;
   private final Sink sink;
-
-  // Of the next row.
-  private Map<String, String> labels = Map.of();
-  private List<String> operands = List.of();
-  private Set<String> omitted = Set.of();
-  private boolean retracts;
 
   private Map<String, String> state = new HashMap<>();
   private boolean stopped;
@@ -105,59 +98,32 @@ public final class RowParser implements RowHandler {
   }
 
   @Override
-  public void labels(Map<String, String> values) {
-    labels = new HashMap<>();
-    values.forEach((name, value) -> labels.put(name, normalizer.of(value)));
-  }
-
-  @Override
-  public void operands(List<String> cells, Set<String> omittedMetrics) {
-    omitted = omittedMetrics;
-    operands = cells;
-  }
-
-  @Override
-  public void retracts() {
-    retracts = true;
-  }
-
-  @Override
-  public void row(
-      long line,
-      String key,
-      @Nullable String time,
-      @Nullable String metric,
-      @Nullable String delta,
-      @Nullable String eventId,
-      @Nullable String user) {
+  public void row(RawRow row) {
     try {
-      byte[] keyBytes = text(ErrorReason.ERROR_REASON_BAD_KEY, "key", normalizer.ofKey(key));
-      String userText = user == null ? "" : normalizer.of(user);
+      byte[] keyBytes = text(ErrorReason.ERROR_REASON_BAD_KEY, "key", normalizer.ofKey(row.key()));
+      String userText = row.user() == null ? "" : normalizer.of(row.user());
       byte[] userBytes =
           userText.isEmpty() ? NO_USER : text(ErrorReason.ERROR_REASON_BAD_USER, "user", userText);
-      Long timeMillis = time(time);
-      List<Row.Amount> parsed = amounts(metric, delta);
+      Long timeMillis = time(row.time());
+      List<Row.Amount> parsed = amounts(row.amounts());
       if (parsed.isEmpty()) {
-        leftOut(line);
+        leftOut(row.line());
       } else {
         stopped |=
             !sink.accept(
                 new Row(
                     file,
-                    line,
+                    row.line(),
                     span.get(),
                     keyBytes,
                     userBytes,
                     parsed,
                     timeMillis,
-                    eventId(eventId, parsed),
-                    checkedLabels()));
+                    eventId(row.eventId(), parsed),
+                    labels(row.labels())));
       }
     } catch (InvalidRow invalid) {
-      sink.reject(line, invalid.reason, String.valueOf(invalid.getMessage()));
-    } finally {
-      labels = Map.of();
-      retracts = false;
+      sink.reject(row.line(), invalid.reason, String.valueOf(invalid.getMessage()));
     }
   }
 
@@ -183,12 +149,12 @@ public final class RowParser implements RowHandler {
     }
   }
 
-  private List<Row.Amount> amounts(@Nullable String metric, @Nullable String delta)
-      throws InvalidRow {
+  private List<Row.Amount> amounts(RawRow.Amounts cells) throws InvalidRow {
+    String metric = cells.metric();
     MetricNames.Resolution resolved = amounts.metric(metric == null ? null : normalizer.of(metric));
     require(ErrorReason.ERROR_REASON_BAD_NAME, resolved.violation());
     try {
-      return amounts.parse(resolved.metric(), delta, operands, omitted, retracts);
+      return amounts.parse(resolved.metric(), cells);
     } catch (IllegalArgumentException e) {
       throw new InvalidRow(ErrorReason.ERROR_REASON_BAD_DELTA, e.getMessage());
     }
@@ -208,7 +174,12 @@ public final class RowParser implements RowHandler {
     return id;
   }
 
-  private Map<String, String> checkedLabels() throws InvalidRow {
+  private Map<String, String> labels(Map<String, String> cells) throws InvalidRow {
+    if (cells.isEmpty()) {
+      return Map.of();
+    }
+    Map<String, String> labels = new HashMap<>();
+    cells.forEach((name, value) -> labels.put(name, normalizer.of(value)));
     for (Map.Entry<String, String> label : labels.entrySet()) {
       require(
           ErrorReason.ERROR_REASON_BAD_LABEL,

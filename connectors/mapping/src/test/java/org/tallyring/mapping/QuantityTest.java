@@ -147,7 +147,7 @@ final class QuantityTest {
     MetricDefinition metric = MetricDefinition.newBuilder().setName("m").setScale(scale).build();
     return new AmountParser(
             columns, "m", new FixedMetrics(metric), name -> new MetricNames.Resolution(name, null))
-        .parse("m", text, List.of(), Set.of(), /* negated= */ false).stream()
+        .parse("m", new RawRow.Amounts(null, text, List.of(), Set.of(), false)).stream()
             .mapToLong(amount -> amount.number().unscaledValue().longValueExact())
             .sum();
   }
