@@ -57,6 +57,7 @@ import org.tallyring.cli.server.ShardServerCommand;
 import org.tallyring.cli.server.StandaloneCommand;
 import org.tallyring.cli.server.ZooKeeperCommand;
 import org.tallyring.cli.snapshot.SnapshotCommand;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TerminalText;
@@ -283,16 +284,19 @@ public final class Tally {
 
   private static int failed(Console console, Exception e) throws Exception {
     console.out().flush();
+    int exitCode;
     if (e instanceof CliException failure) {
-      console.note(TerminalText.of(oneLine(failure.getMessage())));
-      return failure.exitCode();
+      exitCode = failure.exitCode();
+    } else if (e instanceof ConnectorException failure) {
+      exitCode = failure.isInvalidArgument() ? ExitCode.WRONG_USAGE : ExitCode.FAILED;
+    } else if (e instanceof MappingException) {
+      exitCode = ExitCode.WRONG_USAGE;
+    } else {
+      // A bug: rethrow, so that the stack trace is printed.
+      throw e;
     }
-    if (e instanceof MappingException) {
-      console.note(TerminalText.of(oneLine(e.getMessage())));
-      return ExitCode.WRONG_USAGE;
-    }
-    // A bug: rethrow, so that the stack trace is printed.
-    throw e;
+    console.note(TerminalText.of(oneLine(e.getMessage())));
+    return exitCode;
   }
 
   private static String oneLine(@Nullable String message) {

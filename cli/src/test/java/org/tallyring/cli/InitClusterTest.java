@@ -15,7 +15,7 @@ import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.config.SecurityConfig;
 import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.standalone.DataDirectory;
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -21,10 +20,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.client.Increment;
-import org.tallyring.console.connection.HostPort;
-import org.tallyring.console.connection.Login;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.connection.Timeouts;
+import org.tallyring.connection.HostPort;
+import org.tallyring.connection.Login;
+import org.tallyring.connection.ServerConnection;
+import org.tallyring.connection.Timeouts;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.files.MessageReader;
 import org.tallyring.files.NewMetrics;
@@ -359,7 +358,7 @@ final class ReplayTest {
             Duration.ofSeconds(30),
             notes::add);
     try (ServerConnection connection = ServerConnection.to(server, Timeouts.DEFAULT, Login.NONE)) {
-      Rejections rejections = new Rejections(new PrintWriter(rejected), "");
+      Rejections rejections = new Rejections(rejected::write);
       MessageReader reader = new MessageReader(plan, target, connection, rejections, notes::add);
 
       assertThat(read(reader, "{\"items\":[{\"sku\":\"a\"}]}"))

@@ -19,7 +19,7 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.WindowOptions;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.event.EventText;

@@ -15,7 +15,7 @@ import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;

@@ -8,7 +8,7 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.option.TaskSuccess;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;

@@ -15,6 +15,7 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.TaskSuccess;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.BackedUpRange;
@@ -152,7 +153,7 @@ public final class BackupCommand extends AdminCommand {
             attempt == 1 ? listed : callAdmin(stub -> stub.getNamespace(request)).getNamespace();
         backup.add(namespace, secrets(namespace));
         return true;
-      } catch (CliException e) {
+      } catch (ConnectorException e) {
         ErrorReason reason = Errors.reasonOf(e);
         if (reason == ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
           console.note("skipping " + listed.getName() + ", which was deleted");

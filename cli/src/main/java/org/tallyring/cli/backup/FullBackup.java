@@ -14,6 +14,7 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.cli.snapshot.SnapshotFile;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
@@ -55,7 +56,7 @@ final class FullBackup {
         long keys = export(namespace, file);
         files.add(SnapshotFile.check(file));
         listing.add(namespace, keys, Files.size(file), file.toString());
-      } catch (CliException e) {
+      } catch (CliException | ConnectorException e) {
         if (Errors.reasonOf(e) != ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
           throw e;
         }
@@ -100,7 +101,7 @@ final class FullBackup {
         }
       }
       return keys;
-    } catch (CliException e) {
+    } catch (CliException | ConnectorException e) {
       throw CliException.failed(
           "the backup in %s is incomplete; delete it and retry. Namespace %s failed: %s"
               .formatted(to, namespace, e.getMessage()),
@@ -120,7 +121,7 @@ final class FullBackup {
   private void discard(SnapshotClient client, String name) {
     try {
       client.delete(name);
-    } catch (CliException e) {
+    } catch (CliException | ConnectorException e) {
       console.note(
           "cannot delete the temporary snapshot; run `tally snapshot delete %s`: %s"
               .formatted(name, e.getMessage()));

@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.internal.v1.BackedUpFile;
 import org.tallyring.proto.internal.v1.BackedUpNamespace;
@@ -116,12 +116,10 @@ final class IncrementalBackup {
     for (boolean first = true; ; first = false) {
       try {
         return copy(definition, rangeId);
-      } catch (CliException e) {
+      } catch (ConnectorException e) {
         deadlineNanos = first ? System.nanoTime() + RETRY_LIMIT.toNanos() : deadlineNanos;
         boolean unreachable =
-            !(e.getCause() instanceof StatusRuntimeException)
-                && e.exitCode() == ExitCode.FAILED
-                && !first;
+            !(e.getCause() instanceof StatusRuntimeException) && !e.isInvalidArgument() && !first;
         if ((!unreachable && Status.fromThrowable(e).getCode() != Status.Code.UNAVAILABLE)
             || System.nanoTime() - deadlineNanos >= 0
             || Thread.currentThread().isInterrupted()) {

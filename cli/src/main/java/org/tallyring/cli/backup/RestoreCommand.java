@@ -15,6 +15,7 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
@@ -142,7 +143,7 @@ public final class RestoreCommand extends AdminCommand {
       try {
         long keys = restore(saved.get(i), existing.get(wanted.getName()));
         listing.add(wanted.getName(), keys, wanted.getWebhooksCount());
-      } catch (CliException e) {
+      } catch (CliException | ConnectorException e) {
         // Thousands of names would exceed the size limit of an argument.
         String remaining =
             selected.isEmpty() && saved.size() - i > SavedNamespace.MAX_LISTED

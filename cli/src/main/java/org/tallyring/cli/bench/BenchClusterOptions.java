@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.cli.server.ClusterSize;
-import org.tallyring.console.connection.Login;
+import org.tallyring.connection.Login;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.load.process.StandaloneProcess;
 import picocli.CommandLine.Option;

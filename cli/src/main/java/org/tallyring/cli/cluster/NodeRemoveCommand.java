@@ -8,7 +8,7 @@ import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.config.NodeFile;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.Bookie;

@@ -9,7 +9,7 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.time.ProtoTimes;

@@ -3,7 +3,7 @@ package org.tallyring.cli.config;
 import java.util.List;
 import java.util.Set;
 import org.tallyring.access.ServerLimits;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 
 /**
  * The configuration of an aggregator.

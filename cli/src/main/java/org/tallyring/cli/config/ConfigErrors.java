@@ -19,7 +19,7 @@ final class ConfigErrors {
    *
    * @param origin where the value was set; may be empty
    */
-  void add(CliException error, String origin) {
+  void add(RuntimeException error, String origin) {
     messages.add(origin.isEmpty() ? error.getMessage() : error.getMessage() + " " + origin);
   }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 
 /**
@@ -65,7 +66,7 @@ final class Configuration {
     if (given != null) {
       try {
         return setting.read(given.text());
-      } catch (CliException e) {
+      } catch (CliException | ConnectorException e) {
         invalid.add(setting);
         errors.add(e, given.origin());
       }

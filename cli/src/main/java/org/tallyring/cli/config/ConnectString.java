@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 
 /**

@@ -4,7 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 
 /**

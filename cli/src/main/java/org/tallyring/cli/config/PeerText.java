@@ -4,7 +4,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.standalone.ZooKeeperPeer;
 
@@ -47,7 +48,7 @@ final class PeerText {
     try {
       HostPort quorum = HostPort.parse(name, matcher.group(2));
       return new ZooKeeperPeer(id, quorum.host(), quorum.port(), electionPort);
-    } catch (CliException e) {
+    } catch (ConnectorException e) {
       throw CliException.usage(name, text, RULE);
     }
   }

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.standalone.QuorumTls;
 import org.tallyring.standalone.ZooKeeperPeer;
 

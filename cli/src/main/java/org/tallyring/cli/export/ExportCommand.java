@@ -17,6 +17,7 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.process.Foreground;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.export.CsvFormat;
@@ -199,7 +200,7 @@ public final class ExportCommand implements Callable<Integer> {
               try {
                 run.follow();
                 end.complete(null);
-              } catch (CliException e) {
+              } catch (CliException | ConnectorException e) {
                 end.completeExceptionally(e);
               } catch (RuntimeException bug) {
                 end.completeExceptionally(

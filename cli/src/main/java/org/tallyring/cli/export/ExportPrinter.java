@@ -6,7 +6,7 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.export.ExportListener;
 import org.tallyring.export.MetricWindow;
@@ -91,7 +91,7 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
   }
 
   @Override
-  public void waiting(CliException cause) {
+  public void waiting(ConnectorException cause) {
     console.note(cause.getMessage() + "; reconnecting");
   }
 

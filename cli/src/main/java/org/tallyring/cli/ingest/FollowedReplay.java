@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.InputFile;
 import org.tallyring.files.Replay;
@@ -128,7 +129,7 @@ final class FollowedReplay implements AutoCloseable {
         finished.add(file.getKey());
       }
       started = true;
-    } catch (CliException | MappingException failure) {
+    } catch (CliException | ConnectorException | MappingException failure) {
       if (!isRotating(rotated)) {
         throw failure;
       }

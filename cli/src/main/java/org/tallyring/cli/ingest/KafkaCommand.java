@@ -23,7 +23,7 @@ import org.tallyring.cli.process.StartedParts;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.files.MessageReader;
@@ -188,7 +188,7 @@ public final class KafkaCommand implements Callable<Integer> {
             console::note);
     AvroRecords avro =
         schemaRegistry == null ? null : new AvroRecords(registryUrl(schemaRegistry), topic);
-    Rejections rejections = new Rejections(console.err(), "");
+    Rejections rejections = new Rejections(console::printEscaped);
     StartedParts parts = new StartedParts();
     try {
       ServerConnection connection = server.connection();

@@ -1,7 +1,6 @@
 package org.tallyring.cli.ingest;
 
 import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -138,7 +137,12 @@ public final class ReplayCommand implements Callable<Integer> {
     String namespaceName = namespace.name();
     List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
     boolean showsProgress = console.terminal().err();
-    Rejections rejections = new Rejections(console.err(), showsProgress ? CLEAR_LINE : "");
+    Rejections rejections =
+        new Rejections(
+            line -> {
+              console.err().print(showsProgress ? CLEAR_LINE : "");
+              console.printEscaped(line);
+            });
     ReplayTarget target =
         new ReplayTarget(
             server.address(),
@@ -166,7 +170,7 @@ public final class ReplayCommand implements Callable<Integer> {
     Preview previewResult =
         preview ? new Preview(source, rejections, InstantSource.system()) : null;
     Replay.Totals totals;
-    try (Progress progress = showsProgress ? Progress.bar(inputs, System.err) : Progress.SILENT) {
+    try (Progress progress = showsProgress ? new ReplayProgress(inputs) : Progress.SILENT) {
       Replay replay = new Replay(plan, rejections, progress, Instant.now(), this::note);
       replay.check(inputs);
       totals = previewResult == null ? target.replay(replay) : previewResult.of(replay);
@@ -230,10 +234,10 @@ public final class ReplayCommand implements Callable<Integer> {
   /** Reads the files without the notes and rejected lines that their import has reported. */
   private long silently(List<InputFile> inputs, ToLongFunction<Function<ReplayPlan, Replay>> pass) {
     try (Progress progress =
-        console.terminal().err() ? Progress.bar(inputs, System.err) : Progress.SILENT) {
+        console.terminal().err() ? new ReplayProgress(inputs) : Progress.SILENT) {
       return pass.applyAsLong(
           plan -> {
-            Rejections unreported = new Rejections(new PrintWriter(Writer.nullWriter()), "");
+            Rejections unreported = new Rejections(line -> {});
             Replay replay = new Replay(plan, unreported, progress, Instant.now(), note -> {});
             replay.check(inputs);
             return replay;

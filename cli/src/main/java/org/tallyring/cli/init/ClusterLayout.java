@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.standalone.QuorumTls;
 import org.tallyring.standalone.StandaloneCluster;

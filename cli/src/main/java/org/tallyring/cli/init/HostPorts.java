@@ -2,7 +2,7 @@ package org.tallyring.cli.init;
 
 import java.util.HashSet;
 import java.util.Set;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 
 /**

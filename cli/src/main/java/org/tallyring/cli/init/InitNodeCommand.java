@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.tallyring.cli.config.NodeFile;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Command;

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.standalone.StandaloneCluster;
 

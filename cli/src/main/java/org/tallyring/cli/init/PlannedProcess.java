@@ -2,7 +2,7 @@ package org.tallyring.cli.init;
 
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 
 /**
  * A process of a new cluster.

@@ -4,7 +4,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import picocli.CommandLine.Mixin;

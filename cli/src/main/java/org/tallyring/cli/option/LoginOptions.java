@@ -3,8 +3,8 @@ package org.tallyring.cli.option;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.connection.HostPort;
-import org.tallyring.console.connection.Login;
+import org.tallyring.connection.HostPort;
+import org.tallyring.connection.Login;
 import picocli.CommandLine.Option;
 
 /** The TLS and authentication options of client commands. */

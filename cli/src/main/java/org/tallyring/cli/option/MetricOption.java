@@ -1,7 +1,7 @@
 package org.tallyring.cli.option;
 
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import picocli.CommandLine.Option;

@@ -1,9 +1,9 @@
 package org.tallyring.cli.option;
 
-import org.tallyring.console.connection.HostPort;
-import org.tallyring.console.connection.Login;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.connection.Timeouts;
+import org.tallyring.connection.HostPort;
+import org.tallyring.connection.Login;
+import org.tallyring.connection.ServerConnection;
+import org.tallyring.connection.Timeouts;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 

@@ -3,7 +3,7 @@ package org.tallyring.cli.option;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
-import org.tallyring.console.connection.Timeouts;
+import org.tallyring.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
 import picocli.CommandLine.Option;
 

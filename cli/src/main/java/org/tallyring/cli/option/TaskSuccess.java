@@ -2,8 +2,8 @@ package org.tallyring.cli.option;
 
 import io.grpc.Status;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.RecordTaskSuccessRequest;
 import org.tallyring.proto.v1.Task;
 
@@ -20,7 +20,7 @@ public final class TaskSuccess {
       connection.admin(
           stub ->
               stub.recordTaskSuccess(RecordTaskSuccessRequest.newBuilder().setTask(task).build()));
-    } catch (CliException e) {
+    } catch (ConnectorException e) {
       // An earlier release has no such metric.
       if (Status.fromThrowable(e).getCode() != Status.Code.UNIMPLEMENTED) {
         console.note("cannot record the success for monitoring: " + e.getMessage());

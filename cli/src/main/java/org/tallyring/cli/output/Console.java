@@ -4,6 +4,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import org.tallyring.console.terminal.TerminalText;
 
 /**
  * The standard streams of the process. Text is UTF-8 in every locale, because keys are.
@@ -26,6 +27,14 @@ public record Console(InputStream in, PrintWriter out, PrintWriter err, Terminal
   /** Prints a message that is not part of the result to standard error. */
   public void note(String message) {
     err.println("tally: " + message);
+    err.flush();
+  }
+
+  /**
+   * Prints a line that quotes untrusted input to standard error, with control characters escaped.
+   */
+  public void printEscaped(String line) {
+    err.println(TerminalText.of(line));
     err.flush();
   }
 }

@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 
@@ -80,13 +81,13 @@ public final class Foreground {
     }
   }
 
-  private static CliException causeOf(CompletableFuture<Void> failed) {
+  private static RuntimeException causeOf(CompletableFuture<Void> failed) {
     Throwable cause = failed.handle((done, failure) -> failure).join();
     if (cause instanceof CompletionException && cause.getCause() != null) {
       cause = cause.getCause();
     }
-    return cause instanceof CliException error
-        ? error
+    return cause instanceof CliException || cause instanceof ConnectorException
+        ? (RuntimeException) cause
         : CliException.failed(
             "stopped after a failure: " + cause + ". Check the log, then start it again", cause);
   }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EncodingOption;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.files.InputFile;
@@ -115,7 +115,7 @@ public final class CountCommand extends QueryCommand {
       keys.forEach(key -> action.accept(ByteString.copyFromUtf8(key)));
       return ExitCode.DONE;
     }
-    Rejections rejections = new Rejections(console.err(), "");
+    Rejections rejections = new Rejections(console::printEscaped);
     try {
       KeyFile.read(
           file,

@@ -6,7 +6,7 @@ import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;

@@ -1,7 +1,8 @@
 package org.tallyring.cli.query;
 
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.CompleteRanking;
@@ -50,7 +51,7 @@ public final class RankingCommand extends QueryCommand {
             request,
             ranking.accept(query(connection, ranking.next().orElseThrow())),
             /* keyed= */ false);
-      } catch (CliException failure) {
+      } catch (ConnectorException failure) {
         if (!ranking.recover(failure)) {
           throw failure;
         }

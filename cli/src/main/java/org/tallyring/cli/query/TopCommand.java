@@ -1,7 +1,7 @@
 package org.tallyring.cli.query;
 
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;

@@ -8,10 +8,11 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.query.ResultPrinter;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.console.connection.HostPort;
-import org.tallyring.console.connection.Login;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.connection.Timeouts;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.HostPort;
+import org.tallyring.connection.Login;
+import org.tallyring.connection.ServerConnection;
+import org.tallyring.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
@@ -79,7 +80,7 @@ final class Demo implements AutoCloseable {
         console.out().println("generated demo data, " + shop.status() + "; press Ctrl-C to stop");
         console.out().flush();
       }
-    } catch (CliException e) {
+    } catch (CliException | ConnectorException e) {
       console.note(String.valueOf(e.getMessage()));
     } catch (RuntimeException | Error e) {
       // The executor would cancel the schedule without a message.

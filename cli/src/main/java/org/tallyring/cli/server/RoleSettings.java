@@ -10,7 +10,7 @@ import org.tallyring.cli.config.AggregatorRoleConfig;
 import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;

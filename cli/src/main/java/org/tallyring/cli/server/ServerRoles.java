@@ -22,7 +22,7 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.cli.process.StartedParts;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.console.connection.Login;
+import org.tallyring.connection.Login;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.node.Node;
 import org.tallyring.shardserver.server.MetricsServer;

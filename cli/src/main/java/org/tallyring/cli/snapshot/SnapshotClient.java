@@ -6,7 +6,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -22,7 +23,7 @@ import org.tallyring.proto.v1.SnapshotInfo;
 
 /**
  * Creates, exports, uploads and restores named snapshots, with progress bars on a terminal. A call
- * that the cluster rejects throws {@link CliException}.
+ * that the cluster rejects throws {@link ConnectorException}.
  */
 public final class SnapshotClient {
 

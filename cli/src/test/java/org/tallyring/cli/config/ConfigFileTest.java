@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.tallyring.console.connection.HostPort;
+import org.tallyring.connection.HostPort;
 
 final class ClusterLayoutTest {
 

@@ -8,8 +8,8 @@ import java.util.concurrent.DelayQueue;
 import java.util.concurrent.Delayed;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
@@ -46,7 +46,7 @@ final class Corrections implements AutoCloseable {
   private String token = "";
   private volatile long knownRevision;
   private volatile boolean rescanNeeded;
-  private volatile @Nullable CliException failure;
+  private volatile @Nullable ConnectorException failure;
 
   private record Correction(MetricWindow window, long tick) implements Delayed {
 
@@ -89,7 +89,7 @@ final class Corrections implements AutoCloseable {
                   .watchEvents(request.setResumeToken(token).build()),
           this::handle,
           waiting -> {});
-    } catch (CliException e) {
+    } catch (ConnectorException e) {
       failure = e;
       watching.countDown();
     }
@@ -147,10 +147,10 @@ final class Corrections implements AutoCloseable {
   /**
    * Returns the next window to check, or null if none is due within a second.
    *
-   * @throws CliException if the watch has failed permanently
+   * @throws ConnectorException if the watch has failed permanently
    */
   @Nullable MetricWindow next() {
-    @Nullable CliException watchFailure = failure;
+    @Nullable ConnectorException watchFailure = failure;
     if (watchFailure != null) {
       throw watchFailure;
     }
@@ -163,7 +163,7 @@ final class Corrections implements AutoCloseable {
       return next.window();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw CliException.failed("interrupted", e);
+      throw ConnectorException.failed("interrupted", e);
     }
   }
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.storage.ObjectStore;
 import org.tallyring.topology.window.Calendar;
@@ -60,7 +60,7 @@ public final class DirectoryTarget implements Target {
         throw e;
       }
     } catch (ObjectStore.LockedException e) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "--to: "
               + store.describe("")
               + " is locked by another export; run one at a time, and pass"
@@ -87,8 +87,8 @@ public final class DirectoryTarget implements Target {
     return hidden;
   }
 
-  private static CliException failure(String path, IOException e) {
-    return CliException.failed(
+  private static ConnectorException failure(String path, IOException e) {
+    return ConnectorException.failed(
         "--to: cannot write "
             + path
             + ": "

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.ProtoTimes;
@@ -244,7 +244,7 @@ final class Export {
     try {
       return !(scope.by().isEmpty() && scope.where().isEmpty())
           && !firstPage(window).rows().isEmpty();
-    } catch (CliException failure) {
+    } catch (ConnectorException failure) {
       if (Rankings.isWindowExpired(failure)) {
         return false;
       }
@@ -258,7 +258,7 @@ final class Export {
       try {
         writeOnce(series, missingWindow);
         return;
-      } catch (CliException failure) {
+      } catch (ConnectorException failure) {
         if (Rankings.isWindowExpired(failure)) {
           // The window has just expired. The target keeps its existing rows.
           return;

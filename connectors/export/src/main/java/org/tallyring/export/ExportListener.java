@@ -1,7 +1,7 @@
 package org.tallyring.export;
 
 import java.util.List;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 /** Receives the progress of an export. */
 public interface ExportListener {
@@ -23,7 +23,7 @@ public interface ExportListener {
   void skippedSlidingMetric(String metric);
 
   /** Reports that the server is unavailable and the request is being retried. */
-  void waiting(CliException cause);
+  void waiting(ConnectorException cause);
 
   /** Reports that all windows that were final at the start are written. */
   void caughtUp(List<Series> all);

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -93,7 +93,7 @@ public final class ExportRun {
         definition.getMetricsList().stream().map(MetricDefinition::getName).toList();
     for (String metric : scope.metrics()) {
       if (!known.contains(metric)) {
-        throw CliException.failed(
+        throw ConnectorException.failed(
             "--metric: " + metric + " (expected: one of " + String.join(", ", known) + ")");
       }
     }
@@ -113,7 +113,7 @@ public final class ExportRun {
             .map(MetricDefinition::getName)
             .toList();
     if (!lacking.isEmpty()) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           option
               + ": "
               + label

@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.parquet.format.SchemaElement;
 import org.apache.parquet.format.Util;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.storage.ObjectStore;
 
@@ -125,8 +125,8 @@ final class ExportedParquet {
     }
   }
 
-  private static CliException unreadable(String file, String reason) {
-    return CliException.failed(
+  private static ConnectorException unreadable(String file, String reason) {
+    return ConnectorException.failed(
         "--to: cannot read "
             + file
             + ": "

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 /**
  * Translates the connection parameters and environment variables of libpq into properties of the
@@ -99,7 +99,7 @@ final class LibpqParameters {
   /**
    * Returns the driver's properties. The URL takes precedence over the environment.
    *
-   * @throws CliException if a parameter is unknown or cannot be honored
+   * @throws ConnectorException if a parameter is unknown or cannot be honored
    */
   static Properties translate(Map<String, String> url, Map<String, String> environment) {
     Map<String, String> inherited = new HashMap<>();
@@ -133,7 +133,7 @@ final class LibpqParameters {
       into.putIfAbsent(SSL_MODE, "require");
     } else if (!DRIVER_PROPERTIES.contains(property)) {
       // The message omits the value, which may be a password.
-      throw CliException.usage(
+      throw ConnectorException.invalid(
           source + " is not supported for PostgreSQL exports; correct or remove it");
     } else if (name.equals("target_session_attrs") && value.equals("read-write")) {
       into.put(property, "primary");
@@ -148,7 +148,8 @@ final class LibpqParameters {
     if ("system".equals(root)) {
       String mode = properties.getProperty(SSL_MODE, VERIFY_FULL);
       if (!mode.equals(VERIFY_FULL)) {
-        throw CliException.usage(SSL_MODE, mode, "verify-full, because sslrootcert is system");
+        throw ConnectorException.invalid(
+            SSL_MODE, mode, "verify-full, because sslrootcert is system");
       }
       properties.remove(ROOT_CERTIFICATE);
       properties.setProperty(SSL_MODE, VERIFY_FULL);

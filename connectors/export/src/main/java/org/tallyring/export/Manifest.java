@@ -8,7 +8,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.storage.ObjectStore;
 import org.tallyring.topology.window.Calendar;
 
@@ -52,7 +52,8 @@ final class Manifest {
    * @param subject identifies the current export; windows written for another subject are marked
    *     outdated
    * @param calendar defines the window boundaries
-   * @throws CliException if the manifest is corrupt, or has another namespace or other filters
+   * @throws ConnectorException if the manifest is corrupt, or has another namespace or other
+   *     filters
    */
   static Manifest read(ObjectStore store, String file, Subject subject, Calendar calendar)
       throws IOException {
@@ -65,12 +66,12 @@ final class Manifest {
     try {
       stored = JSON.readValue(content.get(), Content.class);
     } catch (JacksonException e) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           store.describe(file) + " is damaged; delete it, and the next export rewrites all windows",
           e);
     }
     if (!stored.subject().namespace().equals(subject.namespace())) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "--to: "
               + store.describe("")
               + " holds an export of namespace "

@@ -14,7 +14,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 /**
  * The JDBC URL and connection properties of a database. {@link #toString} never includes a
@@ -36,7 +36,7 @@ record PostgresAddress(String url, Properties properties) {
    * @param passwordFile holds the password in its first line; if null, the password comes from the
    *     URL, {@code environment} or the driver's own lookup
    * @param environment the environment variables, such as PGPASSWORD and PGSSLMODE
-   * @throws CliException if the URL is invalid
+   * @throws ConnectorException if the URL is invalid
    */
   static PostgresAddress of(
       String text, @Nullable Path passwordFile, Map<String, String> environment) {
@@ -46,12 +46,12 @@ record PostgresAddress(String url, Properties properties) {
       uri = new URI(text.startsWith(JDBC) ? text.substring(JDBC.length()) : text);
     } catch (URISyntaxException e) {
       // Omit the cause: its message quotes the URL, which may contain a password.
-      throw CliException.usage("--to: malformed URL (expected: " + URL_SYNTAX + ")");
+      throw ConnectorException.invalid("--to: malformed URL (expected: " + URL_SYNTAX + ")");
     }
     boolean isPostgres = "postgresql".equals(uri.getScheme()) || "postgres".equals(uri.getScheme());
     @Nullable String authority = uri.getRawAuthority();
     if (!isPostgres || authority == null) {
-      throw CliException.usage("--to: not a PostgreSQL URL (expected: " + URL_SYNTAX + ")");
+      throw ConnectorException.invalid("--to: not a PostgreSQL URL (expected: " + URL_SYNTAX + ")");
     }
     int at = authority.lastIndexOf('@');
     if (at >= 0) {
@@ -86,7 +86,7 @@ record PostgresAddress(String url, Properties properties) {
     try {
       return Files.readString(file).lines().findFirst().orElse("");
     } catch (IOException e) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "--password-file: "
               + file
               + ": "

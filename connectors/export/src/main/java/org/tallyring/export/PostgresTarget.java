@@ -16,7 +16,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
@@ -190,9 +190,9 @@ public final class PostgresTarget implements Target {
     };
   }
 
-  private static CliException failure(PostgresAddress address, SQLException e) {
+  private static ConnectorException failure(PostgresAddress address, SQLException e) {
     boolean authFailed = AUTH_FAILURE_STATES.contains(String.valueOf(e.getSQLState()));
-    return CliException.failed(
+    return ConnectorException.failed(
         "--to: "
             + address
             + ": "
@@ -291,7 +291,7 @@ public final class PostgresTarget implements Target {
       }
       connection.commit();
     } catch (SQLException e) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "--to: "
               + address
               + ": cannot store decimal counts: "

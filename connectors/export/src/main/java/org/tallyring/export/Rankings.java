@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.time.ProtoTimes;
@@ -50,7 +50,7 @@ final class Rankings {
   private final List<Filter> where;
   private final TopKServiceBlockingStub stub;
   private final Duration retryTimeout;
-  private final Consumer<CliException> onWaiting;
+  private final Consumer<ConnectorException> onWaiting;
   private boolean hasResponded;
 
   /**
@@ -65,7 +65,7 @@ final class Rankings {
       String namespace,
       List<Filter> where,
       Duration retryTimeout,
-      Consumer<CliException> onWaiting) {
+      Consumer<ConnectorException> onWaiting) {
     this.connection = connection;
     this.namespace = namespace;
     this.where = where;
@@ -115,7 +115,7 @@ final class Rankings {
   @Nullable GetTopKResponse probe(MetricWindow window) {
     try {
       return top(window.metric(), selector(window), 1);
-    } catch (CliException failure) {
+    } catch (ConnectorException failure) {
       if (isWindowExpired(failure)) {
         return null;
       }
@@ -128,7 +128,7 @@ final class Rankings {
     try {
       top(window.metric(), selector(window), 1);
       return window.startMillis();
-    } catch (CliException failure) {
+    } catch (ConnectorException failure) {
       if (!isWindowExpired(failure)) {
         throw failure;
       }
@@ -139,7 +139,7 @@ final class Rankings {
     }
   }
 
-  static boolean isWindowExpired(CliException failure) {
+  static boolean isWindowExpired(ConnectorException failure) {
     return Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED;
   }
 
@@ -222,7 +222,7 @@ final class Rankings {
   List<Group> groups(MetricWindow window, List<String> by) {
     QueryResponse response = queryGroups(window, by);
     if (response.getTotal().getRowsCount() >= Limits.RANKED_KEYS) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "--by: "
               + window.name()
               + " has "

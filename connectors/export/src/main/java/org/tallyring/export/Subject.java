@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.Filter;
 
@@ -45,7 +45,7 @@ record Subject(String namespace, long namespaceUid, String rows) {
     UnaryOperator<String> option =
         labels(storedRows).equals(labels(rows)) ? Subject::filters : Subject::labels;
     if (!option.apply(storedRows).equals(option.apply(rows))) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "--to: "
               + target
               + " was exported "

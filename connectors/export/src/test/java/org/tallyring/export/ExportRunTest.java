@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.RankedRow;
@@ -73,7 +73,7 @@ final class ExportRunTest {
           }
 
           @Override
-          public void waiting(CliException cause) {
+          public void waiting(ConnectorException cause) {
             notifications.add("waiting");
           }
 
@@ -241,7 +241,7 @@ final class ExportRunTest {
       write(target, window.at(FakeRankings.hour(2)), false);
       Files.writeString(exportDirectory.resolve(".part"), "{\"half\":");
       assertThatThrownBy(() -> target("").open(1, Calendar.UTC))
-          .isInstanceOf(CliException.class)
+          .isInstanceOf(ConnectorException.class)
           .hasMessageContaining("locked by another export");
     }
     Files.delete(exportDirectory.resolve("manifest-jsonl.json"));
@@ -274,7 +274,7 @@ final class ExportRunTest {
                         "other",
                         "")
                     .open(1, Calendar.UTC))
-        .isInstanceOf(CliException.class)
+        .isInstanceOf(ConnectorException.class)
         .hasMessageContaining("holds an export of namespace shop; use a separate directory");
   }
 

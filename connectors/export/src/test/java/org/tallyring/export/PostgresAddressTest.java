@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 final class PostgresAddressTest {
 
@@ -102,7 +102,7 @@ final class PostgresAddressTest {
     for (String text :
         new String[] {"folder", "mysql://ann:secret@db/x", "postgresql://a b:secret@c"}) {
       assertThatThrownBy(() -> PostgresAddress.of(text, null, Map.of()))
-          .isInstanceOf(CliException.class)
+          .isInstanceOf(ConnectorException.class)
           .hasMessageContaining("(expected: postgresql://USER@HOST:PORT/DATABASE)")
           .hasMessageNotContaining("secret");
     }

@@ -20,7 +20,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.mapping.DecimalMark;
 import org.tallyring.mapping.Metrics;
@@ -66,7 +66,7 @@ final class CheckedFiles {
   void check(List<InputFile> files) {
     int labels = plan.columns().labels().size();
     if (labels > LabelRules.MAX_LABELS) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "--label: " + labels + " labels (expected: at most " + LabelRules.MAX_LABELS + ")");
     }
     Map<String, List<String>> found = new LinkedHashMap<>();
@@ -176,7 +176,7 @@ final class CheckedFiles {
    * mapping would count wrongly.
    *
    * @param positions those of the source; null if there is none
-   * @throws CliException if a number stays ambiguous
+   * @throws ConnectorException if a number stays ambiguous
    */
   void detectMarks(NamespaceMetrics metrics, @Nullable LogPositions positions) {
     boolean isGiven = plan.columns().decimalMark() != null;
@@ -231,7 +231,7 @@ final class CheckedFiles {
    * Inspects the deltas of the checked files, before a metric is created. A file is read to its
    * end, a stream only at its start.
    *
-   * @throws CliException if a stream has decimals, or amounts fit no scale
+   * @throws ConnectorException if a stream has decimals, or amounts fit no scale
    */
   void inspectDeltas(NewScales scales, Metrics metrics) {
     if (!scales.dependOnRows()) {
@@ -242,7 +242,7 @@ final class CheckedFiles {
           long before = scales.fractions();
           inspect(file, form, content, scales.reading(newNumberReader(file)), () -> false);
           if (!file.isRegular() && scales.fractions() > before) {
-            throw CliException.usage(
+            throw ConnectorException.invalid(
                 (plan.columns().amounts().isEmpty() ? "--delta" : "--amount")
                     + " has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
           }
@@ -314,12 +314,12 @@ final class CheckedFiles {
     return forms.values().stream().noneMatch(FileForm::hasMetrics);
   }
 
-  static CliException unreadable(InputFile file, long line, IOException e) {
+  static ConnectorException unreadable(InputFile file, long line, IOException e) {
     String message =
         e instanceof EOFException || e instanceof ZipException
             ? "the compressed data is damaged or truncated"
             : String.valueOf(e.getMessage());
     String where = line == 0 ? "" : " after line " + line;
-    return CliException.failed("cannot read " + file.name() + where + ": " + message, e);
+    return ConnectorException.failed("cannot read " + file.name() + where + ": " + message, e);
   }
 }

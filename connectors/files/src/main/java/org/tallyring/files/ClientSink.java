@@ -1,6 +1,5 @@
 package org.tallyring.files;
 
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.LongSummaryStatistics;
@@ -18,8 +17,6 @@ import org.tallyring.client.RecordTotals;
 import org.tallyring.client.SourceRecorder;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
-import org.tallyring.console.connection.HostPort;
-import org.tallyring.console.connection.Login;
 import org.tallyring.mapping.Row;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
@@ -63,39 +60,25 @@ final class ClientSink implements IncrementSink {
   /**
    * Connects to the cluster.
    *
-   * @param source the name of the source whose files resume at their stored positions; null for
-   *     none
    * @param beforeRecord creates the metrics that a row needs
    * @param onAbort called, from any thread, when the sink stops accepting rows
    */
   ClientSink(
-      HostPort server,
-      Login login,
-      String namespace,
-      @Nullable String source,
+      ReplayTarget target,
       LogPositions positions,
       NamespaceMetrics metrics,
       Consumer<Row> beforeRecord,
-      Duration deadline,
       InstantSource clock,
       RejectionListener rejections,
-      Consumer<String> notes,
       Runnable onAbort) {
-    this.notes = notes;
+    this.notes = target.notes();
     this.metrics = metrics;
     this.beforeRecord = beforeRecord;
     this.onAbort = onAbort;
     this.clock = clock;
     this.rejections = rejections;
-    client =
-        login
-            .applyTo(TallyringClient.builder())
-            .servers(server.toString())
-            .namespace(namespace)
-            .deadline(deadline)
-            .onFailure(this::failed)
-            .build();
-    this.source = source;
+    client = target.client().onFailure(this::failed).build();
+    this.source = target.source();
     this.positions = positions;
   }
 

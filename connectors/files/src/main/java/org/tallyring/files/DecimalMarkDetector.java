@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.DecimalMark;
 import org.tallyring.mapping.NumberReader;
@@ -105,7 +105,7 @@ final class DecimalMarkDetector implements RowHandler {
    * Returns the marks of the columns that need one, by index.
    *
    * @param isStream whether only the start was read, which may stop the import but decides nothing
-   * @throws CliException if a number stays ambiguous, or would not be read as it was counted
+   * @throws ConnectorException if a number stays ambiguous, or would not be read as it was counted
    */
   Map<Integer, DecimalMark> decide(boolean isStream, Consumer<String> notes) {
     Map<Integer, DecimalMark> decided = new HashMap<>();
@@ -179,8 +179,8 @@ final class DecimalMarkDetector implements RowHandler {
     return marks;
   }
 
-  private CliException undecided(ColumnRef column, Cell cell, String why) {
-    return CliException.usage(
+  private ConnectorException undecided(ColumnRef column, Cell cell, String why) {
+    return ConnectorException.invalid(
         "%s:%d: %s: %s. %s. Nothing was counted"
             .formatted(
                 file,

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.RawRow;
@@ -311,7 +311,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
       if (rejectedLine > 0) {
         if (rejectedLine < lines.get(position).get(0).number()) {
           // The unreadable line may be the header, and a data row would be mistaken for it.
-          throw CliException.usage(
+          throw ConnectorException.invalid(
               "line " + rejectedLine + ", above the first row: " + rejectedReason);
         }
         handler.rejected(rejectedLine, rejectedReason);

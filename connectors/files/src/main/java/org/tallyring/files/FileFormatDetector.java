@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.accesslog.DescribedForm;
 import org.tallyring.files.accesslog.FieldsForm;
 import org.tallyring.files.accesslog.LogForm;
@@ -46,27 +46,28 @@ final class FileFormatDetector {
   /**
    * Detects how to read a file.
    *
-   * @throws CliException if detection fails; the message names the option to set
+   * @throws ConnectorException if detection fails; the message names the option to set
    */
   static FileForm of(ReplayPlan plan, String file, Content content) throws IOException {
     FileForm form = new FileFormatDetector(plan, file, content).form();
     requireApplicable(plan.columns().rows(), form.format(), file);
     if (plan.columns().changes() && !form.format().isJson()) {
-      throw CliException.usage("--changes needs JSON, and " + file + " is not read as JSON");
+      throw ConnectorException.invalid(
+          "--changes needs JSON, and " + file + " is not read as JSON");
     }
     return form;
   }
 
   private static void requireApplicable(RowOptions rows, ReplayFormat format, String file) {
     if ((rows.skipBots() || rows.skipStatic()) && !format.isLog()) {
-      throw CliException.usage(
+      throw ConnectorException.invalid(
           (rows.skipBots() ? RowOptions.SKIP_BOTS : RowOptions.SKIP_STATIC)
               + " needs an access log, and "
               + file
               + " is not read as one; use --where to skip rows of other files");
     }
     if (!rows.fillDown().isEmpty() && !format.isTable()) {
-      throw CliException.usage(
+      throw ConnectorException.invalid(
           "--fill-down needs a table (CSV, Excel or Parquet), and " + file + " is not one");
     }
   }
@@ -78,7 +79,8 @@ final class FileFormatDetector {
     }
     if (plan.format() == ReplayFormat.XLSX || plan.sheet() != null) {
       String option = plan.sheet() == null ? "--format xlsx" : "--sheet " + plan.sheet();
-      throw CliException.usage(option + " needs an Excel workbook, and " + file + " is not one");
+      throw ConnectorException.invalid(
+          option + " needs an Excel workbook, and " + file + " is not one");
     }
     Path parquet = content.parquet();
     if (parquet != null) {
@@ -89,7 +91,8 @@ final class FileFormatDetector {
           in -> ParquetRows.open(parquet, file, plan.columns()));
     }
     if (plan.format() == ReplayFormat.PARQUET) {
-      throw CliException.usage("--format parquet is given, but " + file + " is not a Parquet file");
+      throw ConnectorException.invalid(
+          "--format parquet is given, but " + file + " is not a Parquet file");
     }
     Charset charset = charset();
     List<String> lines = lines(charset);
@@ -191,13 +194,13 @@ final class FileFormatDetector {
     Character given = plan.delimiter();
     if (plan.format() == null && given == null && SyntaxDetector.isItems(lines)) {
       if (plan.columns().key() == null) {
-        throw CliException.usage(
+        throw ConnectorException.invalid(
             "--format", "not given", "items, since " + file + " has several ids on a line");
       }
       findings.add("several ids on a line; --format items counts each");
     }
     if (plan.columns().key() == null && !lines.isEmpty() && lines.get(0).contains(" HTTP/")) {
-      throw CliException.usage(
+      throw ConnectorException.invalid(
           file
               + " looks like an access log in an unknown format; describe its lines with --log-format, or name columns by number with --no-header --delimiter ' ' --key N");
     }
@@ -254,10 +257,10 @@ final class FileFormatDetector {
   }
 
   /** The error for a file whose encoding cannot be detected. */
-  static CliException unknownEncoding(String file, byte[] head) {
+  static ConnectorException unknownEncoding(String file, byte[] head) {
     // Zero bytes occur in text only with UTF-16 or UTF-32, and otherwise indicate binary data.
     boolean zeros = new String(head, StandardCharsets.ISO_8859_1).indexOf('\0') >= 0;
-    return CliException.usage(
+    return ConnectorException.invalid(
         "--encoding",
         "not given",
         zeros

@@ -37,7 +37,7 @@ final class HeaderFinder {
   /**
    * Returns the position of the header, or -1 if there are no rows.
    *
-   * @throws org.tallyring.console.failure.CliException if no row has all columns
+   * @throws org.tallyring.connection.ConnectorException if no row has all columns
    */
   static int find(Columns columns, Rows rows) throws IOException {
     int title = -1;

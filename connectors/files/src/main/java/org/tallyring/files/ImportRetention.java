@@ -7,8 +7,8 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.LongSummaryStatistics;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.DurationText;
@@ -160,7 +160,7 @@ final class ImportRetention {
     try {
       connection.admin(stub -> stub.updateNamespace(request));
       return true;
-    } catch (CliException failure) {
+    } catch (ConnectorException failure) {
       note("keeps its retention: " + failure.getMessage());
       return false;
     }
@@ -189,7 +189,7 @@ final class ImportRetention {
       connection.call(
           TopKServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.getTopK(request));
       return false;
-    } catch (CliException failure) {
+    } catch (ConnectorException failure) {
       return failure.getCause() instanceof StatusRuntimeException status
           && Errors.reasonOf(status) == ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED;
     }

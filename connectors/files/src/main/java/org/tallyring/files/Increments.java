@@ -5,7 +5,7 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.Row;
 
@@ -66,11 +66,11 @@ final class Increments {
   /**
    * Checks that an import can resume after a row.
    *
-   * @throws CliException if rows are not lines of text
+   * @throws ConnectorException if rows are not lines of text
    */
   static void requirePosition(Row row, String source) {
     if (row.span().equals(LineSpan.NONE)) {
-      throw CliException.usage("--source", source, "files with one event per line");
+      throw ConnectorException.invalid("--source", source, "files with one event per line");
     }
   }
 }

@@ -14,7 +14,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.content.Decompression;
 
@@ -51,7 +51,7 @@ public final class InputFile {
   /**
    * Resolves a file name. {@code -} means {@code stdin}.
    *
-   * @throws CliException if the file is not readable
+   * @throws ConnectorException if the file is not readable
    */
   public static InputFile of(String name, InputStream stdin) {
     if (name.equals(STDIN)) {
@@ -60,17 +60,17 @@ public final class InputFile {
     try {
       Path path = Path.of(name);
       if (Files.isDirectory(path)) {
-        throw CliException.failed("cannot read " + name + ": it is a directory");
+        throw ConnectorException.failed("cannot read " + name + ": it is a directory");
       }
       if (!Files.exists(path)) {
-        throw CliException.failed("cannot read " + name + ": no such file");
+        throw ConnectorException.failed("cannot read " + name + ": no such file");
       }
       if (!Files.isReadable(path)) {
-        throw CliException.failed("cannot read " + name + ": permission denied");
+        throw ConnectorException.failed("cannot read " + name + ": permission denied");
       }
       return new InputFile(name, path, stdin, false);
     } catch (InvalidPathException e) {
-      throw CliException.failed("cannot read " + name + ": " + e.getReason(), e);
+      throw ConnectorException.failed("cannot read " + name + ": " + e.getReason(), e);
     }
   }
 
@@ -84,7 +84,7 @@ public final class InputFile {
     try (Content content = content(bytes -> {})) {
       return content.head();
     } catch (IOException e) {
-      throw CliException.failed("cannot read " + name + ": " + e.getMessage(), e);
+      throw ConnectorException.failed("cannot read " + name + ": " + e.getMessage(), e);
     }
   }
 
@@ -148,7 +148,7 @@ public final class InputFile {
   }
 
   /** The size on disk in bytes; 0 if it is unknown. */
-  long size() throws IOException {
+  public long size() throws IOException {
     return path != null && isRegular() ? Files.size(path) : 0;
   }
 

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.JsonEvents;
@@ -30,7 +30,7 @@ final class JsonNames {
    * Returns the columns with the fields' exact names. A column that no object has is unchanged,
    * because it may appear later. Only the key is required.
    *
-   * @throws CliException if there are objects and none has the key
+   * @throws ConnectorException if there are objects and none has the key
    */
   static Columns resolve(Columns columns, Reader start) throws IOException {
     if (columns.changes()) {
@@ -45,7 +45,7 @@ final class JsonNames {
     ColumnRef key = columns.key();
     if (!names.isEmpty() && (key == null || !key.isNamedIn(names))) {
       Positions.of(columns, names);
-      throw CliException.usage(
+      throw ConnectorException.invalid(
           "--key",
           String.valueOf(key == null ? null : key.text()),
           "one of " + ColumnRef.list(names));

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.accesslog.FieldsForm;
 import org.tallyring.files.accesslog.LogEntry;
 import org.tallyring.files.accesslog.LogField;
@@ -56,7 +56,7 @@ record LogColumns(
    * Resolves columns to log fields.
    *
    * @param declared the names in the log's {@code #Fields} lines, in lower case
-   * @throws CliException if the log has no such field
+   * @throws ConnectorException if the log has no such field
    */
   static LogColumns of(Columns columns, List<String> declared) {
     // The request time is always used, so these columns are only validated.
@@ -105,7 +105,7 @@ record LogColumns(
     if (column.isNamedIn(declared)) {
       return new Field(declared.get(column.positionIn(declared)), null, column);
     }
-    throw CliException.usage(
+    throw ConnectorException.invalid(
         column.option(),
         column.text(),
         "one of "
@@ -115,7 +115,7 @@ record LogColumns(
 
   private static @Nullable Field declaredOnly(@Nullable ColumnRef column, List<String> declared) {
     if (column != null && declared.isEmpty()) {
-      throw CliException.usage(
+      throw ConnectorException.invalid(
           column.option() + " cannot be used with this access log, which has no such field");
     }
     return optional(column, declared);

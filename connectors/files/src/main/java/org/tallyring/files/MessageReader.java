@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
-import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.mapping.AmountParser;
 import org.tallyring.mapping.JsonEvents;
 import org.tallyring.mapping.LineSpan;

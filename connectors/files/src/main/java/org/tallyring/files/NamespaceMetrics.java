@@ -27,7 +27,7 @@ final class NamespaceMetrics implements Metrics {
      * Creates a metric, at once or before its first row is recorded.
      *
      * @return its definition
-     * @throws org.tallyring.console.failure.CliException if that fails
+     * @throws org.tallyring.connection.ConnectorException if that fails
      */
     MetricDefinition create(String metric);
   }

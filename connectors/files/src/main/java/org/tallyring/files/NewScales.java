@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.Quantity;
@@ -62,7 +62,7 @@ final class NewScales implements RowHandler {
   /**
    * Checks that each new metric can take all its amounts. Rounding cannot be added later.
    *
-   * @throws CliException if one cannot
+   * @throws ConnectorException if one cannot
    */
   void requireFit(Metrics metrics) {
     digits.forEach(
@@ -71,7 +71,7 @@ final class NewScales implements RowHandler {
           if (tooPrecise > 0
               && plan.created().round().getNumber() == 0
               && !metrics.existed(metric)) {
-            throw CliException.usage(
+            throw ConnectorException.invalid(
                 "new metric %s cannot take %d of %d amounts, which have more than %d decimals. Add --round half-even to round them, or --scale to reject them. Nothing was counted"
                     .formatted(metric, tooPrecise, seen.above(-1), Decimals.MAX_SCALE));
           }

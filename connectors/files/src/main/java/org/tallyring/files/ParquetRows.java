@@ -10,7 +10,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
@@ -63,7 +63,7 @@ final class ParquetRows implements RowSource {
         if (file.depth(position) > 1
             || (!listed.isEmpty()
                 && !file.listOf(position).equals(file.listOf(listed.nextSetBit(0))))) {
-          throw CliException.usage(
+          throw ConnectorException.invalid(
               column.option(),
               column.text(),
               "columns from one list only, which is in no other list");
@@ -89,13 +89,13 @@ final class ParquetRows implements RowSource {
    * Opens a file.
    *
    * @param name its path as the user gave it
-   * @throws CliException if a column is missing, or is in a second list
+   * @throws ConnectorException if a column is missing, or is in a second list
    */
   static ParquetRows open(Path path, String name, Columns columns) throws IOException {
     ParquetFile file = ParquetFile.open(path);
     try {
       return new ParquetRows(file, name, columns);
-    } catch (CliException | MappingException e) {
+    } catch (ConnectorException | MappingException e) {
       file.close();
       throw e;
     }

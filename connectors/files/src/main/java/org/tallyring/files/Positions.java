@@ -10,7 +10,7 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.ListAmounts;
@@ -65,12 +65,13 @@ record Positions(
    * Resolves columns to positions.
    *
    * @param names the header; null if the file has none
-   * @throws org.tallyring.console.failure.CliException if a column is missing
+   * @throws org.tallyring.connection.ConnectorException if a column is missing
    */
   static Positions of(Columns columns, @Nullable List<String> names) {
     if (columns.key() == null) {
       String choice = names == null ? "" : ", one of " + ColumnRef.list(names);
-      throw CliException.usage("--key: missing (expected: the column of the key" + choice + ")");
+      throw ConnectorException.invalid(
+          "--key: missing (expected: the column of the key" + choice + ")");
     }
     Map<String, Integer> labels = new TreeMap<>();
     columns.labels().forEach((label, column) -> labels.put(label, position(column, names)));

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.Row;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -73,7 +73,7 @@ public final class Preview implements IncrementSink {
   /**
    * Reads the checked files as {@code --create} would import them into a new namespace.
    *
-   * @throws CliException if the import would record nothing
+   * @throws ConnectorException if the import would record nothing
    */
   public Replay.Totals of(Replay replay) {
     Set<String> labels = replay.plan().columns().labels().keySet();
@@ -85,7 +85,7 @@ public final class Preview implements IncrementSink {
             labels,
             metric -> {
               if (labels.contains(metric)) {
-                throw CliException.failed(
+                throw ConnectorException.failed(
                     "label "
                         + metric
                         + " has the name of a metric; rename it with --label NAME=COL");

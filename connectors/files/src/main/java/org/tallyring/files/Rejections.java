@@ -1,33 +1,26 @@
 package org.tallyring.files;
 
-import java.io.PrintWriter;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.mapping.Row;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Counts rejected input. Prints only the first few rejections, so that a bad file does not flood
- * the terminal. Thread-safe.
+ * Counts rejected input. Reports only the first few rejections, so that a bad file does not flood
+ * the output. Thread-safe.
  */
 public final class Rejections {
 
   static final int SHOWN = 5;
 
-  private final PrintWriter err;
-  private final String lineStart;
+  private final Consumer<String> messages;
   private final AtomicLong count = new AtomicLong();
 
-  /**
-   * Creates a counter that prints to {@code err}.
-   *
-   * @param lineStart a prefix for each message, for example to clear a progress bar
-   */
-  public Rejections(PrintWriter err, String lineStart) {
-    this.err = err;
-    this.lineStart = lineStart;
+  /** Creates a counter. Its messages quote the input, including any control characters. */
+  public Rejections(Consumer<String> messages) {
+    this.messages = messages;
   }
 
   /**
@@ -38,12 +31,10 @@ public final class Rejections {
   public void add(String where, String reason) {
     long number = count.incrementAndGet();
     if (number <= SHOWN) {
-      err.println(lineStart + TerminalText.of(where + ": rejected: " + reason));
-      err.flush();
+      messages.accept(where + ": rejected: " + reason);
     }
     if (number == SHOWN + 1) {
-      err.println(lineStart + "more rejected lines follow; only the first " + SHOWN + " are shown");
-      err.flush();
+      messages.accept("more rejected lines follow; only the first " + SHOWN + " are shown");
     }
   }
 

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.mapping.AmountParser;
 import org.tallyring.mapping.MappingException;
@@ -64,7 +64,7 @@ public final class Replay {
    * Inspects the head of each file and detects its format, so that missing columns and ambiguous
    * times fail before anything is recorded.
    *
-   * @throws CliException if a column is missing, or a file is ambiguous or unreadable
+   * @throws ConnectorException if a column is missing, or a file is ambiguous or unreadable
    */
   public void check(List<InputFile> inputs) {
     files.check(inputs);
@@ -73,7 +73,7 @@ public final class Replay {
   /**
    * Ensures that the metric exists, if all rows have the same one.
    *
-   * @throws CliException if the metric is unusable
+   * @throws ConnectorException if the metric is unusable
    */
   void requireMetric(NamespaceMetrics metrics) {
     if (files.hasOneMetric()) {
@@ -143,7 +143,7 @@ public final class Replay {
       effects.report();
       amounts.reportRounding(notes);
       spellings.report(notes);
-    } catch (CliException | MappingException e) {
+    } catch (ConnectorException | MappingException e) {
       unreadable = e;
     }
     files.reportByFinding(emptyFiles);
@@ -210,7 +210,7 @@ public final class Replay {
             note -> files.noteOnce(file, file.name() + ": " + note));
     try (Content content = file.content(bytes -> progress.readTo(before + bytes))) {
       if (sink.tracksPositions() && form.format().hasTypedCells()) {
-        throw CliException.usage(
+        throw ConnectorException.invalid(
             "--source needs a file with one event per line, and " + file.name() + " is not one");
       }
       if (sink.tracksPositions() && !sink.begin(file, content::headSoFar)) {

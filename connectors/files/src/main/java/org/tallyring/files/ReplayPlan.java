@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.AmountParser;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.MetricNames;
@@ -92,20 +92,20 @@ public record ReplayPlan(
   /**
    * Ensures that the {@link #fixedMetrics} exist, and fit the options.
    *
-   * @throws CliException if one is unusable
+   * @throws ConnectorException if one is unusable
    */
   void requireMetrics(NamespaceMetrics metrics) {
     for (String name : fixedMetrics()) {
       String violation = metrics.require(name);
       violation = violation == null ? mismatch(metrics.definition(name)) : violation;
       if (violation != null) {
-        throw CliException.failed(violation);
+        throw ConnectorException.failed(violation);
       }
     }
     for (String label : columns.labels().keySet()) {
       if (fixedMetrics().stream()
           .noneMatch(name -> metrics.definition(name).getLabelsList().contains(label))) {
-        throw CliException.failed(
+        throw ConnectorException.failed(
             NamespaceMetrics.missingLabel(
                 fixedMetrics().iterator().next(), label, columns.labels().keySet()));
       }

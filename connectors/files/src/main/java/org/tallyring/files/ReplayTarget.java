@@ -18,11 +18,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.console.connection.HostPort;
-import org.tallyring.console.connection.Login;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.connection.Timeouts;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.HostPort;
+import org.tallyring.connection.Login;
+import org.tallyring.connection.ServerConnection;
+import org.tallyring.connection.Timeouts;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
@@ -62,7 +62,7 @@ public record ReplayTarget(
   /**
    * Records the rows of the checked files.
    *
-   * @throws CliException if nothing could be recorded
+   * @throws ConnectorException if nothing could be recorded
    */
   public Replay.Totals replay(Replay replay) {
     return replay(replay, () -> {}, /* follows= */ false);
@@ -108,17 +108,12 @@ public record ReplayTarget(
       noteUncountedUsers(replay, metrics.distinct());
       try (ClientSink sink =
           new ClientSink(
-              server,
-              login,
-              namespace,
-              source,
+              this,
               positions,
               metrics,
               pending::createFor,
-              deadline,
               InstantSource.system(),
               replay.rejections()::add,
-              notes,
               onAbort)) {
         Replay.Totals totals = replay.run(metrics, sink);
         // A followed file is new after every rotation.
@@ -268,7 +263,7 @@ public record ReplayTarget(
   private NamespaceMetrics metrics(
       ReplayPlan plan, @Nullable NamespaceDefinition existing, NamespaceMetrics.Creator creator) {
     if (existing == null && !create) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "namespace "
               + namespace
               + " does not exist; create it with `tally namespace create`, or add --create");
@@ -298,7 +293,7 @@ public record ReplayTarget(
       if (stored.getScale() != metric.getScale()
           || stored.getRound() != metric.getRound()
           || Values.areKeptBy(stored) != Values.areKeptBy(metric)) {
-        throw CliException.failed(
+        throw ConnectorException.failed(
             "another process has just created metric "
                 + metric.getName()
                 + " with another definition. Run the command again");

@@ -15,8 +15,8 @@ import org.tallyring.client.Increment;
 import org.tallyring.client.SourceUndo;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
-import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.mapping.DecimalMark;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.Row;
@@ -71,7 +71,7 @@ public final class ReplayUndo implements AutoCloseable {
    *
    * @param replays returns the checked files for a plan
    * @return the number of increments that were counted from them
-   * @throws CliException if they cannot be undone
+   * @throws ConnectorException if they cannot be undone
    */
   public long check(Function<ReplayPlan, Replay> replays) {
     List<RuntimeException> failures = new ArrayList<>();
@@ -100,13 +100,13 @@ public final class ReplayUndo implements AutoCloseable {
           break;
         }
       } catch (TallyringException e) {
-        CliException failure = CliException.failed(String.valueOf(e.getMessage()), e);
+        ConnectorException failure = ConnectorException.failed(String.valueOf(e.getMessage()), e);
         if (e.reason() != ErrorReason.ERROR_REASON_CANNOT_UNDO) {
           throw failure;
         }
         failures.add(failure);
         mismatched.addAll(Sets.intersection(parts, undo.parts()));
-      } catch (CliException | MappingException e) {
+      } catch (ConnectorException | MappingException e) {
         failures.add(e);
       }
     }
@@ -147,7 +147,7 @@ public final class ReplayUndo implements AutoCloseable {
       }
       String failure = replay.run(metrics, new Sink(step, new LogPositions(stored))).failure();
       if (failure != null) {
-        throw CliException.failed(failure);
+        throw ConnectorException.failed(failure);
       }
       return replay.rejections().count();
     }
@@ -157,7 +157,7 @@ public final class ReplayUndo implements AutoCloseable {
     try {
       return call.get();
     } catch (TallyringException e) {
-      throw CliException.failed(String.valueOf(e.getMessage()), e);
+      throw ConnectorException.failed(String.valueOf(e.getMessage()), e);
     }
   }
 

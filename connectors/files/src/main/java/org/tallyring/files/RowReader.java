@@ -12,7 +12,7 @@ interface RowReader {
   /**
    * Reads the lines before the first row, such as the header.
    *
-   * @throws org.tallyring.console.failure.CliException if a required column is missing
+   * @throws org.tallyring.connection.ConnectorException if a required column is missing
    * @throws IOException if the file cannot be read
    */
   default void begin(LineSource lines, RowHandler handler) throws IOException {}

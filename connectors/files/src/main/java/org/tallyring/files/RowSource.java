@@ -12,7 +12,7 @@ interface RowSource extends Closeable {
   /**
    * Reads the content before the first row. Called once, before {@link #readNext}.
    *
-   * @throws org.tallyring.console.failure.CliException if a required column is missing
+   * @throws org.tallyring.connection.ConnectorException if a required column is missing
    * @throws IOException if the file cannot be read
    */
   void begin(RowHandler handler) throws IOException;

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.CountedLines.Changed;
 import org.tallyring.files.CountedLines.Difference;
 import org.tallyring.files.CountedLines.Extended;
@@ -71,7 +71,7 @@ final class SourceCheck {
   /**
    * Returns the positions to record the files at.
    *
-   * @throws CliException if rows would be lost or counted twice
+   * @throws ConnectorException if rows would be lost or counted twice
    */
   LogPositions check(Replay replay) {
     boolean hasIds = replay.plan().columns().eventId() != null;
@@ -210,8 +210,8 @@ final class SourceCheck {
     }
   }
 
-  private CliException conflict(String what) {
-    return CliException.failed(
+  private ConnectorException conflict(String what) {
+    return ConnectorException.failed(
         "source "
             + source
             + ": "

@@ -55,7 +55,7 @@ final class TableRows {
    * Finds the columns in a table.
    *
    * @param names its header; null if it has none
-   * @throws org.tallyring.console.failure.CliException if a column is missing
+   * @throws org.tallyring.connection.ConnectorException if a column is missing
    */
   TableRows(Columns columns, @Nullable List<String> names) {
     RowOptions options = columns.rows();

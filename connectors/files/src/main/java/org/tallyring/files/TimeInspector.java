@@ -2,7 +2,7 @@ package org.tallyring.files;
 
 import java.time.Instant;
 import java.util.function.Consumer;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
@@ -48,11 +48,11 @@ final class TimeInspector implements RowHandler {
   /**
    * Checks that the times are parsable.
    *
-   * @throws CliException if there are times and none can be parsed
+   * @throws ConnectorException if there are times and none can be parsed
    */
   void requireReadable() {
     if (!anyParsed && !firstTime.isEmpty()) {
-      throw CliException.usage(
+      throw ConnectorException.invalid(
           "--time-format", "not given", "the format of the times, since " + firstTime);
     }
   }

@@ -8,7 +8,7 @@ import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.workbook.Worksheet;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.MappingException;
@@ -53,7 +53,7 @@ final class WorkbookRows implements RowSource {
         if (rows.names != null) {
           return name;
         }
-      } catch (CliException | MappingException e) {
+      } catch (ConnectorException | MappingException e) {
         missing = missing == null ? e : missing;
       }
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 final class InputFileTest {
 
@@ -58,10 +58,10 @@ final class InputFileTest {
     InputStream none = InputStream.nullInputStream();
 
     assertThatThrownBy(() -> InputFile.of(directory.resolve("absent").toString(), none))
-        .isInstanceOf(CliException.class)
+        .isInstanceOf(ConnectorException.class)
         .hasMessageContaining("no such file");
     assertThatThrownBy(() -> InputFile.of(directory.toString(), none))
-        .isInstanceOf(CliException.class)
+        .isInstanceOf(ConnectorException.class)
         .hasMessageContaining("it is a directory");
   }
 

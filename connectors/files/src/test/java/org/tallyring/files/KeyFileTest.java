@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 final class KeyFileTest {
 
@@ -39,7 +37,7 @@ final class KeyFileTest {
   @Test
   void requiresTheEncodingOptionIfDetectionFails() throws IOException {
     assertThatThrownBy(() -> read("стул\n", "windows-1251", false, null))
-        .isInstanceOf(CliException.class)
+        .isInstanceOf(ConnectorException.class)
         .hasMessageStartingWith("--encoding: not given");
     assertThat(read("стул\n", "windows-1251", false, Charset.forName("windows-1251")))
         .containsExactly("стул");
@@ -51,7 +49,7 @@ final class KeyFileTest {
         "\u0089PNG\r\n\u001A\n\0\0\0\rIHDR\0\0\u0001\u0081\0\0\0\u008D\b\u0006\0\0\0\u009D";
 
     assertThatThrownBy(() -> read(image, "ISO-8859-1", false, null))
-        .isInstanceOf(CliException.class)
+        .isInstanceOf(ConnectorException.class)
         .hasMessageContaining("looks like binary data");
   }
 
@@ -63,7 +61,7 @@ final class KeyFileTest {
         InputFile.of(file.toString(), InputStream.nullInputStream()),
         exact,
         given,
-        new Rejections(new PrintWriter(new StringWriter()), ""),
+        new Rejections(line -> {}),
         key -> keys.add(new String(key, StandardCharsets.UTF_8)));
     return keys;
   }

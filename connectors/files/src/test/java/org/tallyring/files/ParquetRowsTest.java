@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -98,7 +96,7 @@ final class ParquetRowsTest {
             null,
             false,
             NewMetrics.DEFAULT);
-    Rejections rejections = new Rejections(new PrintWriter(Writer.nullWriter()), "");
+    Rejections rejections = new Rejections(line -> {});
     Instant now = Instant.parse("2025-01-01T00:00:00Z");
     Replay replay = new Replay(plan, rejections, Progress.SILENT, now, note -> {});
     Preview preview = new Preview(null, rejections, InstantSource.fixed(now));

@@ -2,8 +2,6 @@ package org.tallyring.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -26,8 +24,8 @@ import org.tallyring.proto.v1.MetricDefinition;
 
 final class RowParserTest {
 
-  private final StringWriter err = new StringWriter();
-  private final Rejections rejections = new Rejections(new PrintWriter(err), "");
+  private final List<String> messages = new ArrayList<>();
+  private final Rejections rejections = new Rejections(messages::add);
   private final List<Row> rows = new ArrayList<>();
   private final Metrics metrics =
       new Metrics() {
@@ -127,7 +125,7 @@ final class RowParserTest {
 
     assertThat(rows).isEmpty();
     assertThat(rejections.count()).isEqualTo(13);
-    assertThat(err.toString().lines())
+    assertThat(messages)
         .hasSize(Rejections.SHOWN + 1)
         .startsWith(
             "f.csv:1: rejected: key: 0 bytes (expected: 1-2048 bytes of UTF-8 without control"

@@ -8,8 +8,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.mapping.ColumnRef;
@@ -209,7 +207,7 @@ final class SourceCheckTest {
 
   private void assertConflict(ThrowingCallable replay, String message) {
     long before = counted;
-    assertThatThrownBy(replay).isInstanceOf(CliException.class).hasMessageContaining(message);
+    assertThatThrownBy(replay).isInstanceOf(ConnectorException.class).hasMessageContaining(message);
     assertThat(counted).isEqualTo(before);
   }
 
@@ -280,7 +278,7 @@ final class SourceCheckTest {
 
   /** Returns the number of rows that counted. */
   private long replay(InputFile... files) {
-    Rejections rejections = new Rejections(new PrintWriter(Writer.nullWriter()), "");
+    Rejections rejections = new Rejections(line -> {});
     ReplayPlan plan =
         new ReplayPlan(
             null,

@@ -14,7 +14,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.file.DurableFiles;
 
 /** Stores files in a local directory. Its own files start with a dot, and are not listed. */
 public final class DirectoryStore implements ObjectStore {

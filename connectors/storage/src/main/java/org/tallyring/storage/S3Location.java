@@ -5,7 +5,7 @@ import java.net.URISyntaxException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 /**
  * A prefix in an S3 bucket.
@@ -28,13 +28,14 @@ public record S3Location(String bucket, String prefix, @Nullable URI endpoint) {
    * Parses {@code s3://BUCKET/PREFIX}.
    *
    * @param name the option or parameter, for errors
-   * @throws CliException if the URL or the endpoint is invalid
+   * @throws ConnectorException if the URL or the endpoint is invalid
    */
   public static S3Location parse(String name, String url, @Nullable String endpoint) {
     Matcher parts = URL.matcher(url);
     if (!parts.matches()) {
       // The rest of the URL may contain a password.
-      throw CliException.usage(name, SCHEME + "...", "s3://BUCKET/PREFIX, without credentials");
+      throw ConnectorException.invalid(
+          name, SCHEME + "...", "s3://BUCKET/PREFIX, without credentials");
     }
     String prefix = parts.group(2).isEmpty() ? "" : parts.group(2).substring(1) + "/";
     return new S3Location(parts.group(1), prefix, endpoint == null ? null : endpoint(endpoint));
@@ -48,9 +49,9 @@ public record S3Location(String bucket, String prefix, @Nullable URI endpoint) {
         return uri;
       }
     } catch (URISyntaxException malformed) {
-      throw CliException.usage("--endpoint", "not a URL", rule);
+      throw ConnectorException.invalid("--endpoint", "not a URL", rule);
     }
-    throw CliException.usage("--endpoint", text.replaceFirst("[^/]*@", "...@"), rule);
+    throw ConnectorException.invalid("--endpoint", text.replaceFirst("[^/]*@", "...@"), rule);
   }
 
   @Override

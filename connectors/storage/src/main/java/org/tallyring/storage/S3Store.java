@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -52,7 +52,7 @@ public final class S3Store implements ObjectStore {
    * Creates a store, without a request.
    *
    * @param notes notified while {@link #lock} waits
-   * @throws CliException if the AWS configuration is incomplete
+   * @throws ConnectorException if the AWS configuration is incomplete
    */
   public static S3Store open(S3Location location, Consumer<String> notes) {
     return open(location, LOCK_TERM, notes);
@@ -66,7 +66,7 @@ public final class S3Store implements ObjectStore {
     try {
       return new S3Store(location, S3Clients.create(location.endpoint()), lockTerm, notes);
     } catch (SdkException e) {
-      throw CliException.failed(
+      throw ConnectorException.failed(
           "cannot find the region of " + location + ". Set AWS_REGION, or pass --endpoint", e);
     }
   }

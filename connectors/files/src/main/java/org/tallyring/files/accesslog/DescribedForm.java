@@ -7,7 +7,7 @@ import nl.basjes.parse.core.exceptions.InvalidDissectorException;
 import nl.basjes.parse.core.exceptions.MissingDissectorsException;
 import nl.basjes.parse.httpdlog.HttpdLoglineParser;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 /**
  * Parses a log by a format string from the server's configuration: Apache's {@code LogFormat} or
@@ -57,7 +57,7 @@ public final class DescribedForm implements LogForm {
   /**
    * Compiles a format string.
    *
-   * @throws CliException if it is invalid or has no request field
+   * @throws ConnectorException if it is invalid or has no request field
    */
   public DescribedForm(String format) {
     this.format = format;
@@ -73,12 +73,12 @@ public final class DescribedForm implements LogForm {
         throw unusable();
       }
     } catch (RuntimeException | NoSuchMethodException e) {
-      throw e instanceof CliException known ? known : unusable();
+      throw e instanceof ConnectorException known ? known : unusable();
     }
   }
 
-  private CliException unusable() {
-    return CliException.usage(
+  private ConnectorException unusable() {
+    return ConnectorException.invalid(
         OPTION,
         format,
         "a log format from the server's configuration that contains %r or $request, or"

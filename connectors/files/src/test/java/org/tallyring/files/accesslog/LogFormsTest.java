@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.connection.ConnectorException;
 
 final class LogFormsTest {
 
@@ -116,7 +116,7 @@ final class LogFormsTest {
   @Test
   void rejectsAFormatWithoutARequestAndAMismatchedLine() {
     assertThatThrownBy(() -> new DescribedForm("%h %t"))
-        .isInstanceOf(CliException.class)
+        .isInstanceOf(ConnectorException.class)
         .hasMessageStartingWith("--log-format: %h %t (expected: ");
     assertThat(new DescribedForm("%h \"%r\"").read("x", entry))
         .startsWith("line: does not match --log-format");

@@ -1,10 +1,9 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.credential.ShownToken;
@@ -38,7 +37,7 @@ public record Login(
   /**
    * Loads the credentials for a direct connection.
    *
-   * @throws CliException if a file cannot be used
+   * @throws ConnectorException if a file cannot be used
    */
   public Credentials credentials() {
     return orUsageError(
@@ -53,7 +52,7 @@ public record Login(
   /**
    * Applies these options to a client builder.
    *
-   * @throws CliException if a file cannot be used
+   * @throws ConnectorException if a file cannot be used
    */
   public TallyringClient.Builder applyTo(TallyringClient.Builder client) {
     credentials();
@@ -78,7 +77,7 @@ public record Login(
     try {
       return read.get();
     } catch (IllegalArgumentException e) {
-      throw CliException.usage(String.valueOf(e.getMessage()));
+      throw ConnectorException.invalid(String.valueOf(e.getMessage()));
     }
   }
 }

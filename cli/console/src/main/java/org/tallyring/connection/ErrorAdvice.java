@@ -1,4 +1,4 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.ErrorReason;
@@ -17,8 +16,8 @@ public final class ErrorAdvice {
   private ErrorAdvice() {}
 
   /** The connection was refused, or there is no route to the host. */
-  static CliException unreachable(HostPort server, IOException cause) {
-    return CliException.failed(
+  static ConnectorException unreachable(HostPort server, IOException cause) {
+    return ConnectorException.failed(
         "cannot reach "
             + server
             + ": "
@@ -30,22 +29,23 @@ public final class ErrorAdvice {
         cause);
   }
 
-  static CliException unknownHost(HostPort server) {
-    return CliException.failed(
+  static ConnectorException unknownHost(HostPort server) {
+    return ConnectorException.failed(
         "cannot reach " + server + ": unknown host " + server.host() + "; check --server");
   }
 
   /** The endpoint accepts TCP connections, but the TLS or gRPC handshake fails. */
-  static CliException notTallyring(HostPort server, boolean encrypted, String certificateError) {
+  static ConnectorException notTallyring(
+      HostPort server, boolean encrypted, String certificateError) {
     String prefix = "cannot connect to " + server + ": ";
     if (!certificateError.isEmpty()) {
-      return CliException.failed(
+      return ConnectorException.failed(
           prefix
               + "its certificate is not trusted ("
               + certificateError
               + "); pass its CA certificate with --ca");
     }
-    return CliException.failed(
+    return ConnectorException.failed(
         prefix
             + "the endpoint does not respond as a Tallyring server; check that --server is"
             + " an aggregator, "
@@ -55,8 +55,8 @@ public final class ErrorAdvice {
   }
 
   /** The server may be overloaded, paused, or behind a firewall that drops packets. */
-  static CliException noResponse(HostPort server, Duration waited) {
-    return CliException.failed(
+  static ConnectorException noResponse(HostPort server, Duration waited) {
+    return ConnectorException.failed(
         "no response from "
             + server
             + " within "
@@ -64,28 +64,28 @@ public final class ErrorAdvice {
             + "; it may be overloaded: retry, or raise --timeout");
   }
 
-  static CliException of(HostPort server, StatusRuntimeException failure) {
+  static ConnectorException of(HostPort server, StatusRuntimeException failure) {
     Status status = failure.getStatus();
     String description = oneLine(status.getDescription());
     String advice = advice(Errors.reasonOf(failure));
     if (!advice.isEmpty()) {
-      return CliException.failed(description + "; " + advice, failure);
+      return ConnectorException.failed(description + "; " + advice, failure);
     }
     return switch (status.getCode()) {
-      case INVALID_ARGUMENT -> CliException.usage(description);
+      case INVALID_ARGUMENT -> ConnectorException.invalid(description);
       case DEADLINE_EXCEEDED ->
-          CliException.failed(
+          ConnectorException.failed(
               "no response from " + server + " in time; retry, or raise --timeout", failure);
       case UNAVAILABLE ->
-          CliException.failed(
+          ConnectorException.failed(
               server + " is not available (" + description + "); try again shortly", failure);
       case UNIMPLEMENTED ->
-          CliException.failed(
+          ConnectorException.failed(
               server
                   + " does not implement this call; check that --server is an aggregator,"
                   + " not a shard",
               failure);
-      default -> CliException.failed(status.getCode() + ": " + description, failure);
+      default -> ConnectorException.failed(status.getCode() + ": " + description, failure);
     };
   }
 

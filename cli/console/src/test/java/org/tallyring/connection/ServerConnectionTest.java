@@ -1,4 +1,4 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
@@ -70,7 +69,7 @@ final class ServerConnectionTest {
             () ->
                 connection.admin(
                     stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
-        .isInstanceOf(CliException.class);
+        .isInstanceOf(ConnectorException.class);
     assertThat(firstBytes.join()).isEqualTo(HTTP2_PREFACE);
   }
 
@@ -89,7 +88,7 @@ final class ServerConnectionTest {
               () ->
                   connection.admin(
                       stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
-          .isInstanceOf(CliException.class);
+          .isInstanceOf(ConnectorException.class);
       reader.getOutputStream().write(response(new byte[0]));
 
       assertThat(read.join()).isEqualTo(GetNamespaceResponse.getDefaultInstance());

@@ -1,4 +1,4 @@
-package org.tallyring.console.file;
+package org.tallyring.storage;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,4 +1,4 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 

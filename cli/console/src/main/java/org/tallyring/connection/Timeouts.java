@@ -1,4 +1,4 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import java.time.Duration;
 

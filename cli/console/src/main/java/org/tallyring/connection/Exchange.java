@@ -1,4 +1,4 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -9,7 +9,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
 
 /**
  * A bidirectional stream on which each request waits for its response. Not thread-safe.
@@ -62,7 +61,7 @@ public final class Exchange<Q, R> {
   /**
    * Sends a request and waits for its response.
    *
-   * @throws CliException if the call fails or times out
+   * @throws ConnectorException if the call fails or times out
    */
   public R ask(Q message) {
     requests.onNext(message);
@@ -77,7 +76,7 @@ public final class Exchange<Q, R> {
       return Objects.requireNonNull(response.response());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw CliException.failed("interrupted");
+      throw ConnectorException.failed("interrupted");
     }
   }
 

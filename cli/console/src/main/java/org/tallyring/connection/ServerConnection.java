@@ -1,4 +1,4 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
@@ -20,7 +20,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
@@ -28,8 +27,7 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 
 /**
- * A blocking connection to the server named on the command line, usually an aggregator.
- * Thread-safe.
+ * A blocking connection to one server, usually an aggregator. Thread-safe.
  *
  * <p>{@link #call} is for interactive use: it fails quickly, and distinguishes an unreachable
  * server from an error response. {@link #callWithin} retries for longer.
@@ -78,7 +76,7 @@ public final class ServerConnection implements AutoCloseable {
   /**
    * Creates a connection, which is opened by the first call.
    *
-   * @throws CliException if a file of the login cannot be used
+   * @throws ConnectorException if a file of the login cannot be used
    */
   public static ServerConnection to(HostPort server, Timeouts timeouts, Login login) {
     Credentials credentials = login.credentials();
@@ -110,7 +108,7 @@ public final class ServerConnection implements AutoCloseable {
   /**
    * Makes a unary call, over gRPC-Web if possible.
    *
-   * @throws CliException if the server is unreachable, times out or returns an error
+   * @throws ConnectorException if the server is unreachable, times out or returns an error
    */
   public <S extends AbstractBlockingStub<S>, T> T call(S stub, Function<S, T> rpc) {
     if (grpcWebAvailable.compareAndSet(true, false)) {
@@ -146,15 +144,15 @@ public final class ServerConnection implements AutoCloseable {
    *
    * @param limit the total time for all attempts
    * @param onWaiting notified once, of the first retryable failure
-   * @throws CliException on a non-retryable error, or when the time is up
+   * @throws ConnectorException on a non-retryable error, or when the time is up
    */
   public <S extends AbstractBlockingStub<S>, T> T callWithin(
-      Duration limit, S stub, Function<S, T> rpc, Consumer<CliException> onWaiting) {
+      Duration limit, S stub, Function<S, T> rpc, Consumer<ConnectorException> onWaiting) {
     long deadline = System.nanoTime() + limit.toNanos();
     boolean notified = false;
     while (true) {
       Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
-      CliException failure;
+      ConnectorException failure;
       try {
         awaitConnected(shorter(longer(remaining, MIN_ATTEMPT_TIMEOUT), timeouts.connection()));
         return rpc.apply(withDeadline(stub, shorter(remaining, timeouts.answer())));
@@ -163,7 +161,7 @@ public final class ServerConnection implements AutoCloseable {
         if (!ErrorAdvice.isRetryable(e)) {
           throw failure;
         }
-      } catch (CliException unreachable) {
+      } catch (ConnectorException unreachable) {
         failure = unreachable;
       }
       if (!notified) {
@@ -183,14 +181,15 @@ public final class ServerConnection implements AutoCloseable {
    *
    * @param rpc starts the call, resuming after the responses consumed so far
    * @param onWaiting notified once per outage
-   * @throws CliException if the call fails before the first response, or with a non-retryable error
+   * @throws ConnectorException if the call fails before the first response, or with a non-retryable
+   *     error
    */
   public <T> void follow(
-      Supplier<Iterator<T>> rpc, Consumer<T> consumer, Consumer<CliException> onWaiting) {
+      Supplier<Iterator<T>> rpc, Consumer<T> consumer, Consumer<ConnectorException> onWaiting) {
     boolean received = false;
     boolean notified = true;
     while (true) {
-      CliException failure;
+      ConnectorException failure;
       try {
         awaitConnected(timeouts.connection());
         Iterator<T> responses = rpc.get();
@@ -205,7 +204,7 @@ public final class ServerConnection implements AutoCloseable {
         if (!ErrorAdvice.isRetryable(e)) {
           throw failure;
         }
-      } catch (CliException unreachable) {
+      } catch (ConnectorException unreachable) {
         failure = unreachable;
       }
       if (!received) {
@@ -222,7 +221,7 @@ public final class ServerConnection implements AutoCloseable {
   /**
    * Consumes a server stream without a deadline and without retries.
    *
-   * @throws CliException if the server is unreachable or returns an error
+   * @throws ConnectorException if the server is unreachable or returns an error
    */
   public <T> void read(Supplier<Iterator<T>> rpc, Consumer<T> consumer) {
     awaitConnected(timeouts.connection());
@@ -236,7 +235,7 @@ public final class ServerConnection implements AutoCloseable {
   /**
    * Starts a bidirectional stream of alternating requests and responses.
    *
-   * @throws CliException if the server is unreachable
+   * @throws ConnectorException if the server is unreachable
    */
   public <Q, R> Exchange<Q, R> exchange(Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
     awaitConnected(timeouts.connection());
@@ -268,7 +267,7 @@ public final class ServerConnection implements AutoCloseable {
     while (state != ConnectivityState.READY) {
       long remaining = deadline - System.nanoTime();
       if (state == ConnectivityState.TRANSIENT_FAILURE) {
-        CliException reason = ConnectionDiagnosis.reason(server);
+        ConnectorException reason = ConnectionDiagnosis.reason(server);
         if (reason != null) {
           throw reason;
         }
@@ -296,7 +295,7 @@ public final class ServerConnection implements AutoCloseable {
         changed.await(remaining, TimeUnit.NANOSECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw CliException.failed("interrupted while connecting to " + server, e);
+        throw ConnectorException.failed("interrupted while connecting to " + server, e);
       }
       state = channel.getState(true);
     }
@@ -322,7 +321,7 @@ public final class ServerConnection implements AutoCloseable {
   private static void pause(Duration pause) {
     LockSupport.parkNanos(pause.toNanos());
     if (Thread.currentThread().isInterrupted()) {
-      throw CliException.failed("interrupted");
+      throw ConnectorException.failed("interrupted");
     }
   }
 

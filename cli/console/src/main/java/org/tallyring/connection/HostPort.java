@@ -1,6 +1,4 @@
-package org.tallyring.console.connection;
-
-import org.tallyring.console.failure.CliException;
+package org.tallyring.connection;
 
 /**
  * A server address.
@@ -26,7 +24,7 @@ public record HostPort(String host, int port) {
    * users copy it from a server's startup message.
    *
    * @param name the option name for error messages
-   * @throws CliException if the address is malformed
+   * @throws ConnectorException if the address is malformed
    */
   public static HostPort parse(String name, String text) {
     String address =
@@ -36,7 +34,7 @@ public record HostPort(String host, int port) {
     }
     int colon = address.lastIndexOf(':');
     if (colon <= 0) {
-      throw CliException.usage(name, text, RULE);
+      throw ConnectorException.invalid(name, text, RULE);
     }
     String host = address.substring(0, colon);
     boolean bracketed = host.startsWith("[") && host.endsWith("]");
@@ -46,7 +44,7 @@ public record HostPort(String host, int port) {
     int port = port(address.substring(colon + 1));
     boolean plain = host.chars().noneMatch(c -> c <= ' ' || c == '/' || c == '[' || c == ']');
     if (port < 1 || host.isEmpty() || !plain || bracketed != host.contains(":")) {
-      throw CliException.usage(name, text, RULE);
+      throw ConnectorException.invalid(name, text, RULE);
     }
     return new HostPort(host, port);
   }

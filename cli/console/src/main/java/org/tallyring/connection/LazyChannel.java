@@ -1,4 +1,4 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;

@@ -1,4 +1,4 @@
-package org.tallyring.console.connection;
+package org.tallyring.connection;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -6,7 +6,6 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
 
 /**
  * Diagnoses a failed connection with a plain socket. A gRPC channel's state does not distinguish a
@@ -19,7 +18,7 @@ final class ConnectionDiagnosis {
   private ConnectionDiagnosis() {}
 
   /** Returns why the server is unreachable; null if it accepts a TCP connection. */
-  static @Nullable CliException reason(HostPort server) {
+  static @Nullable ConnectorException reason(HostPort server) {
     InetSocketAddress address = new InetSocketAddress(server.host(), server.port());
     if (address.isUnresolved()) {
       return ErrorAdvice.unknownHost(server);
