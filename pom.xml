@@ -19,10 +19,10 @@
     <module>proto/access</module>
     <module>query</module>
     <module>shard-server/engine</module>
-    <module>shard-server</module>
     <module>client</module>
     <module>connectors/mapping</module>
     <module>aggregator</module>
+    <module>shard-server</module>
     <module>node</module>
     <module>integrations/bom</module>
     <module>integrations/client-shaded</module>
