@@ -1,5 +1,6 @@
 package org.tallyring.cli;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.grpc.netty.shaded.io.netty.util.internal.logging.InternalLoggerFactory;
 import io.grpc.netty.shaded.io.netty.util.internal.logging.JdkLoggerFactory;
 import java.util.HashMap;
@@ -153,9 +154,12 @@ public final class Tally {
   private static void loadAggregator() {
     // Logging must be initialized before a second thread requests a logger.
     LoggerFactory.getILoggerFactory();
-    Thread loading = new Thread(AggregatorServer::preloadClasses, "loading");
-    loading.setDaemon(true);
-    loading.start();
+    new ThreadFactoryBuilder()
+        .setNameFormat("loading")
+        .setDaemon(true)
+        .build()
+        .newThread(AggregatorServer::preloadClasses)
+        .start();
   }
 
   /** Whether the arguments name a server role but do not start a server. */

@@ -1,5 +1,6 @@
 package org.tallyring.standalone;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -159,9 +160,12 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     EnsembleZooKeeper server = new EnsembleZooKeeper(dataDir);
     ServiceUtils.setSystemExitProcedure(
         code -> server.end(new IOException("ZooKeeper exited with code " + code)));
-    Thread thread = new Thread(() -> server.run(config), "zookeeper-" + id);
-    thread.setDaemon(true);
-    thread.start();
+    new ThreadFactoryBuilder()
+        .setNameFormat("zookeeper-" + id)
+        .setDaemon(true)
+        .build()
+        .newThread(() -> server.run(config))
+        .start();
     try {
       CompletableFuture.anyOf(server.started, server.stopped).join();
     } catch (CompletionException e) {

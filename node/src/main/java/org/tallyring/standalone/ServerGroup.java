@@ -2,6 +2,7 @@ package org.tallyring.standalone;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,11 +57,7 @@ public final class ServerGroup implements AutoCloseable {
    */
   private final ExecutorService executor =
       Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "server-group");
-            thread.setDaemon(true);
-            return thread;
-          });
+          new ThreadFactoryBuilder().setNameFormat("server-group").setDaemon(true).build());
 
   private final Deque<AutoCloseable> dependencies = new ArrayDeque<>();
   private final Map<String, ShardServer> shardsByAddress = new LinkedHashMap<>();

@@ -1,5 +1,6 @@
 package org.tallyring.standalone;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,11 +30,7 @@ final class ZooKeeperFiles implements AutoCloseable {
   private final Path directory;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "zookeeper-files");
-            thread.setDaemon(true);
-            return thread;
-          });
+          new ThreadFactoryBuilder().setNameFormat("zookeeper-files").setDaemon(true).build());
 
   /** Deletes nothing before {@link #start()}. */
   ZooKeeperFiles(Path directory) {

@@ -1,5 +1,6 @@
 package org.tallyring.cli.server;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -50,11 +51,10 @@ final class StorageTlsSetup {
     CertificateFiles files = CertificateFiles.open(tls.certificate(), tls.key(), tls.authorities());
     ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(
-            task -> {
-              Thread thread = new Thread(task, "storage-certificates");
-              thread.setDaemon(true);
-              return thread;
-            });
+            new ThreadFactoryBuilder()
+                .setNameFormat("storage-certificates")
+                .setDaemon(true)
+                .build());
     long seconds = Credentials.READ_EVERY.toSeconds();
     var unused = timer.scheduleWithFixedDelay(files::reload, seconds, seconds, TimeUnit.SECONDS);
     return files;

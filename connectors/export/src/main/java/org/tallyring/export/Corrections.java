@@ -1,5 +1,6 @@
 package org.tallyring.export;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -70,9 +71,12 @@ final class Corrections implements AutoCloseable {
   Corrections(ServerConnection connection, String namespace) {
     this.connection = connection;
     this.namespace = namespace;
-    Thread thread = new Thread(this::watch, "watch-corrections");
-    thread.setDaemon(true);
-    thread.start();
+    new ThreadFactoryBuilder()
+        .setNameFormat("watch-corrections")
+        .setDaemon(true)
+        .build()
+        .newThread(this::watch)
+        .start();
   }
 
   private void watch() {

@@ -1,5 +1,6 @@
 package org.tallyring.storage;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,11 +39,7 @@ final class S3Lease implements AutoCloseable {
   private final String key;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "s3-lease");
-            thread.setDaemon(true);
-            return thread;
-          });
+          new ThreadFactoryBuilder().setNameFormat("s3-lease").setDaemon(true).build());
 
   private volatile long renewedNanos;
 

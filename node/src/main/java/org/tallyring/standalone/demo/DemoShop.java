@@ -1,5 +1,6 @@
 package org.tallyring.standalone.demo;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -34,7 +35,12 @@ public final class DemoShop implements AutoCloseable {
   private final Function<String, TallyringClient> clients;
   private final Consumer<SetThresholdRequest> setThreshold;
   private final CountDownLatch stopped = new CountDownLatch(1);
-  private final Thread thread = new Thread(this::run, "demo-shop");
+  private final Thread thread =
+      new ThreadFactoryBuilder()
+          .setNameFormat("demo-shop")
+          .setDaemon(true)
+          .build()
+          .newThread(this::run);
   private volatile String status = loading(0);
 
   private DemoShop(
@@ -52,7 +58,7 @@ public final class DemoShop implements AutoCloseable {
   public static DemoShop start(
       Function<String, TallyringClient> clients, Consumer<SetThresholdRequest> setThreshold) {
     DemoShop shop = new DemoShop(clients, setThreshold);
-    shop.thread.setDaemon(true);
+
     shop.thread.start();
     return shop;
   }

@@ -1,5 +1,6 @@
 package org.tallyring.access;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.nimbusds.jose.KeySourceException;
 import com.nimbusds.jose.jwk.JWKMatcher;
 import com.nimbusds.jose.jwk.JWKSelector;
@@ -57,11 +58,7 @@ final class IssuerKeys {
   /** Idle threads end automatically, so there is nothing to close. */
   private static final Executor FETCHERS =
       Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "jwks-fetch");
-            thread.setDaemon(true);
-            return thread;
-          });
+          new ThreadFactoryBuilder().setNameFormat("jwks-fetch").setDaemon(true).build());
 
   private final URI address;
   private final InstantSource clock;

@@ -2,6 +2,7 @@ package org.tallyring.test.cluster;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -35,11 +36,7 @@ final class ClusterPort implements AutoCloseable {
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private final ExecutorService threads =
       Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "tallyring-test-port");
-            thread.setDaemon(true);
-            return thread;
-          });
+          new ThreadFactoryBuilder().setNameFormat("tallyring-test-port").setDaemon(true).build());
 
   private final CompletableFuture<Void> accepting;
 

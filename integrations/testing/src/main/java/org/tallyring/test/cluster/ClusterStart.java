@@ -1,5 +1,6 @@
 package org.tallyring.test.cluster;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -33,11 +34,7 @@ public final class ClusterStart implements IntFunction<AutoCloseable> {
             1,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            task -> {
-              Thread created = new Thread(task, "journal-in-memory");
-              created.setDaemon(true);
-              return created;
-            });
+            new ThreadFactoryBuilder().setNameFormat("journal-in-memory").setDaemon(true).build());
     thread.allowCoreThreadTimeOut(true);
     return thread;
   }
