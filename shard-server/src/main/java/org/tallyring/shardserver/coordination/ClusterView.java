@@ -76,11 +76,6 @@ public record ClusterView(
     return suspected;
   }
 
-  /** Whether every shard that could take over a range waits for its read lease. */
-  public boolean allUseReadLeases() {
-    return Suspicions.allUseReadLeases(registered.values());
-  }
-
   /** Returns a copy with a separately read assignment. */
   public ClusterView withAssignment(Versioned<AssignmentTarget> read) {
     return new ClusterView(

@@ -35,12 +35,6 @@ public interface Coordination extends AutoCloseable {
   SessionState sessionState();
 
   /**
-   * The session state that reads may rely on. It is {@link SessionState#CONNECTED} only while the
-   * session is provably alive, even if this process was paused and has missed notifications.
-   */
-  SessionState provenState();
-
-  /**
    * Reads a range's epoch linearizably: the result reflects every claim that completed before this
    * call, even if this process is connected to a partitioned server.
    */

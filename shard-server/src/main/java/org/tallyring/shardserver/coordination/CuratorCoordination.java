@@ -68,10 +68,7 @@ public final class CuratorCoordination implements Coordination {
             // internal addresses, which may be unreachable from here.
             .ensembleTracker(false)
             .build();
-    SessionLease lease =
-        new SessionLease(
-            System::nanoTime, client.getZookeeperClient()::getLastNegotiatedSessionTimeoutMs);
-    session = new CuratorSession(executor, lease);
+    session = new CuratorSession(executor);
     guard = new ReconnectGuard(session, singleThread("reconnect-" + settings.clusterName()));
     nodes = new ProtoNodes(client, access, executor);
     election = new CuratorElection(client, paths.controller(), executor);
@@ -97,10 +94,7 @@ public final class CuratorCoordination implements Coordination {
       watch.listen(membership::onView);
       watch.listen(view -> access.follow(view, client, paths.root()));
       session.listen(membership::onSession);
-      CuratorSessionProofs proofs =
-          new CuratorSessionProofs(client, lease, executor, paths.config());
-      epochs = new CuratorEpochs(client, paths, proofs, executor);
-      proofs.start();
+      epochs = new CuratorEpochs(client, paths, executor);
     } catch (Exception e) {
       guard.close();
       session.close();
@@ -182,11 +176,6 @@ public final class CuratorCoordination implements Coordination {
   @Override
   public SessionState sessionState() {
     return session.state();
-  }
-
-  @Override
-  public SessionState provenState() {
-    return session.provenState();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.coordination;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -8,7 +9,9 @@ import java.util.concurrent.Executor;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Op;
 import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.RangeRecord;
 
@@ -17,13 +20,14 @@ import org.tallyring.proto.internal.v1.RangeRecord;
  *
  * <p>An epoch is cached under a watch, which fires when the record changes or the connection is
  * lost. ZooKeeper delivers notifications in order with responses. So an epoch that is still cached
- * when a {@linkplain CuratorSessionProofs#probe probe} completes was current when it was sent.
+ * when a {@linkplain #probe probe} completes was current when it was sent.
  */
 final class CuratorEpochs {
 
+  private static final int ANY_VERSION = -1;
+
   private final CuratorFramework client;
   private final Paths paths;
-  private final CuratorSessionProofs proofs;
   private final Executor executor;
   private final Map<Integer, CompletableFuture<Long>> cached = new ConcurrentHashMap<>();
 
@@ -36,11 +40,9 @@ final class CuratorEpochs {
   private @Nullable CompletableFuture<Void> next;
 
   /** Results are delivered on the executor. */
-  CuratorEpochs(
-      CuratorFramework client, Paths paths, CuratorSessionProofs proofs, Executor executor) {
+  CuratorEpochs(CuratorFramework client, Paths paths, Executor executor) {
     this.client = client;
     this.paths = paths;
-    this.proofs = proofs;
     this.executor = executor;
   }
 
@@ -73,8 +75,7 @@ final class CuratorEpochs {
       next = null;
     }
     var unused =
-        proofs
-            .probe()
+        probe()
             .whenComplete(
                 (done, failure) -> {
                   synchronized (this) {
@@ -87,6 +88,47 @@ final class CuratorEpochs {
                     probe.completeExceptionally(failure);
                   }
                 });
+  }
+
+  /**
+   * Completes on ZooKeeper's event thread, after the watch notifications of all writes that were
+   * committed before this call.
+   *
+   * <p>That takes a quorum: a partitioned follower still serves reads, and a partitioned leader
+   * still responds to {@code sync}. So the probe is a transaction without effect. A single server,
+   * whose ensemble configuration is empty, is its own quorum and needs no write.
+   */
+  private CompletableFuture<Void> probe() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    try {
+      ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
+      zooKeeper.getConfig(
+          false,
+          (code, path, context, members, stat) -> {
+            if (Code.get(code) == Code.OK && members != null && members.length == 0) {
+              done.complete(null);
+            } else {
+              probeQuorum(zooKeeper, done);
+            }
+          },
+          null);
+    } catch (Exception e) {
+      done.completeExceptionally(e);
+    }
+    return done;
+  }
+
+  private void probeQuorum(ZooKeeper zooKeeper, CompletableFuture<Void> done) {
+    zooKeeper.multi(
+        List.of(Op.check(paths.config(), ANY_VERSION)),
+        (code, path, context, results) -> {
+          if (Code.get(code) == Code.OK) {
+            done.complete(null);
+          } else {
+            done.completeExceptionally(KeeperException.create(Code.get(code)));
+          }
+        },
+        null);
   }
 
   private CompletableFuture<Long> epoch(int rangeId) {

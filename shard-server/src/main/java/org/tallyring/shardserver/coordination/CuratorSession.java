@@ -24,24 +24,17 @@ final class CuratorSession implements ConnectionStateListener {
   private static final Logger log = LoggerFactory.getLogger(CuratorSession.class);
 
   private final Executor executor;
-  private final SessionLease lease;
   private final List<Consumer<SessionState>> listeners = new CopyOnWriteArrayList<>();
   private final CountDownLatch connectedOnce = new CountDownLatch(1);
   private volatile SessionState state = SessionState.SUSPENDED;
   private boolean closed;
 
-  CuratorSession(Executor executor, SessionLease lease) {
+  CuratorSession(Executor executor) {
     this.executor = executor;
-    this.lease = lease;
   }
 
   SessionState state() {
     return state;
-  }
-
-  /** Like {@link #state}, but never connected without a valid lease. */
-  SessionState provenState() {
-    return lease.proven(state);
   }
 
   /** Waits for the first connection; returns false on timeout. */
@@ -84,9 +77,6 @@ final class CuratorSession implements ConnectionStateListener {
   private synchronized void moveTo(SessionState next) {
     if (closed || state == next) {
       return;
-    }
-    if (next == SessionState.LOST) {
-      lease.lost();
     }
     state = next;
     if (next == SessionState.CONNECTED) {

@@ -8,18 +8,24 @@ import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status.Code;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.audit.JournalLogs;
 import org.tallyring.shardserver.grpc.audit.RangeVerifications;
@@ -50,7 +56,7 @@ final class AdminEndpoint implements BindableService {
   private final Corrections corrections;
 
   /** Fails fast without ZooKeeper; some calls would otherwise block past their deadline. */
-  private final ReadGuard guard;
+  private final Supplier<SessionState> session;
 
   AdminEndpoint(
       String shardId,
@@ -69,11 +75,11 @@ final class AdminEndpoint implements BindableService {
       RangeBackups backups,
       StorageCalls storage,
       UsageReports reports,
-      ReadGuard guard,
+      Supplier<SessionState> session,
       ShardFanOut fanOut) {
     this.editor = editor;
     this.corrections = corrections;
-    this.guard = guard;
+    this.session = session;
 
     bindDefinitionChanges();
     returningDefinition(
@@ -203,7 +209,16 @@ final class AdminEndpoint implements BindableService {
     unary(
         method,
         request -> {
-          guard.check();
+          SessionState state = session.get();
+          if (state != SessionState.CONNECTED) {
+            throw Errors.retryable(
+                Code.UNAVAILABLE,
+                ErrorReason.ERROR_REASON_NO_SESSION,
+                "the shard rejects reads while its ZooKeeper session is "
+                    + state
+                    + ". Check that ZooKeeper is reachable",
+                Duration.ofMillis(200));
+          }
           return handler.apply(request);
         });
   }

@@ -49,19 +49,15 @@ final class CountsReader {
 
   private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
-  private final ReadGuard guard;
   private final InstantSource clock;
 
-  CountsReader(
-      ShardFanOut fanOut, NamespaceDirectory namespaces, ReadGuard guard, InstantSource clock) {
+  CountsReader(ShardFanOut fanOut, NamespaceDirectory namespaces, InstantSource clock) {
     this.fanOut = fanOut;
     this.namespaces = namespaces;
-    this.guard = guard;
     this.clock = clock;
   }
 
   CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
-    guard.check();
     checkKeys(request.getKeysList());
     TimeSelection selection = Selections.of(request.getWindow());
     long now = clock.millis();
@@ -73,8 +69,7 @@ final class CountsReader {
                   fanOut.byRange(namespace, request.getKeysList());
               return counts(
                   request, selection, namespace, keys, now, KeptBuckets.EVERYTHING, MAX_ROUNDS);
-            })
-        .thenApply(guard::checked);
+            });
   }
 
   /**

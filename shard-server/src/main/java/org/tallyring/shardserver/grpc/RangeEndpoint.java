@@ -63,7 +63,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   private final BatchRouter router;
   private final NamespaceDirectory namespaces;
-  private final ReadGuard guard;
   private final RangeSnapshots snapshots;
   private final RangeCorrections corrections;
   private final InstantSource clock;
@@ -79,7 +78,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
       RangeScans scans,
       BatchRouter router,
       NamespaceDirectory namespaces,
-      ReadGuard guard,
       RangeSnapshots snapshots,
       RangeCorrections corrections,
       InstantSource clock,
@@ -92,7 +90,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
     this.router = router;
     this.namespaces = namespaces;
-    this.guard = guard;
     this.snapshots = snapshots;
     this.corrections = corrections;
     this.clock = clock;
@@ -105,9 +102,8 @@ final class RangeEndpoint extends RangeServiceImplBase {
   }
 
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
-    guard.check();
     scans.expireViews();
-    return rankings.collect(request).thenApply(guard::checked);
+    return rankings.collect(request);
   }
 
   @Override
@@ -166,14 +162,11 @@ final class RangeEndpoint extends RangeServiceImplBase {
       String metric,
       StreamObserver<R> call,
       Function<NamespaceDefinition, CompletableFuture<R>> query) {
-    Calls.respond(
-        call,
-        namespaces.findWithMetric(namespace, metric).thenCompose(query).thenApply(guard::checked));
+    Calls.respond(call, namespaces.findWithMetric(namespace, metric).thenCompose(query));
   }
 
   @Override
   public void queryCounts(QueryCountsRequest request, StreamObserver<QueryCountsResponse> call) {
-    guard.check();
     CountsReader.checkKeys(request.getKeysList());
     serveQuery(
         request.getNamespace(),
@@ -184,7 +177,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void querySeries(QuerySeriesRequest request, StreamObserver<QuerySeriesResponse> call) {
-    guard.check();
     CountsReader.checkKey("key", request.getKey());
     serveQuery(
         request.getNamespace(),

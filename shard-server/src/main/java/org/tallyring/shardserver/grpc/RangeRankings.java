@@ -93,9 +93,6 @@ final class RangeRankings {
   /** A range sees no change when another shard takes it, so its read lease must be checked. */
   private CompletableFuture<CollectTopKResponse> ifStillReadable(
       CollectTopKResponse response, CollectTopKRequest request) {
-    if (!ranges.usesReadLeases()) {
-      return CompletableFuture.completedFuture(response);
-    }
     Set<Integer> readable = new HashSet<>();
     return RangeFanOut.fromEach(
             ranges.all(),

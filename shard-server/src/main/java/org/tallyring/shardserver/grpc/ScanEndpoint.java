@@ -16,17 +16,14 @@ final class ScanEndpoint extends ScanServiceGrpc.ScanServiceImplBase {
 
   private final RangeScans scans;
   private final NamespaceDirectory namespaces;
-  private final ReadGuard guard;
 
-  ScanEndpoint(RangeScans scans, NamespaceDirectory namespaces, ReadGuard guard) {
+  ScanEndpoint(RangeScans scans, NamespaceDirectory namespaces) {
     this.scans = scans;
     this.namespaces = namespaces;
-    this.guard = guard;
   }
 
   @Override
   public void scan(ScanRequest request, StreamObserver<ScanResponse> call) {
-    guard.check();
     if (request.getPlan().getColumnsCount() == 0
         || request.getPlan().getPeriod().getAddedCount() == 0) {
       throw Errors.invalid(
@@ -39,7 +36,6 @@ final class ScanEndpoint extends ScanServiceGrpc.ScanServiceImplBase {
         call,
         namespaces
             .findWithMetric(request.getNamespace(), request.getPlan().getColumns(0).getMetric())
-            .thenCompose(namespace -> scans.merged(namespace, request, context::isCancelled))
-            .thenApply(guard::checked));
+            .thenCompose(namespace -> scans.merged(namespace, request, context::isCancelled)));
   }
 }

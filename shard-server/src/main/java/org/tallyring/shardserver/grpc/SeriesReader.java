@@ -33,19 +33,15 @@ final class SeriesReader {
 
   private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
-  private final ReadGuard guard;
   private final InstantSource clock;
 
-  SeriesReader(
-      ShardFanOut fanOut, NamespaceDirectory namespaces, ReadGuard guard, InstantSource clock) {
+  SeriesReader(ShardFanOut fanOut, NamespaceDirectory namespaces, InstantSource clock) {
     this.fanOut = fanOut;
     this.namespaces = namespaces;
-    this.guard = guard;
     this.clock = clock;
   }
 
   CompletableFuture<GetSeriesResponse> series(GetSeriesRequest request) {
-    guard.check();
     CountsReader.checkKey("key", request.getKey());
     long now = clock.millis();
     return namespaces
@@ -79,8 +75,7 @@ final class SeriesReader {
                     earlier.ifPresent(found -> compare(response, indexes, before.size(), found));
                     return response.build();
                   });
-            })
-        .thenApply(guard::checked);
+            });
   }
 
   /** Empty if no shard serves the key's range. */

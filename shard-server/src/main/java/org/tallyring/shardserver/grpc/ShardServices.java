@@ -29,7 +29,6 @@ import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.correction.Corrections;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
@@ -114,20 +113,12 @@ final class ShardServices implements AutoCloseable {
     NamespaceDirectory namespaces =
         new NamespaceDirectory(coordination.watch(), coordination.namespaces());
     RangeOwners owners = new RangeOwners(shardId, coordination.watch());
-    // A shard without read leases takes over a range as soon as its owner's session has expired.
-    ReadGuard guard =
-        new ReadGuard(
-            () ->
-                ranges.usesReadLeases() && coordination.watch().view().allUseReadLeases()
-                    ? SessionState.CONNECTED
-                    : coordination.provenState());
-
     MovingRangeRetries movingRangeRetries =
         new MovingRangeRetries(
             (task, delay) -> scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS));
     ShardFanOut fanOut = new ShardFanOut(table, ranges, owners, peers, movingRangeRetries);
-    CountsReader counts = new CountsReader(fanOut, namespaces, guard, clock);
-    SeriesReader series = new SeriesReader(fanOut, namespaces, guard, clock);
+    CountsReader counts = new CountsReader(fanOut, namespaces, clock);
+    SeriesReader series = new SeriesReader(fanOut, namespaces, clock);
     router =
         new BatchRouter(
             table.rangeCount(), ranges, owners, new Forwarding(peers, scheduler), namespaces);
@@ -157,7 +148,6 @@ final class ShardServices implements AutoCloseable {
             scans,
             router,
             namespaces,
-            guard,
             new RangeSnapshots(ranges, owners, snapshots),
             new RangeCorrections(ranges, owners, clock),
             clock,
@@ -186,10 +176,10 @@ final class ShardServices implements AutoCloseable {
                     router,
                     counts,
                     series,
-                    new SourcePositionsReader(fanOut, namespaces, guard, formats),
+                    new SourcePositionsReader(fanOut, namespaces, formats),
                     executor)),
             rangeEndpoint,
-            new ScanEndpoint(scans, namespaces, guard),
+            new ScanEndpoint(scans, namespaces),
             new AdminEndpoint(
                 shardId,
                 coordination.watch(),
@@ -220,7 +210,7 @@ final class ShardServices implements AutoCloseable {
                     peers,
                     bookies,
                     clock),
-                new ReadGuard(coordination::provenState),
+                coordination::sessionState,
                 fanOut),
             topology);
     new QuotaPoller(shardId, coordination.watch(), ranges.quotas(), peers).start(scheduler);

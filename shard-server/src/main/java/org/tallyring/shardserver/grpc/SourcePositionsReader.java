@@ -19,15 +19,12 @@ final class SourcePositionsReader {
 
   private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
-  private final ReadGuard guard;
   private final FormatGate formats;
 
-  SourcePositionsReader(
-      ShardFanOut fanOut, NamespaceDirectory namespaces, ReadGuard guard, FormatGate formats) {
+  SourcePositionsReader(ShardFanOut fanOut, NamespaceDirectory namespaces, FormatGate formats) {
     this.formats = formats;
     this.fanOut = fanOut;
     this.namespaces = namespaces;
-    this.guard = guard;
   }
 
   /**
@@ -35,7 +32,6 @@ final class SourcePositionsReader {
    * caller would resend counted records.
    */
   CompletableFuture<GetSourcePositionsResponse> positions(GetSourcePositionsRequest request) {
-    guard.check();
     byte[] source = ByteString.copyFromUtf8(request.getSource()).toByteArray();
     String violation = KeyRules.violation("source", source, 0, source.length);
     if (violation != null) {
@@ -43,8 +39,7 @@ final class SourcePositionsReader {
     }
     return namespaces
         .find(request.getNamespace(), List.of())
-        .thenCompose(namespace -> positions(request, namespace))
-        .thenApply(guard::checked);
+        .thenCompose(namespace -> positions(request, namespace));
   }
 
   private CompletableFuture<GetSourcePositionsResponse> positions(

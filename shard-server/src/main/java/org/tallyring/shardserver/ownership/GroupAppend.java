@@ -51,7 +51,7 @@ final class GroupAppend {
   private final RangeJournal journal;
   private final Executor loop;
   private final ShardMeters meters;
-  private final @Nullable ReadLease lease;
+  private final ReadLease lease;
   private final BiConsumer<Position, JournalEntry> onApplied;
   private final Consumer<List<PendingWrite>> acknowledge;
   private final Runnable onIdle;
@@ -76,7 +76,7 @@ final class GroupAppend {
       RangeJournal journal,
       Executor loop,
       ShardMeters meters,
-      @Nullable ReadLease lease,
+      ReadLease lease,
       BiConsumer<Position, JournalEntry> onApplied,
       Consumer<List<PendingWrite>> acknowledge,
       Runnable onIdle,
@@ -139,7 +139,7 @@ final class GroupAppend {
   private void append(Appended appended) {
     inFlight.add(appended);
     Timer.Sample started = meters.begin();
-    Runnable renewLease = lease == null ? () -> {} : lease.beginProof();
+    Runnable renewLease = lease.beginProof();
     journal
         .append(EntryBytes.of(appended.entry))
         .whenComplete(

@@ -281,9 +281,7 @@ final class OwnershipTerm {
   private void serve(RangeOpening.Opened opened) {
     RangeEngine engine = opened.engine();
     RangeJournal journal = opened.journal();
-    ReadLeases leases = shard.leases();
-    ReadLease lease =
-        leases == null ? null : new ReadLease(leases, rangeId, journal.epoch(), this::appendEmpty);
+    ReadLease lease = new ReadLease(shard.leases(), rangeId, journal.epoch(), this::appendEmpty);
     RangeIntake intake =
         new RangeIntake(
             rangeId,

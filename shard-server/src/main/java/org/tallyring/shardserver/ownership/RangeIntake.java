@@ -70,7 +70,7 @@ final class RangeIntake implements WritePipeline {
       StateReservation reservation,
       Quotas quotas,
       ShardMeters meters,
-      @Nullable ReadLease lease,
+      ReadLease lease,
       BiConsumer<Position, JournalEntry> onApplied,
       Consumer<Throwable> onLost) {
     this.rangeId = rangeId;

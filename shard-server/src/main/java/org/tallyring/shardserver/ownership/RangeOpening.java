@@ -43,7 +43,7 @@ final class RangeOpening {
   private final Executor replayer;
   private final StateReservation reservation;
   private final SnapshotSchedule snapshots;
-  private final @Nullable ReadLeases leases;
+  private final ReadLeases leases;
 
   /** The epoch whose lease no other shard can hold. No shard has owned a range at epoch 0. */
   private volatile long surrenderedEpoch;
@@ -80,6 +80,7 @@ final class RangeOpening {
     this.reservation = reservation;
     this.snapshots = snapshots;
     this.leases = shard.leases();
+    this.surrenderedEpoch = leases.endedEpochs().applyAsLong(rangeId);
     this.engine = new RangeEngine(rangeId);
   }
 
@@ -131,9 +132,9 @@ final class RangeOpening {
   }
 
   /** Takes the followed journal again, while this shard serves reads under the given lease. */
-  CompletableFuture<Opened> retake(@Nullable ReadLease lease) {
+  CompletableFuture<Opened> retake(ReadLease lease) {
     ownLease = lease;
-    return takeHandedOff(lease == null ? 0 : lease.epoch());
+    return takeHandedOff(lease.epoch());
   }
 
   /** Takes over the followed journal after the owner of an epoch has stopped serving it. */
@@ -202,7 +203,7 @@ final class RangeOpening {
 
     @Override
     public CompletableFuture<Void> fenced(long epoch) {
-      return leases == null || epoch == surrenderedEpoch + 1
+      return epoch == surrenderedEpoch + 1
           ? CompletableFuture.completedFuture(null)
           : leases.awaitExpiry();
     }

@@ -32,7 +32,7 @@ final class RangeQueries {
 
   private final HistoryQueries queries;
   private final long publishedBytes;
-  private final @Nullable ReadLease lease;
+  private final ReadLease lease;
 
   private @Nullable PublishedRankings latest;
   private RankingFloors latestFloors = RankingFloors.NO_FLOORS;
@@ -42,7 +42,6 @@ final class RangeQueries {
    * Creates the queries of a term that starts serving.
    *
    * @param publishedBytes the memory limit for published rankings
-   * @param lease null if the ZooKeeper session alone guards reads
    */
   RangeQueries(
       RangeEngine engine,
@@ -51,7 +50,7 @@ final class RangeQueries {
       Executor loop,
       Executor historyReader,
       long publishedBytes,
-      @Nullable ReadLease lease) {
+      ReadLease lease) {
     this.engine = engine;
     this.epoch = epoch;
     this.lease = lease;
@@ -73,7 +72,7 @@ final class RangeQueries {
     return epoch;
   }
 
-  @Nullable ReadLease lease() {
+  ReadLease lease() {
     return lease;
   }
 
@@ -81,7 +80,7 @@ final class RangeQueries {
    * Withholds a result, as null, if another shard may have served the range before now. Any thread.
    */
   <T> CompletableFuture<@Nullable T> unlessStale(@Nullable T result) {
-    return lease == null || result == null
+    return result == null
         ? CompletableFuture.completedFuture(result)
         : lease.confirm().thenApply(current -> current ? result : null);
   }

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.ownership;
 
-import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.topology.range.RangeTable;
 
@@ -15,7 +14,7 @@ public record ShardContext(
     RangeSettings settings,
     Environment environment,
     ShardMeters meters,
-    @Nullable ReadLeases leases,
+    ReadLeases leases,
     ChangeNotifier notifier) {
 
   /** Creates a context with its own notifier. */
@@ -25,7 +24,7 @@ public record ShardContext(
       RangeSettings settings,
       Environment environment,
       ShardMeters meters,
-      @Nullable ReadLeases leases) {
+      ReadLeases leases) {
     this(
         id,
         table,

@@ -425,10 +425,6 @@ public final class ShardRanges {
     return shard.notifier();
   }
 
-  public boolean usesReadLeases() {
-    return shard.leases() != null;
-  }
-
   /** The number of ranges in the cluster. */
   public int rangeCount() {
     return shard.table().rangeCount();

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -77,9 +78,8 @@ public final class Shard implements AutoCloseable {
             settings.ranges(),
             environment,
             new ShardMeters(registry, id),
-            settings.failureTimeout().isZero()
-                ? null
-                : ReadLeases.of(coordination, environment, scheduler));
+            ReadLeases.of(
+                coordination, environment, scheduler, endedEpochs(settings, watch.view())));
     loops = new RangeLoops(id, settings.loops(), environment);
     ranges =
         new ShardRanges(
@@ -97,6 +97,18 @@ public final class Shard implements AutoCloseable {
   }
 
   /**
+   * A cluster in one process restarts as a whole. The epochs that a starting shard finds under its
+   * own id therefore ended with the previous process, and it need not wait for their read leases.
+   */
+  private static IntToLongFunction endedEpochs(ShardServerSettings settings, ClusterView atStart) {
+    long[] epochs =
+        atStart.ranges().stream()
+            .mapToLong(range -> range.getOwner().equals(settings.shardId()) ? range.getEpoch() : 0)
+            .toArray();
+    return rangeId -> settings.isSingleProcess() ? epochs[rangeId] : 0;
+  }
+
+  /**
    * Joins the cluster. The ranges follow as the controller assigns them.
    *
    * @param details the current values of further fields of the registration, such as the address
@@ -109,8 +121,8 @@ public final class Shard implements AutoCloseable {
             .setZone(settings.zone())
             .setIncarnation(context.environment().random().nextLong())
             .setStorageFormat(StorageFormat.LATEST)
-            .setUsesReadLeases(ranges.usesReadLeases())
             // Shards of the previous release read these flags.
+            .setUsesReadLeases(true)
             .setReadsSharedLedgers(true)
             .setReadsHistoryFiles(true)
             .setReadsCompactBatches(true)
@@ -137,7 +149,7 @@ public final class Shard implements AutoCloseable {
     coordination.listenToSession(starting::onSession);
     starting.join();
     controller.start();
-    if (!settings.failureTimeout().isZero()) {
+    if (!settings.isSingleProcess()) {
       monitor.start(this::updateRegistration);
     }
     repeat(() -> checkWrites(starting), Duration.ofSeconds(1));

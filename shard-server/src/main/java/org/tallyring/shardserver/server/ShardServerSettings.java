@@ -21,8 +21,8 @@ import org.tallyring.shardserver.ownership.RangeSettings;
  * @param rejoinGrace how long after startup the controller waits for missing shards
  * @param movesAtOnce the maximum number of concurrent range moves between live shards
  * @param copyBytesPerSecond the rate at which the controller adds replicas to stored data
- * @param failureTimeout how long a shard may not respond before its peers suspect it; zero for
- *     shards that share a process, which use neither heartbeats nor read leases
+ * @param failureTimeout how long a shard may not respond before its peers suspect it; zero if the
+ *     whole cluster runs in this process, which needs no heartbeats
  * @param security TLS and authentication
  * @param limits limits on concurrent work
  * @param maxExportedMetrics the cap on metrics with their own Prometheus series; 0 for none
@@ -77,5 +77,9 @@ public record ShardServerSettings(
         ServerSecurity.NONE,
         ServerLimits.DEFAULT,
         0);
+  }
+
+  boolean isSingleProcess() {
+    return failureTimeout.isZero();
   }
 }

@@ -94,7 +94,7 @@ final class AdminTest {
 
   @Test
   void failsFastWithoutZooKeeper() {
-    cluster.connection(FIRST).outliveLease();
+    cluster.connection(FIRST).suspend();
 
     assertRejected(
         Code.UNAVAILABLE,

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.grpc;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
 import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
@@ -10,7 +9,6 @@ import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
 import static org.tallyring.shardserver.grpc.ShardCluster.UNOWNED;
 import static org.tallyring.shardserver.grpc.ShardCluster.key;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.grpc.BindableService;
 import io.grpc.Channel;
@@ -30,7 +28,6 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceBlockingStub;
-import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceFutureStub;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
@@ -45,10 +42,7 @@ import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
-import org.tallyring.shardserver.coordination.InMemoryCoordination;
-import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.testkit.Waits;
 
 final class GetCountsTest {
 
@@ -303,61 +297,12 @@ final class GetCountsTest {
   }
 
   @Test
-  void rejectsReadsWithoutAZooKeeperSession() {
-    InMemoryCoordination connection = cluster.connection(FIRST);
-    List<Runnable> ends =
-        List.of(
-            connection::suspend,
-            () -> {
-              connection.resume();
-              connection.expire();
-            },
-            () -> {
-              connection.resume();
-              connection.outliveLease();
-              assertThat(connection.sessionState()).isEqualTo(SessionState.CONNECTED);
-            });
-    for (Runnable end : ends) {
-      end.run();
-      Throwable failure =
-          assertRejected(
-              Code.UNAVAILABLE,
-              ErrorReason.ERROR_REASON_NO_SESSION,
-              () -> counters.getCounts(request(Window.WINDOW_ALL, key(0)).build()));
-      assertThat(Errors.retryDelayOf(failure)).isPresent();
-    }
-    connection.proveSession();
+  void servesReadsWithoutAZooKeeperSession() {
+    cluster.connection(FIRST).suspend();
+    cluster.outliveLeases();
+
     assertThat(counters.getCounts(request(Window.WINDOW_ALL, key(0)).build()).getCountsList())
-        .isNotEmpty();
-  }
-
-  @Test
-  void rejectsAReadThatOutlastsTheLease() {
-    CountDownLatch untilTheLeaseHasEnded = new CountDownLatch(1);
-    cluster
-        .range(FIRST, 0)
-        .read(engine -> Uninterruptibles.awaitUninterruptibly(untilTheLeaseHasEnded, 20, SECONDS));
-    CounterServiceFutureStub calls = CounterServiceGrpc.newFutureStub(cluster.channel(FIRST));
-    List<Future<?>> responses =
-        List.of(
-            calls.getCounts(request(Window.WINDOW_ALL, key(0)).build()),
-            calls.getSeries(
-                GetSeriesRequest.newBuilder()
-                    .setMetric("clicks")
-                    .setKey(key(0))
-                    .setStep(Window.WINDOW_HOUR)
-                    .setStartTime(ProtoTimes.timestamp(HOUR_START))
-                    .setEndTime(ProtoTimes.timestamp(HOUR_START + HOUR))
-                    .build()));
-    cluster.connection(FIRST).outliveLease();
-    untilTheLeaseHasEnded.countDown();
-
-    for (Future<?> response : responses) {
-      assertRejected(
-          Code.UNAVAILABLE,
-          ErrorReason.ERROR_REASON_NO_SESSION,
-          () -> response.get(Waits.TIMEOUT.toSeconds(), SECONDS));
-    }
+        .containsExactly(count(key(0), 20));
   }
 
   @Test

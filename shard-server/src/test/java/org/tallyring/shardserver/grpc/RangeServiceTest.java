@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,7 +28,6 @@ import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.QueryCountsRequest;
 import org.tallyring.proto.internal.v1.QueryCountsResponse;
-import org.tallyring.proto.internal.v1.QuerySeriesRequest;
 import org.tallyring.proto.internal.v1.RangeRanking;
 import org.tallyring.proto.internal.v1.RangeRevision;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
@@ -52,7 +50,6 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.SlidingWindow;
 import org.tallyring.proto.v1.Window;
-import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.engine.strategy.MorrisScale;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -464,54 +461,25 @@ final class RangeServiceTest {
     CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(request.build());
   }
 
-  @Test
-  void rejectsReadsWithoutAZooKeeperSession() {
-    cluster.connection(FIRST).suspend();
-    assertNothingIsRead();
-  }
-
-  /** Simulates a process pause, which the clock reveals before any session event arrives. */
-  @Test
-  void rejectsReadsAfterLeaseExpiryUntilTheSessionIsConfirmed() {
-    cluster.connection(FIRST).outliveLease();
-    assertThat(cluster.connection(FIRST).sessionState()).isEqualTo(SessionState.CONNECTED);
-    assertNothingIsRead();
-
-    cluster.connection(FIRST).proveSession();
-
-    assertThat(rows(scans.scan(topK(1, "clicks").build()))).isNotEmpty();
-  }
-
   /** Simulates a process pause during a read, in which another owner may have counted more. */
   @Test
-  void rejectsAReadThatOutlastsTheLease() {
+  void omitsARangeThatWasClaimedDuringTheRead() throws Exception {
     CountDownLatch untilTheLeaseHasEnded = new CountDownLatch(1);
     cluster
         .range(FIRST, 0)
         .read(engine -> Uninterruptibles.awaitUninterruptibly(untilTheLeaseHasEnded, 20, SECONDS));
     RangeServiceFutureStub calls = RangeServiceGrpc.newFutureStub(cluster.channel(FIRST));
-    List<Future<?>> responses =
-        List.of(
-            calls.collectTopK(CollectTopKRequest.getDefaultInstance()),
-            ScanServiceGrpc.newFutureStub(cluster.channel(FIRST)).scan(topK(1, "clicks").build()));
-    cluster.connection(FIRST).outliveLease();
+    var collected = calls.collectTopK(CollectTopKRequest.getDefaultInstance());
+    var scanned =
+        ScanServiceGrpc.newFutureStub(cluster.channel(FIRST)).scan(topK(1, "clicks").build());
+    cluster.claimDuringPause(0);
     untilTheLeaseHasEnded.countDown();
 
-    for (Future<?> response : responses) {
-      assertRejected(
-          Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, () -> response.get(20, SECONDS));
-    }
-  }
-
-  private void assertNothingIsRead() {
-    List<ThrowingCallable> reads =
-        List.of(
-            () -> ranges.collectTopK(CollectTopKRequest.getDefaultInstance()),
-            () -> scans.scan(topK(1, "clicks").build()),
-            () -> ranges.queryCounts(QueryCountsRequest.getDefaultInstance()),
-            () -> ranges.querySeries(QuerySeriesRequest.getDefaultInstance()));
-    for (ThrowingCallable read : reads) {
-      assertRejected(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, read);
-    }
+    assertThat(collected.get(20, SECONDS).getRangesList())
+        .extracting(range -> range.getVersion().getRangeId())
+        .containsExactly(1);
+    assertThat(scanned.get(20, SECONDS).getRangesList())
+        .extracting(RangeVersion::getRangeId)
+        .containsExactly(1);
   }
 }

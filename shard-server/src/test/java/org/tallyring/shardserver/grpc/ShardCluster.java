@@ -26,11 +26,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -39,6 +41,7 @@ import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.shardserver.controller.Rebalancer.Rebalancing;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
+import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.environment.SystemEnvironment;
@@ -52,6 +55,7 @@ import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeLoops;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.shardserver.ownership.RangeState;
+import org.tallyring.shardserver.ownership.ReadLeases;
 import org.tallyring.shardserver.ownership.ShardContext;
 import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
@@ -103,6 +107,7 @@ final class ShardCluster {
   private final Map<String, ShardServices> services = new LinkedHashMap<>();
   private final Map<String, ScheduledExecutorService> schedulers = new LinkedHashMap<>();
 
+  private final AtomicLong leaseNanos = new AtomicLong();
   private volatile long nowMillis = NOW;
 
   /** The shards whose controllers received a rebalance request, with "dry" for a dry run. */
@@ -138,6 +143,20 @@ final class ShardCluster {
     nowMillis += time.toMillis();
   }
 
+  /** Lets all read leases expire, as a process pause does. */
+  void outliveLeases() {
+    leaseNanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+  }
+
+  /** Raises a range's epoch during a pause of its owner, which is not notified. */
+  void claimDuringPause(int rangeId) {
+    Versioned<RangeRecord> stored = coordination.ranges().read(rangeId).join();
+    RangeRecord claimed =
+        stored.value().toBuilder().setEpoch(stored.value().getEpoch() + 1).build();
+    coordination.ranges().compareAndSet(rangeId, stored.version(), claimed).join();
+    outliveLeases();
+  }
+
   private void start(String id) {
     ShardMeters meters = new ShardMeters(new SimpleMeterRegistry(), id);
     InMemoryCoordination connection = coordination.connect(TABLE.rangeCount(), Runnable::run);
@@ -150,9 +169,16 @@ final class ShardCluster {
     ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     grpc.closeAtEnd(scheduler::shutdownNow);
     schedulers.put(id, scheduler);
+    ReadLeases leases =
+        new ReadLeases(
+            leaseNanos::get,
+            (task, delay) ->
+                environment.timer().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS),
+            connection::currentEpoch,
+            rangeId -> 0);
     ShardRanges held =
         new ShardRanges(
-            new ShardContext(id, TABLE, settings, environment, meters, null),
+            new ShardContext(id, TABLE, settings, environment, meters, leases),
             journals,
             new PeerHandOffs(id, connection, grpc.peers()),
             connection.namespaces(),

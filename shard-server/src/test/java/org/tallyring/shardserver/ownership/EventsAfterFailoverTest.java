@@ -51,7 +51,8 @@ final class EventsAfterFailoverTest {
           .build();
 
   private final ExecutorService loop = Executors.newSingleThreadExecutor();
-  private final InMemoryJournals journals = new InMemoryJournals(new InMemoryRangeStore());
+  private final InMemoryRangeStore store = new InMemoryRangeStore();
+  private final InMemoryJournals journals = new InMemoryJournals(store);
 
   @AfterEach
   void stop() {
@@ -59,7 +60,9 @@ final class EventsAfterFailoverTest {
   }
 
   private OwnedRange open(String owner, long snapshotBytes) {
-    OwnedRange range = RangeHarness.newRange(owner, snapshotBytes, () -> NOON, loop, null);
+    OwnedRange range =
+        RangeHarness.newRange(
+            owner, snapshotBytes, () -> NOON, loop, RangeHarness.timelessLeases(store));
     assertThat(range.term().open(journals, List.of())).succeedsWithin(TIMEOUT);
     return range;
   }

@@ -36,7 +36,7 @@ final class GroupAppendTest {
           new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
           new Quotas(() -> 0, 1),
           new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
-          null,
+          RangeHarness.unusedLease(),
           (position, entry) -> happened.add("entry " + position.entry()),
           cause -> happened.add("lost"));
 

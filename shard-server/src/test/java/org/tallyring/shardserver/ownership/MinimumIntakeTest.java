@@ -57,7 +57,7 @@ class MinimumIntakeTest {
           new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
           new Quotas(System::nanoTime, 1),
           new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
-          null,
+          RangeHarness.unusedLease(),
           (position, entry) -> {},
           cause -> {});
 

@@ -85,7 +85,22 @@ final class RangeHarness {
   final Quotas quotas = new Quotas(() -> nanos, 1);
   final ChangeNotifier notifier = new ChangeNotifier(() -> nanos, new ManualScheduler());
   long now = NOON;
-  @Nullable ReadLeases leases;
+  ReadLeases leases = timelessLeases(store);
+
+  /** Leases that never expire once they are proven, and for which no takeover waits. */
+  static ReadLeases timelessLeases(InMemoryRangeStore store) {
+    return new ReadLeases(
+        () -> 0,
+        (task, delay) -> task.run(),
+        rangeId -> CompletableFuture.completedFuture(store.record(rangeId).getEpoch()),
+        rangeId -> 0);
+  }
+
+  /** A lease for a write path that is tested without queries. */
+  static ReadLease unusedLease() {
+    return new ReadLease(
+        timelessLeases(new InMemoryRangeStore()), RANGE, 1, CompletableFuture::new);
+  }
 
   /** A shared budget would shrink with each range that an earlier test has left open. */
   private static StateMemory newMemory() {
@@ -114,11 +129,7 @@ final class RangeHarness {
 
   /** The range on a shard of its own, which does all its work on one executor. */
   static OwnedRange newRange(
-      String shardId,
-      long snapshotBytes,
-      InstantSource clock,
-      Executor loop,
-      @Nullable ReadLeases leases) {
+      String shardId, long snapshotBytes, InstantSource clock, Executor loop, ReadLeases leases) {
     Environment environment = new SystemEnvironment(clock, newMemory());
     return new OwnedRange(
         RANGE,

@@ -173,7 +173,10 @@ final class ReadLeaseSimulationTest {
                 () -> Instant.ofEpochMilli(RangeHarness.NOON),
                 this,
                 new ReadLeases(
-                    () -> clockOffset + (long) (now * clockSpeed), this::schedule, this::epoch));
+                    () -> clockOffset + (long) (now * clockSpeed),
+                    this::schedule,
+                    this::epoch,
+                    rangeId -> 0));
         shards.add(this);
       }
 

@@ -15,11 +15,16 @@ final class ReadLeaseTest {
   private final ManualScheduler timers = new ManualScheduler();
   private boolean zooKeeperResponds = true;
   private int epochReads;
+  private long endedEpoch;
 
   @BeforeEach
   void useLeases() {
     harness.leases =
-        new ReadLeases(() -> harness.nanos, (task, delay) -> timers.execute(task), this::epoch);
+        new ReadLeases(
+            () -> harness.nanos,
+            (task, delay) -> timers.execute(task),
+            this::epoch,
+            rangeId -> endedEpoch);
   }
 
   private CompletableFuture<Long> epoch(int rangeId) {
@@ -103,6 +108,14 @@ final class ReadLeaseTest {
     harness.settle();
 
     assertThat(next.state()).isEqualTo(RangeState.SERVING);
+  }
+
+  @Test
+  void onlyTheFirstTakeoverAfterAnEndedEpochSkipsTheWait() {
+    endedEpoch = rangeWithOneIncrement().epoch();
+
+    assertThat(harness.open().state()).isEqualTo(RangeState.SERVING);
+    assertThat(harness.open().state()).isEqualTo(RangeState.RECOVERING);
   }
 
   @ParameterizedTest

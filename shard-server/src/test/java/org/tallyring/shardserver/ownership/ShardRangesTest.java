@@ -94,7 +94,13 @@ final class ShardRangesTest {
     registry = new SimpleMeterRegistry();
     meters = new ShardMeters(registry, ME);
     return new ShardRanges(
-        new ShardContext(ME, new RangeTable(count), settings, environment, meters, null),
+        new ShardContext(
+            ME,
+            new RangeTable(count),
+            settings,
+            environment,
+            meters,
+            RangeHarness.timelessLeases(store)),
         from,
         requests,
         namespaces,

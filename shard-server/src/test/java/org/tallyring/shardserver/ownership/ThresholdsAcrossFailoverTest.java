@@ -74,14 +74,19 @@ final class ThresholdsAcrossFailoverTest {
 
     private final ManualScheduler acks = new ManualScheduler();
     private final ManualScheduler loop = new ManualScheduler();
-    final InMemoryJournals journals = new InMemoryJournals(new InMemoryRangeStore(), acks);
+    private final InMemoryRangeStore store = new InMemoryRangeStore();
+    final InMemoryJournals journals = new InMemoryJournals(store, acks);
     private OwnedRange owner = newOwner(Long.MAX_VALUE);
     private long now = NOON;
     private int owners;
 
     private OwnedRange newOwner(long snapshotBytes) {
       return RangeHarness.newRange(
-          "shard-" + ++owners, snapshotBytes, () -> Instant.ofEpochMilli(now), loop, null);
+          "shard-" + ++owners,
+          snapshotBytes,
+          () -> Instant.ofEpochMilli(now),
+          loop,
+          RangeHarness.timelessLeases(store));
     }
 
     /** Starts the next owner, which fences the previous one in any state. */
