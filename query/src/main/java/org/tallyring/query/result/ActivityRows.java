@@ -1,7 +1,6 @@
 package org.tallyring.query.result;
 
 import com.google.common.math.LongMath;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -51,11 +50,8 @@ final class ActivityRows {
 
   private static QueryRow funnel(QueryPlan plan, PeriodResult result) {
     int steps = plan.request().getFunnelCount();
-    // Shards of earlier releases omit the second half, so all their keys count as uncertain.
     long[] sums =
-        Arrays.copyOf(
-            result.scan().getGroups(0).getSumsList().stream().mapToLong(Sum::getCount).toArray(),
-            2 * steps);
+        result.scan().getGroups(0).getSumsList().stream().mapToLong(Sum::getCount).toArray();
     QueryRow.Builder root = QueryRow.newBuilder().setCount(sums[0]);
     for (int step = 0; step < steps; step++) {
       root.addRowsBuilder()

@@ -6,16 +6,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
-import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 
@@ -64,11 +61,9 @@ public final class Admission {
         List.of(
             // First, so that the retry of an admitted batch is never rejected.
             sessions,
-            this::checkFormat,
             this::checkSize,
             rate,
             new RowCheck(validator, dryRun, memory::checkRejection),
-            this::checkRowFormat,
             new QuotaCheck(pipeline),
             new EventIdLookupCheck(engine.history()),
             memory,
@@ -122,32 +117,6 @@ public final class Admission {
     checks.forEach(check -> check.admitted(batch));
     return new Verdict.Admit(
         submission, batch.accepted(), () -> checks.forEach(check -> check.applied(batch)));
-  }
-
-  /**
-   * A shard that reads only format 3 would take the gaps in a series of requests for lost entries.
-   */
-  private @Nullable Verdict checkFormat(Candidate batch) {
-    Submission submission = batch.submission();
-    return submission.request() != null
-            && RequestIdentity.requestNumber(submission.batch().sequence()) > 0
-            && pipeline.format() < StorageFormat.V4
-        ? batch.reject(
-            BatchViolation.of(
-                ErrorReason.ERROR_REASON_BAD_SESSION,
-                "sequence",
-                "a request with a sequence needs storage format 4. Upgrade every shard, then retry"))
-        : null;
-  }
-
-  private @Nullable Verdict checkRowFormat(Candidate batch) {
-    return batch.columns.needsFormat4() && pipeline.format() < StorageFormat.V4
-        ? batch.reject(
-            BatchViolation.of(
-                ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-                "batch",
-                "returned counts, quotas, values and events with several amounts need storage format 4. Upgrade every shard, then retry"))
-        : null;
   }
 
   private @Nullable Verdict checkSize(Candidate batch) {

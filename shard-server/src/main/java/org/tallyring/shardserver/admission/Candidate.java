@@ -49,7 +49,7 @@ final class Candidate {
             .setSessionId(submission.sessionId())
             .setNamespaceUid(namespace.getUid())
             .setAcceptedAtMillis(Math.max(nowMillis, journalTimeMillis))
-            .setAgeMillis(format >= StorageFormat.V4 ? submission.batch().ageMillis() : 0)
+            .setAgeMillis(submission.batch().ageMillis())
             .setAgesPlainRows(format >= StorageFormat.V5 && submission.batch().ageMillis() != 0)
             .setBatch(submission.batch().bytes())
             .build();

@@ -1,7 +1,5 @@
 package org.tallyring.shardserver.admission;
 
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.HashMap;
@@ -24,11 +22,9 @@ import org.tallyring.shardserver.history.StorageFormat;
  * <p>A rejection of rows can depend on state that changes, such as stock or free memory. The
  * producer reports those rows as failed and sends the others in a new session, so an attempt that a
  * paused shard forwards later must not be admitted, by this owner or by a later one. The rejection
- * is therefore journaled before it is sent. Before storage format 4, only this owner remembers it.
+ * is therefore journaled before it is sent.
  */
 final class FinalRejections {
-
-  private static final int MAX_UNJOURNALED_BYTES = 1 << 20;
 
   private record Attempt(ByteString session, long sequence, long fingerprint) {
     static Attempt of(Submission submission) {
@@ -56,14 +52,6 @@ final class FinalRejections {
   /** Rejections whose entries are in flight. Each completes with the response to send. */
   private final Map<Attempt, CompletableFuture<RecordStreamResponse>> inFlight = new HashMap<>();
 
-  private final Cache<Attempt, RecordStreamResponse> unjournaled =
-      CacheBuilder.newBuilder()
-          .concurrencyLevel(1)
-          .maximumWeight(MAX_UNJOURNALED_BYTES)
-          .<Attempt, RecordStreamResponse>weigher(
-              (attempt, response) -> response.getSerializedSize())
-          .build();
-
   FinalRejections(DryRun dryRun, WritePipeline pipeline) {
     this.dryRun = dryRun;
     this.pipeline = pipeline;
@@ -85,14 +73,11 @@ final class FinalRejections {
       submission.respond(BatchResponses.requestIdConflict());
       return true;
     }
-    RecordStreamResponse response =
-        stored != null && stored.getSequence() == attempt.sequence
-            ? decode(stored.getResponse())
-            : unjournaled.getIfPresent(attempt);
-    if (response != null) {
-      submission.respond(response.toBuilder());
+    if (stored == null || stored.getSequence() != attempt.sequence) {
+      return false;
     }
-    return response != null;
+    submission.respond(decode(stored.getResponse()).toBuilder());
+    return true;
   }
 
   /** The same submission, whose rejection becomes final if the producer has requested that. */
@@ -131,12 +116,7 @@ final class FinalRejections {
   }
 
   private void reject(Submission submission, RecordStreamResponse response) {
-    Attempt attempt = Attempt.of(submission);
-    if (pipeline.format() < StorageFormat.V4) {
-      unjournaled.put(attempt, response);
-    } else {
-      journal(attempt, submission.namespace().getUid(), response);
-    }
+    journal(Attempt.of(submission), submission.namespace().getUid(), response);
     repeat(submission);
   }
 

@@ -157,11 +157,11 @@ public record ClusterView(
 
   /**
    * The ids of the live shards whose release is too old to run next to this one. They must get no
-   * range: they would skip parts of its journal, or apply them differently.
+   * range: they could misread its journal, and would not wait for its read lease.
    */
   public List<String> outdated() {
     return members.values().stream()
-        .filter(member -> !member.getReadsHistoryFiles())
+        .filter(member -> member.getStorageFormat() < StorageFormat.OLDEST_WRITTEN)
         .map(Member::getId)
         .toList();
   }

@@ -176,7 +176,7 @@ final class ShardServices implements AutoCloseable {
                     router,
                     counts,
                     series,
-                    new SourcePositionsReader(fanOut, namespaces, formats),
+                    new SourcePositionsReader(fanOut, namespaces),
                     executor)),
             rangeEndpoint,
             new ScanEndpoint(scans, namespaces),
@@ -186,7 +186,7 @@ final class ShardServices implements AutoCloseable {
                 namespaces,
                 editor,
                 new Corrections(table, namespaces, ownerCalls, formats, snapshotCalls),
-                new WebhookEditor(editor, namespaces, coordination.deliveries(), formats, clock),
+                new WebhookEditor(editor, namespaces, coordination.deliveries(), clock),
                 ranges,
                 peers,
                 events,
@@ -194,10 +194,10 @@ final class ShardServices implements AutoCloseable {
                 new PlacementEndpoint(
                     shardId, coordination.watch(), new Drains(coordination), rebalancer, peers),
                 new HistoryRepairs(
-                    shardId, coordination.watch(), ranges.repair(), formats, peers, snapshotCalls),
+                    shardId, coordination.watch(), ranges.repair(), peers, snapshotCalls),
                 new SnapshotCalls(
                     snapshots,
-                    new SnapshotCreation(table, snapshots, namespaces, ownerCalls, formats, clock),
+                    new SnapshotCreation(table, snapshots, namespaces, ownerCalls, clock),
                     new SnapshotRestoration(
                         table, snapshots, coordination.namespaces(), ownerCalls, formats, clock),
                     snapshotCalls),

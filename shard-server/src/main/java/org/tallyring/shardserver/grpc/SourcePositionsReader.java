@@ -9,9 +9,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.name.KeyRules;
 
 /** Reads the counted positions of a source from the local ranges and all peers. */
@@ -19,10 +17,8 @@ final class SourcePositionsReader {
 
   private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
-  private final FormatGate formats;
 
-  SourcePositionsReader(ShardFanOut fanOut, NamespaceDirectory namespaces, FormatGate formats) {
-    this.formats = formats;
+  SourcePositionsReader(ShardFanOut fanOut, NamespaceDirectory namespaces) {
     this.fanOut = fanOut;
     this.namespaces = namespaces;
   }
@@ -68,7 +64,7 @@ final class SourcePositionsReader {
                       .setNamespaceUid(uid)
                       .setNamespaceRevision(namespace.getRevision())
                       .setReadsAssignedTimes(true)
-                      .setReadsOrdinals(formats.allows(StorageFormat.V4))
+                      .setReadsOrdinals(true)
                       .setRangesIncluded(found.ranges().size());
               if (request.getLocalOnly()) {
                 response.addAllRangeIds(found.ranges());

@@ -38,7 +38,6 @@ final class ReplicaMonitor implements AutoCloseable {
   private final int rangeCount;
   private final BooleanSupplier isController;
   private final LongSupplier nanoClock;
-  private final BooleanSupplier mayCopy;
   private final long copyBytesPerSecond;
   private final ScheduledExecutorService threads =
       Executors.newScheduledThreadPool(
@@ -53,19 +52,12 @@ final class ReplicaMonitor implements AutoCloseable {
   private long changedNanos;
   private long dueNanos;
 
-  /**
-   * Creates a monitor.
-   *
-   * @param mayCopy whether every shard can read a ledger that gains replicas while it is open
-   */
   ReplicaMonitor(
       RegisteredBookies bookies,
       int rangeCount,
       BooleanSupplier isController,
-      BooleanSupplier mayCopy,
       long copyBytesPerSecond,
       LongSupplier nanoClock) {
-    this.mayCopy = mayCopy;
     this.copyBytesPerSecond = copyBytesPerSecond;
     this.bookies = bookies;
     this.rangeCount = rangeCount;
@@ -143,9 +135,7 @@ final class ReplicaMonitor implements AutoCloseable {
     dueNanos = end + Math.max(pause.toNanos(), PAUSE_PER_DURATION * (end - begin));
     countedChanges = changes;
     latest = counted;
-    if (counted.getPendingBytes() > 0
-        && mayCopy.getAsBoolean()
-        && copying.compareAndSet(false, true)) {
+    if (counted.getPendingBytes() > 0 && copying.compareAndSet(false, true)) {
       threads.execute(() -> copy(counted.getPendingBytes()));
     }
   }

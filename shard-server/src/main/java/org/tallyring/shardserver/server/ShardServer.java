@@ -28,7 +28,6 @@ import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.environment.SystemEnvironment;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.EventSource;
@@ -79,7 +78,6 @@ public final class ShardServer implements AutoCloseable {
             journals.bookies(),
             coordination.watch().view().config().getRangeCount(),
             () -> coordination.watch().view().controller().equals(settings.shardId()),
-            () -> coordination.watch().view().readableFormat() >= StorageFormat.V4,
             settings.copyBytesPerSecond(),
             System::nanoTime);
     this.usageSampler = new UsageSampler(ranges, meters, settings.maxExportedMetrics(), scheduler);

@@ -28,6 +28,7 @@ import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.InjectedFault;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.ManualScheduler;
 import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.planning.RangeLoads;
@@ -69,7 +70,7 @@ final class ControllerTest {
           .membership()
           .join(
               Member.newBuilder()
-                  .setReadsHistoryFiles(true)
+                  .setStorageFormat(StorageFormat.OLDEST_WRITTEN)
                   .setId(id)
                   .setWeight(weight)
                   .setIncarnation(incarnation)
@@ -438,7 +439,7 @@ final class ControllerTest {
           .membership()
           .join(
               Member.newBuilder()
-                  .setReadsHistoryFiles(true)
+                  .setStorageFormat(StorageFormat.OLDEST_WRITTEN)
                   .setId("shard-1")
                   .setIncarnation(1)
                   .build());

@@ -16,6 +16,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** Base class for tests with several processes that share a coordination service. */
 abstract class CoordinationFixture {
@@ -55,7 +56,7 @@ abstract class CoordinationFixture {
 
   static Member member(String id, long incarnation) {
     return Member.newBuilder()
-        .setReadsHistoryFiles(true)
+        .setStorageFormat(StorageFormat.OLDEST_WRITTEN)
         .setId(id)
         .setAddress(id + ":" + incarnation)
         .setWeight(1)

@@ -44,7 +44,8 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
   /** The property for how often the server deletes empty containers, in milliseconds. */
   private static final String CONTAINER_CHECK = "znode.container.checkIntervalMs";
 
-  private static final Member OUTDATED = Member.newBuilder().setId("old").build();
+  private static final Member OUTDATED =
+      Member.newBuilder().setId("old").setReadsHistoryFiles(true).build();
 
   @TempDir static Path directory;
 

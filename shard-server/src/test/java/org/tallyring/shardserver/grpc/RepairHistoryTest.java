@@ -2,14 +2,12 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.NOW;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
 import static org.tallyring.shardserver.grpc.ShardCluster.key;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,12 +18,10 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.DamagedHistory;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RepairHistoryRequest;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.shardserver.ownership.RangeState;
@@ -45,7 +41,6 @@ final class RepairHistoryTest {
     cluster =
         new ShardCluster(
             grpc, new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 16));
-    cluster.journals.allowFormat(StorageFormat.V3);
     record("order-1");
     await().until(() -> cluster.coordination.ranges().read(RANGE).join().value().hasSnapshot());
     file = cluster.journals.historyFiles().files().iterator().next();
@@ -95,10 +90,7 @@ final class RepairHistoryTest {
             .build();
 
     assertThat(repair()).containsExactly(ids);
-    assertRejected(
-        Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED, () -> repair(file));
 
-    cluster.upgrade();
     assertThat(repair(file)).containsExactly(ids);
     assertThat(repair()).isEmpty();
   }

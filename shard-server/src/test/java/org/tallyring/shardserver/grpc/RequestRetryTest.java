@@ -269,11 +269,6 @@ final class RequestRetryTest {
   }
 
   @Test
-  void aSequenceNeedsFormat4() {
-    assertThat(record(request(1, increment("clicks", 0, 1)))).containsExactly("BAD_SESSION");
-  }
-
-  @Test
   void anAgeMovesTheEventTimeButNotTheIdentityOfAnEventId() {
     cluster.upgrade();
     Increment.Builder identified =
@@ -286,12 +281,5 @@ final class RequestRetryTest {
     assertThat(
             List.of(count("clicks", 0, Window.WINDOW_HOUR), count("clicks", 0, Window.WINDOW_DAY)))
         .containsExactly(0L, 1L);
-  }
-
-  @Test
-  void anAgeIsIgnoredWhileAnOlderShardMayReplayTheJournal() {
-    record(request(0, increment("clicks", 0, 1)).setAgeMillis(3_600_000));
-
-    assertThat(count("clicks", 0, Window.WINDOW_HOUR)).isEqualTo(1);
   }
 }

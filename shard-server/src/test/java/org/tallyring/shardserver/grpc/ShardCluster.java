@@ -224,7 +224,7 @@ final class ShardCluster {
                     }));
     join(
         Member.newBuilder()
-            .setReadsHistoryFiles(true)
+            .setStorageFormat(StorageFormat.OLDEST_WRITTEN)
             .setId(id)
             .setAddress(address)
             .setWeight(1)

@@ -59,19 +59,19 @@ final class RangeFlushTest {
   }
 
   @Test
-  void aRangeStaysInFormat3UntilEveryShardReadsFormat4() {
-    harness.journals.allowFormat(StorageFormat.V3);
+  void aRangeStaysInFormat4UntilEveryShardReadsFormat5() {
+    harness.journals.allowFormat(StorageFormat.V4);
     OwnedRange range = harness.open();
     sendEvents(range, 1, 1);
     assertThat(harness.<Integer>ask(range, engine -> engine.history().format()))
-        .isEqualTo(StorageFormat.V3);
+        .isEqualTo(StorageFormat.V4);
 
-    harness.journals.allowFormat(StorageFormat.V4);
+    harness.journals.allowFormat(StorageFormat.V5);
     sendEvents(range, 2, 2);
-    harness.journals.allowFormat(StorageFormat.V3);
+    harness.journals.allowFormat(StorageFormat.V4);
 
     assertThat(harness.<Integer>ask(harness.open(), engine -> engine.history().format()))
-        .isEqualTo(StorageFormat.V4);
+        .isEqualTo(StorageFormat.V5);
   }
 
   @Test

@@ -38,6 +38,7 @@ import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.environment.SystemEnvironment;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalHealth;
@@ -119,7 +120,10 @@ final class ShardRangesTest {
         id ->
             live.put(
                 id,
-                Member.newBuilder().setId(id).setReadsHistoryFiles(!id.equals(OUTDATED)).build()));
+                Member.newBuilder()
+                    .setId(id)
+                    .setStorageFormat(id.equals(OUTDATED) ? 0 : StorageFormat.LATEST)
+                    .build()));
     List<RangeRecord> records = new ArrayList<>();
     for (int i = 0; i < owners.size(); i++) {
       records.add(store.record(i));

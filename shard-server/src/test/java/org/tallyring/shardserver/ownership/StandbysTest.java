@@ -138,7 +138,8 @@ final class StandbysTest {
   private ClusterView view(String... members) {
     TreeMap<String, Member> live = new TreeMap<>();
     for (String id : members) {
-      live.put(id, Member.newBuilder().setId(id).setReadsHistoryFiles(true).build());
+      live.put(
+          id, Member.newBuilder().setId(id).setStorageFormat(StorageFormat.OLDEST_WRITTEN).build());
     }
     return ClusterView.of(
         ClusterConfig.newBuilder().setRangeCount(1).build(),

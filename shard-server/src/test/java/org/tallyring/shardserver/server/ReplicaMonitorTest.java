@@ -24,15 +24,13 @@ final class ReplicaMonitorTest {
   private StoredReplicas stored = COMPLETE;
   private Duration countDuration = Duration.ZERO;
   private boolean controller = true;
-  private boolean upgraded = true;
   private final BlockingQueue<Long> copyRates = new LinkedBlockingQueue<>();
   private boolean failing;
   private long bookieChanges;
   private long nanos;
 
   private final ReplicaMonitor monitor =
-      new ReplicaMonitor(
-          new FakeBookies(), 2, () -> controller, () -> upgraded, 1_000, () -> nanos);
+      new ReplicaMonitor(new FakeBookies(), 2, () -> controller, 1_000, () -> nanos);
 
   private final class FakeBookies implements RegisteredBookies {
     @Override
@@ -124,13 +122,9 @@ final class ReplicaMonitorTest {
   }
 
   @Test
-  void copiesOnlyOnceAllShardsAreUpgraded() throws InterruptedException {
-    upgraded = false;
+  void copiesPendingBytesAtTheConfiguredRate() throws InterruptedException {
     secondsUntilReported(COMPLETE.toBuilder().setPendingBytes(7).build());
-    assertThat(copyRates).isEmpty();
 
-    upgraded = true;
-    assertThat(secondsUntilReported(COMPLETE.toBuilder().setPendingBytes(8).build())).isEqualTo(10);
     assertThat(copyRates.take()).isEqualTo(1_000);
   }
 

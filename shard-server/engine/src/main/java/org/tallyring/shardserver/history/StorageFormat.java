@@ -20,7 +20,7 @@ public final class StorageFormat {
   public static final int V5 = 5;
 
   /** The oldest format that this release writes. Every supported live shard reads it. */
-  public static final int OLDEST_WRITTEN = V3;
+  public static final int OLDEST_WRITTEN = V4;
 
   /** The newest format that this release reads. */
   public static final int LATEST = V5;

@@ -13,12 +13,10 @@ import org.tallyring.proto.v1.RepairHistoryResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.engine.state.StoredPart;
-import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.shardserver.grpc.peer.StreamRelay;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.HistoryRepair;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -34,7 +32,6 @@ public final class HistoryRepairs {
   private final String shardId;
   private final ClusterWatch watch;
   private final HistoryRepair repair;
-  private final FormatGate formats;
   private final PeerChannels peers;
   private final Executor executor;
 
@@ -47,13 +44,11 @@ public final class HistoryRepairs {
       String shardId,
       ClusterWatch watch,
       HistoryRepair repair,
-      FormatGate formats,
       PeerChannels peers,
       Executor executor) {
     this.shardId = shardId;
     this.watch = watch;
     this.repair = repair;
-    this.formats = formats;
     this.peers = peers;
     this.executor = executor;
   }
@@ -65,9 +60,6 @@ public final class HistoryRepairs {
     int rangeId = request.getRangeId();
     if (rangeId < 0 || rangeId >= view.config().getRangeCount()) {
       throw RangeOwners.noSuchRange(rangeId, view.config().getRangeCount());
-    }
-    if (request.getDiscardFilesCount() > 0) {
-      formats.require(StorageFormat.V4, "discarding history");
     }
     Member assigned = view.members().get(view.assigned(rangeId));
     if (assigned != null && assigned.getId().equals(shardId)) {

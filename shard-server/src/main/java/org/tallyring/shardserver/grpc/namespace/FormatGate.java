@@ -3,12 +3,10 @@ package org.tallyring.shardserver.grpc.namespace;
 import io.grpc.Status.Code;
 import java.util.function.IntSupplier;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
-import org.tallyring.proto.v1.Rounding;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /** Rejects operations that need a storage format which some live shard cannot read. */
@@ -23,7 +21,7 @@ public final class FormatGate {
 
   /** Rejects an operation unless every live shard reads a storage format. */
   public void require(int format, String operation) {
-    if (!allows(format)) {
+    if (readableFormat.getAsInt() < format) {
       throw Errors.of(
           Code.FAILED_PRECONDITION,
           ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
@@ -38,9 +36,6 @@ public final class FormatGate {
   public void require(NamespaceDefinition definition) {
     require(definition.getLimits());
     for (MetricDefinition metric : definition.getMetricsList()) {
-      if (Values.areKeptBy(metric) || metric.getRound() != Rounding.ROUNDING_UNSPECIFIED) {
-        require(StorageFormat.V4, "metric " + metric.getName());
-      }
       if (metric.getFixedWindow().hasHorizonMillis()) {
         require(StorageFormat.V5, "the horizon of metric " + metric.getName());
       }
@@ -52,10 +47,5 @@ public final class FormatGate {
     if (limits.hasMaxMemory()) {
       require(StorageFormat.V5, "max_memory");
     }
-  }
-
-  /** Whether every live shard reads a storage format. */
-  public boolean allows(int format) {
-    return readableFormat.getAsInt() >= format;
   }
 }

@@ -24,7 +24,6 @@ import org.tallyring.shardserver.alert.WebhookSecret;
 import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /** Sets, deletes and lists the webhooks of namespaces. */
 public final class WebhookEditor {
@@ -32,16 +31,13 @@ public final class WebhookEditor {
   private final NamespaceEditor namespaces;
   private final NamespaceDirectory directory;
   private final DeliveryStore deliveries;
-  private final FormatGate formats;
   private final InstantSource clock;
 
   public WebhookEditor(
       NamespaceEditor namespaces,
       NamespaceDirectory directory,
       DeliveryStore deliveries,
-      FormatGate formats,
       InstantSource clock) {
-    this.formats = formats;
     this.namespaces = namespaces;
     this.directory = directory;
     this.deliveries = deliveries;
@@ -51,9 +47,6 @@ public final class WebhookEditor {
   /** Adds a webhook, or replaces the webhook with the same name. */
   public CompletableFuture<SetWebhookResponse> set(SetWebhookRequest request) {
     WebhookChecks.checkSecret(request);
-    if (!request.getSecret().isEmpty()) {
-      formats.require(StorageFormat.V4, "A supplied secret");
-    }
     return Calls.mapStoreFailure(deliveries.signingKey())
         .thenCompose(
             key ->

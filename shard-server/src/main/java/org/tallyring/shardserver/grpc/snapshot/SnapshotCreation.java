@@ -19,10 +19,8 @@ import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SnapshotInfo;
-import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.range.RangeTable;
 
 /** Creates named snapshots by having each range's owner capture its part. Blocks. */
@@ -31,7 +29,6 @@ public final class SnapshotCreation {
   private static final Logger log = LoggerFactory.getLogger(SnapshotCreation.class);
 
   private final RangeTable table;
-  private final FormatGate formats;
   private final NamedSnapshots snapshots;
   private final NamespaceDirectory namespaces;
   private final OwnerCalls owners;
@@ -43,9 +40,7 @@ public final class SnapshotCreation {
       NamedSnapshots snapshots,
       NamespaceDirectory namespaces,
       OwnerCalls owners,
-      FormatGate formats,
       InstantSource clock) {
-    this.formats = formats;
     this.table = table;
     this.snapshots = snapshots;
     this.namespaces = namespaces;
@@ -111,7 +106,6 @@ public final class SnapshotCreation {
                     .setKeys(snapshot.getKeys()))
             .build();
     try {
-      formats.require(StorageFormat.V4, "The event");
       owners.call(request.getRangeId(), stub -> stub.announceSnapshot(request));
     } catch (RuntimeException e) {
       log.info("snapshot {}: no event was emitted ({})", snapshot.getName(), e.toString());

@@ -446,11 +446,6 @@ public final class BatchColumns {
     return joined.get(row);
   }
 
-  /** Whether a shard that reads only storage format 3 would misread the batch. */
-  public boolean needsFormat4() {
-    return hasResults() || hasValues() || !joined.isEmpty() || !positionOrdinals.isEmpty();
-  }
-
   /** The length of a row's event id in bytes; 0 if it has none. */
   int eventIdLength(int row) {
     return eventIdLengths.get(row, 0);
