@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.alert;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -41,11 +42,7 @@ final class HttpSender implements WebhookSender, AutoCloseable {
     this.clock = clock;
     this.threads =
         Executors.newCachedThreadPool(
-            task -> {
-              Thread thread = new Thread(task, name);
-              thread.setDaemon(true);
-              return thread;
-            });
+            new ThreadFactoryBuilder().setNameFormat(name).setDaemon(true).build());
     this.http =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)

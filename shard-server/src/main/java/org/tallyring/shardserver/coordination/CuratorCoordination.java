@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -226,12 +227,7 @@ public final class CuratorCoordination implements Coordination {
   private static ScheduledExecutorService singleThread(String name) {
     ScheduledThreadPoolExecutor executor =
         new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread thread = new Thread(task, name);
-              thread.setDaemon(true);
-              return thread;
-            });
+            1, new ThreadFactoryBuilder().setNameFormat(name).setDaemon(true).build());
     executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return executor;
   }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -48,11 +49,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
   private final Runnable onReplaced;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "membership");
-            thread.setDaemon(true);
-            return thread;
-          });
+          new ThreadFactoryBuilder().setNameFormat("membership").setDaemon(true).build());
 
   /** This process's registration; null before it joins, and after it leaves or is replaced. */
   private volatile @Nullable Member self;

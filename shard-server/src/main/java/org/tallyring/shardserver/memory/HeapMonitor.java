@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.memory;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.sun.management.GarbageCollectionNotificationInfo;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
@@ -9,6 +10,7 @@ import java.lang.management.MemoryUsage;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import javax.management.NotificationEmitter;
@@ -78,15 +80,13 @@ public final class HeapMonitor {
         pools.stream().filter(MemoryPoolMXBean::isUsageThresholdSupported).toList();
     long heap = Runtime.getRuntime().maxMemory();
     long longLived = old.stream().mapToLong(pool -> pool.getUsage().getMax()).sum();
+    ThreadFactory threads =
+        new ThreadFactoryBuilder().setNameFormat("whole-collection").setDaemon(true).build();
     HeapMonitor watch =
         new HeapMonitor(
             longLived > 0 ? Math.min(longLived, heap) : heap,
             heap,
-            () -> {
-              Thread thread = new Thread(System::gc, "whole-collection");
-              thread.setDaemon(true);
-              thread.start();
-            },
+            () -> threads.newThread(System::gc).start(),
             System::nanoTime);
     watch.listen(names(pools));
     return watch;

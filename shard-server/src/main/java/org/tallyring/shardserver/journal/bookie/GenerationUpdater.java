@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.bookie;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -32,11 +33,7 @@ final class GenerationUpdater implements AutoCloseable {
   private final Consumer<RuntimeException> onFailure;
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread named = new Thread(task, "metadata-guard");
-            named.setDaemon(true);
-            return named;
-          });
+          new ThreadFactoryBuilder().setNameFormat("metadata-guard").setDaemon(true).build());
 
   /** The journal position that the generation covers. Confined to the updater thread. */
   private Checkpoint covered;

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.bookie;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -30,11 +31,7 @@ final class ReplicaRecovery implements AutoCloseable {
   private final ServerConfiguration conf;
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread named = new Thread(task, "copy-recovery");
-            named.setDaemon(true);
-            return named;
-          });
+          new ThreadFactoryBuilder().setNameFormat("copy-recovery").setDaemon(true).build());
 
   /** Confined to the recovery thread. */
   private @Nullable AutoRecoveryMain running;

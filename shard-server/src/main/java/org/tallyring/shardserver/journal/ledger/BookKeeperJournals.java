@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
@@ -69,11 +70,7 @@ public final class BookKeeperJournals implements RangeJournals {
 
   private final ScheduledExecutorService watch =
       Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "journal-watch");
-            thread.setDaemon(true);
-            return thread;
-          });
+          new ThreadFactoryBuilder().setNameFormat("journal-watch").setDaemon(true).build());
 
   // Confined to the watch thread.
   private long seenBookieChanges;
