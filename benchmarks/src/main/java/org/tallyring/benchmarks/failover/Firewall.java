@@ -2,6 +2,7 @@ package org.tallyring.benchmarks.failover;
 
 import java.io.IOException;
 import java.util.List;
+import org.tallyring.benchmarks.process.ServerProcesses;
 
 /**
  * Partitions machines with nftables. Use it only in a private network namespace.
@@ -47,6 +48,6 @@ final class Firewall {
   }
 
   private static void nft(String commands) throws IOException, InterruptedException {
-    GeneratedCluster.run(List.of("nft", commands));
+    ServerProcesses.run(List.of("nft", commands));
   }
 }

@@ -28,7 +28,7 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /** Runs the processes that {@code tally init cluster} configures, on loopback. */
-final class GeneratedCluster implements AutoCloseable {
+public final class GeneratedCluster implements AutoCloseable {
 
   enum ZooKeeperRole {
     LEADER,
@@ -65,8 +65,13 @@ final class GeneratedCluster implements AutoCloseable {
     servers = new ServerProcesses(tally, directory);
   }
 
+  /** Describes three nodes on 127.0.0.1 to 127.0.0.3, without starting them. */
+  public static GeneratedCluster ofNodes(Path tally, Path directory, int port) {
+    return new GeneratedCluster(tally, directory, port, Layout.NODES, false);
+  }
+
   /** Writes the configuration and starts all processes. */
-  void start() throws IOException, InterruptedException {
+  public void start() throws IOException, InterruptedException {
     List<String> init =
         new ArrayList<>(
             List.of(tally.toString(), "init", "cluster", configs.toString(), "--port=" + port));
@@ -75,7 +80,7 @@ final class GeneratedCluster implements AutoCloseable {
       Collections.addAll(
           init, layout == Layout.NODES ? "--nodes" : "--hosts", hosts, "--no-secure");
     }
-    run(init);
+    ServerProcesses.run(init);
     for (String role : layout.roles()) {
       start(
           IntStream.rangeClosed(1, SERVERS)
@@ -112,7 +117,7 @@ final class GeneratedCluster implements AutoCloseable {
   void signal(List<String> names, String signal) throws IOException, InterruptedException {
     String pids =
         names.stream().map(name -> " " + process(name).pid()).collect(Collectors.joining());
-    run(List.of("sh", "-c", "kill -" + signal + pids));
+    ServerProcesses.run(List.of("sh", "-c", "kill -" + signal + pids));
   }
 
   /** The proportional set size of all processes, on Linux. */
@@ -149,14 +154,6 @@ final class GeneratedCluster implements AutoCloseable {
     return Objects.requireNonNull(processes.get(name), name);
   }
 
-  static void run(List<String> command) throws IOException, InterruptedException {
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (process.waitFor() != 0) {
-      throw new IOException(String.join(" ", command) + " failed: " + output);
-    }
-  }
-
   private String aggregator(int machine) {
     return Layout.host(machine) + ":" + port;
   }
@@ -180,7 +177,7 @@ final class GeneratedCluster implements AutoCloseable {
   }
 
   /** Waits until all bookies are registered, all shards serve ranges, and no range moves. */
-  void awaitBalanced() throws IOException, InterruptedException {
+  public void awaitBalanced() throws IOException, InterruptedException {
     long started = System.nanoTime();
     for (int polls = 0; polls < BALANCED_POLLS; polls = isBalanced() ? polls + 1 : 0) {
       for (Map.Entry<String, Process> process : processes.entrySet()) {

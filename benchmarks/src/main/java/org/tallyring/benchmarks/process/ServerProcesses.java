@@ -1,6 +1,7 @@
 package org.tallyring.benchmarks.process;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,6 +60,16 @@ public final class ServerProcesses implements AutoCloseable {
         throw new IOException("a server did not start; " + log + " has: " + Files.readString(log));
       }
     }
+  }
+
+  /** Runs a command that must succeed, and returns its output. */
+  public static String run(List<String> command) throws IOException, InterruptedException {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    if (process.waitFor() != 0) {
+      throw new IOException(String.join(" ", command) + " failed: " + output);
+    }
+    return output;
   }
 
   /** The log files of all processes so far. */

@@ -68,7 +68,7 @@ final class Pipeline implements AutoCloseable {
   /** Sends an increment, first waiting for replies if the pipeline is full. */
   void send(byte[] member, int rank, long event, long dueNanos, boolean isSampled)
       throws IOException {
-    if (sent - completed == due.length) {
+    if (isFull()) {
       awaitAtMost(due.length / 2);
     }
     int slot = (int) (sent % due.length);
@@ -77,9 +77,16 @@ final class Pipeline implements AutoCloseable {
     sampled[slot] = isSampled;
     sent++;
     connection.write(template.with(member, event));
-    if (due.length == 1 && !replicated) {
+    if (replicated && isFull()) {
+      // Requested now, so that the connections of one thread wait concurrently.
+      requestReplication();
+    } else if (due.length == 1) {
       connection.flush();
     }
+  }
+
+  private boolean isFull() {
+    return sent - completed == due.length;
   }
 
   /** Flushes the buffer and reads the replies that have arrived. */
@@ -102,10 +109,16 @@ final class Pipeline implements AutoCloseable {
     }
   }
 
-  private void awaitReplica() throws IOException {
+  private void requestReplication() throws IOException {
     connection.write(WAIT);
     connection.write(WAITAOF);
     connection.flush();
+  }
+
+  private void awaitReplica() throws IOException {
+    if (!isFull()) {
+      requestReplication();
+    }
     List<String> errors = new ArrayList<>();
     while (errors.size() < sent - completed) {
       errors.add(readError());

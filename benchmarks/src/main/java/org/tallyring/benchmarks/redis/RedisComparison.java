@@ -8,19 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.load.CallStyle;
-import org.tallyring.load.Clock;
 import org.tallyring.load.Destination;
-import org.tallyring.load.LoadCredentials;
 import org.tallyring.load.LoadPlan;
 import org.tallyring.load.LoadProgress;
 import org.tallyring.load.LoadReport;
-import org.tallyring.load.LoadRun;
-import org.tallyring.load.Outcomes;
 import org.tallyring.load.ReadPlan;
-import org.tallyring.load.ServerFigures;
 import org.tallyring.load.TallyringLoad;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.StandaloneProcess;
@@ -34,20 +28,14 @@ import picocli.CommandLine.Option;
     name = "compare",
     sortOptions = false,
     mixinStandardHelpOptions = true,
-    subcommands = {NewKeys.class, RestComparison.class, DecisionComparison.class},
+    subcommands = {NewKeys.class, DecisionComparison.class},
     description = {
       "Sends the same increments to Tallyring and to Redis in turn, and prints both rates and their ratio.",
       "Each run has a new server with every key counted once."
     })
 public final class RedisComparison implements Callable<Integer> {
 
-  /** Deep enough to hide network and disk latency. */
-  private static final int PIPELINE_DEPTH = 1_000;
-
   private static final int SAMPLING = 100;
-
-  private static final String NODES_USAGE =
-      "--nodes works only with --scenarios callers_always, pipelined_always or idempotent_always";
 
   @Option(
       names = "--tally-jar",
@@ -149,12 +137,6 @@ public final class RedisComparison implements Callable<Integer> {
       description = "Where both keep their data. Default: where temporary files are.")
   private @Nullable Path data;
 
-  @Option(
-      names = "--nodes",
-      paramLabel = "HOST:PORT",
-      description = "Compare this running cluster with a Redis that has two replicas.")
-  private @Nullable String nodes;
-
   private final PrintStream out = System.out;
 
   /** The launcher script reports whether stderr is a terminal, which Java 17 cannot detect. */
@@ -171,13 +153,7 @@ public final class RedisComparison implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (nodes != null
-        && scenarios.stream()
-            .anyMatch(
-                each ->
-                    each.style() == CallStyle.UNARY || each.fsync() != RedisServer.Fsync.ALWAYS)) {
-      throw new IllegalArgumentException(NODES_USAGE);
-    }
+
     for (Scenario scenario : scenarios) {
       List<LoadReport> ours = new ArrayList<>();
       List<LoadReport> theirs = new ArrayList<>();
@@ -205,10 +181,6 @@ public final class RedisComparison implements Callable<Integer> {
     return new ZipfKeys(keys, skew);
   }
 
-  int connections() {
-    return connections;
-  }
-
   int callers() {
     return callers;
   }
@@ -223,16 +195,14 @@ public final class RedisComparison implements Callable<Integer> {
 
   /** The cluster to start. */
   StandaloneProcess.Settings cluster(String heap, int ranges) {
-    if (nodes != null) {
-      throw new IllegalArgumentException(NODES_USAGE);
-    }
+
     return new StandaloneProcess.Settings(
         tallyJar.toAbsolutePath(), heap, List.of(), shards, ranges, false, data);
   }
 
   /** Starts Redis with {@code members} members in each sorted set. */
   RedisServer redis(RedisServer.Fsync fsync, int members) throws IOException, InterruptedException {
-    return RedisServer.start(redisServer, fsync, members, nodes == null ? 0 : 2, data);
+    return RedisServer.start(redisServer, fsync, members, 0, data);
   }
 
   LoadProgress progress() {
@@ -240,48 +210,18 @@ public final class RedisComparison implements Callable<Integer> {
   }
 
   private LoadReport tallyring(Scenario scenario) throws IOException, InterruptedException {
-    if (nodes != null) {
-      return tallyring(scenario, nodes, () -> new ServerFigures(null, null, null));
-    }
     try (StandaloneProcess cluster = StandaloneProcess.start(cluster())) {
-      return tallyring(scenario, cluster.address(), cluster.accounts(Credentials.NONE));
+      Destination destination = scenario.destination(cluster.address(), connections);
+      return new TallyringLoad(
+              plan(scenario, true), destination, new ReadPlan(0, 0, 0, 1), false, false)
+          .run(cluster.accounts(Credentials.NONE), progress);
     }
   }
 
-  private LoadReport tallyring(Scenario scenario, String address, Supplier<ServerFigures> usage)
-      throws InterruptedException {
-    Destination destination =
-        new Destination(
-            address,
-            LoadCredentials.NOBODY,
-            "default",
-            List.of("clicks"),
-            scenario.style() == CallStyle.UNARY ? connections : 1,
-            scenario.style(),
-            1,
-            false);
-    return new TallyringLoad(
-            plan(scenario, true), destination, new ReadPlan(0, 0, 0, 1), false, false)
-        .run(usage, progress);
-  }
-
-  LoadReport redis(Scenario scenario) throws IOException, InterruptedException {
-    Outcomes outcomes = new Outcomes();
+  private LoadReport redis(Scenario scenario) throws IOException, InterruptedException {
     progress.phase("fill", Duration.ZERO);
-    try (RedisServer server = redis(scenario.fsync(), keys);
-        RedisTarget target =
-            RedisTarget.open(
-                server,
-                scenario,
-                keys,
-                switch (scenario.style()) {
-                  case PIPELINED -> 1;
-                  case WAITING -> callers;
-                  case UNARY -> connections;
-                },
-                scenario.style() == CallStyle.PIPELINED ? PIPELINE_DEPTH : 1,
-                outcomes)) {
-      return new LoadRun(plan(scenario, false), target, outcomes, Clock.SYSTEM, progress).run();
+    try (RedisServer server = redis(scenario.fsync(), keys)) {
+      return scenario.run(server, plan(scenario, false), connections, progress);
     }
   }
 

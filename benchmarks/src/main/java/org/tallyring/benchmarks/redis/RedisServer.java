@@ -14,10 +14,10 @@ import org.tallyring.load.process.ServerProcess;
 /**
  * A fresh {@code redis-server} with an append-only file, on loopback, in a directory of its own.
  */
-final class RedisServer implements AutoCloseable {
+public final class RedisServer implements AutoCloseable {
 
   /** When the append-only file is fsynced. */
-  enum Fsync {
+  public enum Fsync {
     /** Once per second, so the last second of acknowledged writes can be lost. */
     EVERYSEC,
     /** Before each acknowledgement. */
@@ -43,7 +43,7 @@ final class RedisServer implements AutoCloseable {
    * @param program the path or name of {@code redis-server}
    * @param parent the parent of its data directory; null for the system's temporary directory
    */
-  static RedisServer start(
+  public static RedisServer start(
       String program, Fsync fsync, int members, int replicas, @Nullable Path parent)
       throws IOException, InterruptedException {
     int port = FreePorts.find(0);

@@ -1,10 +1,20 @@
 package org.tallyring.benchmarks.redis;
 
+import java.io.IOException;
+import java.util.List;
 import org.tallyring.benchmarks.redis.RedisServer.Fsync;
 import org.tallyring.load.CallStyle;
+import org.tallyring.load.Clock;
+import org.tallyring.load.Destination;
+import org.tallyring.load.LoadCredentials;
+import org.tallyring.load.LoadPlan;
+import org.tallyring.load.LoadReport;
+import org.tallyring.load.LoadRun;
+import org.tallyring.load.LoadWatcher;
+import org.tallyring.load.Outcomes;
 
 /** Pairs a Tallyring call style with the Redis recipe and fsync policy that it is compared with. */
-enum Scenario {
+public enum Scenario {
   /** Client library streams against pipelined ZINCRBYs, whose last second can be lost. */
   PIPELINED_EVERYSEC(Recipe.SORTED_SETS, Fsync.EVERYSEC, CallStyle.PIPELINED),
   /** Client library streams against pipelined ZINCRBYs, fsynced before the acknowledgement. */
@@ -17,6 +27,9 @@ enum Scenario {
   UNARY_ALWAYS(Recipe.SORTED_SETS, Fsync.ALWAYS, CallStyle.UNARY),
   /** Threads that each wait for their acknowledgement; in Redis, one script call. */
   CALLERS_ALWAYS(Recipe.SCRIPTED, Fsync.ALWAYS, CallStyle.WAITING);
+
+  /** Deep enough to hide network and disk latency. */
+  private static final int PIPELINE_DEPTH = 1_000;
 
   private final Recipe recipe;
   private final Fsync fsync;
@@ -38,5 +51,32 @@ enum Scenario {
 
   CallStyle style() {
     return style;
+  }
+
+  /** Describes the Tallyring side. */
+  public Destination destination(String address, int unaryConnections) {
+    int connections = style == CallStyle.UNARY ? unaryConnections : 1;
+    return new Destination(
+        address,
+        LoadCredentials.NOBODY,
+        "default",
+        List.of("clicks"),
+        connections,
+        style,
+        1,
+        false);
+  }
+
+  /** Runs the Redis side. */
+  public LoadReport run(
+      RedisServer server, LoadPlan plan, int unaryConnections, LoadWatcher watcher)
+      throws IOException, InterruptedException {
+    int connections = style == CallStyle.UNARY ? unaryConnections : plan.threads();
+    int depth = style == CallStyle.PIPELINED ? PIPELINE_DEPTH : 1;
+    Outcomes outcomes = new Outcomes();
+    try (RedisTarget target =
+        RedisTarget.open(server, this, plan.keys(), connections, depth, outcomes)) {
+      return new LoadRun(plan, target, outcomes, Clock.SYSTEM, watcher).run();
+    }
   }
 }

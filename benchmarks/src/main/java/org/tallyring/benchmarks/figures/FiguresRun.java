@@ -1,0 +1,244 @@
+package org.tallyring.benchmarks.figures;
+
+import com.google.common.base.Stopwatch;
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import com.sun.management.OperatingSystemMXBean;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.benchmarks.failover.GeneratedCluster;
+import org.tallyring.benchmarks.process.ServerProcesses;
+import org.tallyring.benchmarks.redis.RedisServer;
+import org.tallyring.load.process.FreePorts;
+import org.tallyring.load.process.ServerProcess;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Measures a standalone and then three nodes, each in turn with its Redis counterpart. The two
+ * layouts never run together, because the background work of one would slow the other.
+ */
+@Command(
+    name = "benchmarks/figures/run",
+    sortOptions = false,
+    showDefaultValues = true,
+    mixinStandardHelpOptions = true,
+    description =
+        "Measures the performance figures of the README. Needs wrk, and Redis 7.2 or later.")
+public final class FiguresRun implements Callable<Integer> {
+
+  private enum Output {
+    TABLE,
+    JSON
+  }
+
+  private static final int LAST_PORT_OFFSET = 30;
+  private static final double IDLE_CORES = 0.2;
+  private static final int MAX_IDLE_WAIT_SECONDS = 10;
+
+  @Option(names = "--root", required = true, hidden = true)
+  private Path root = Path.of("");
+
+  @Option(names = "--runs", paramLabel = "N", description = "The number of runs of each system.")
+  private int runs = 3;
+
+  @Option(names = "--seconds", paramLabel = "N", description = "The length of a sample.")
+  private int seconds = 4;
+
+  @Option(
+      names = "--warm-up",
+      paramLabel = "N",
+      description = "Seconds of warm-up per workload and server JVM.")
+  private int warmUp = 14;
+
+  @Option(names = "--output", paramLabel = "FORMAT", description = "table (Markdown) or json.")
+  private Output output = Output.TABLE;
+
+  @Option(
+      names = "--chart",
+      paramLabel = "FILE",
+      description = "The SVG file to write, relative to the checkout.")
+  private Path chart = Path.of("docs/images/figures.svg");
+
+  @Option(names = "--redis-server", paramLabel = "PROGRAM", description = "The Redis to start.")
+  private String redisServer = "redis-server";
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "The parent of the temporary data directories.")
+  private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+
+  private final Stopwatch elapsed = Stopwatch.createStarted();
+  private final Samples standalone = new Samples();
+  private final Samples nodes = new Samples();
+
+  private FiguresRun() {}
+
+  /** Runs the benchmark. */
+  public static void main(String[] args) {
+    System.exit(
+        new CommandLine(new FiguresRun()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (runs < 1 || seconds < 1 || warmUp < 0) {
+      System.err.println("--runs and --seconds must be at least 1, and --warm-up at least 0");
+      return 2;
+    }
+    try {
+      String setup = checkSetup();
+      measureLayouts();
+      Report report = new Report(setup, figures());
+      System.out.println(output == Output.JSON ? report.json() : report.markdown());
+      Files.writeString(root.resolve(chart), RatioChart.svg(report.figures()));
+    } catch (IOException e) {
+      System.err.println("the benchmark failed: " + e);
+      return 1;
+    }
+    if (!standalone.areValid() || !nodes.areValid()) {
+      System.err.println("some samples above had failed calls or no throughput");
+      return 1;
+    }
+    return 0;
+  }
+
+  /** Fails before the first measurement if a program is missing, and describes the setup. */
+  private String checkSetup() throws IOException, InterruptedException {
+    new ProcessBuilder("wrk", "--version").start().waitFor();
+    String redis =
+        ServerProcesses.run(List.of(redisServer, "--version"))
+            .replaceAll("(?s).* v=(\\S+).*", "$1");
+    if (redis.matches("([1-6]|7\\.[01])\\..*")) {
+      throw new IOException("--redis-server: version " + redis + " (expected: 7.2 or later)");
+    }
+    return "Medians of %s alternating runs of %s s, on %s cores with Java %s and Redis %s."
+        .formatted(
+            runs,
+            seconds,
+            Runtime.getRuntime().availableProcessors(),
+            System.getProperty("java.version"),
+            redis);
+  }
+
+  private void measureLayouts() throws IOException, InterruptedException {
+    Path tally = root.resolve("deploy/bin/tally");
+    data = data.toAbsolutePath();
+    Path directory = ServerProcess.directory(data);
+    int port = FreePorts.find(LAST_PORT_OFFSET);
+    ServerProcesses server = new ServerProcesses(tally, directory);
+    GeneratedCluster cluster = GeneratedCluster.ofNodes(tally, directory, port);
+    // A hook, so that an interrupted run leaves nothing behind either.
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(server, cluster, directory)));
+    try (server) {
+      server.start("standalone", List.of("--port=" + port, "--data=" + directory.resolve("data")));
+      measure("standalone", 1, "127.0.0.1:" + port, standalone);
+    }
+    cluster.start();
+    cluster.awaitBalanced();
+    measure("nodes", 3, "127.0.0.1:" + port, nodes);
+  }
+
+  private void measure(String layout, int servers, String address, Samples samples)
+      throws IOException, InterruptedException {
+    progress(layout + ": loading the keys");
+    Workload.fill(address);
+    Duration length = Duration.ofSeconds(seconds);
+    try (RedisServer redis =
+        RedisServer.start(
+            redisServer, RedisServer.Fsync.ALWAYS, Workload.KEYS, servers - 1, data)) {
+      // Each JVM compiles the same code on the same cores, so three need three times as long.
+      for (int pass = 1; pass <= servers && warmUp > 0; pass++) {
+        for (Workload load : Workload.values()) {
+          show(
+              layout + ", warm-up " + pass + "/" + servers,
+              load,
+              load.onTallyring(address, Duration.ofSeconds(warmUp)));
+        }
+      }
+      for (int run = 1; run <= runs; run++) {
+        String step = ", run " + run + "/" + runs;
+        for (Workload load : Workload.values()) {
+          samples.tallyring.put(load, show(layout + step, load, load.onTallyring(address, length)));
+        }
+        awaitIdle();
+        for (Workload load : EnumSet.complementOf(EnumSet.of(Workload.READS))) {
+          samples.redis.put(load, show("Redis" + step, load, load.onRedis(redis, length)));
+        }
+      }
+    }
+  }
+
+  /** Keeps Tallyring's JIT compilation and snapshots from slowing Redis. */
+  private void awaitIdle() throws InterruptedException {
+    OperatingSystemMXBean machine =
+        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+    for (int waited = 0;
+        machine.getCpuLoad() * machine.getAvailableProcessors() > IDLE_CORES;
+        waited++) {
+      if (waited == MAX_IDLE_WAIT_SECONDS) {
+        progress("warning: the machine is not idle, which slows Redis");
+        return;
+      }
+      Thread.sleep(1_000);
+    }
+  }
+
+  private List<Figure> figures() {
+    return List.of(
+        throughput("Batches of the Java client", Workload.BATCHES),
+        throughput("REST, 1,000 events per request", Workload.REST_BATCHES),
+        throughput("50 waiting callers", Workload.CALLERS),
+        throughput("1 waiting caller", Workload.ONE_CALLER),
+        throughput("gRPC, 1 increment per call", Workload.GRPC_CALLS),
+        throughput("REST, 1 event per request", Workload.REST_EVENTS),
+        latency("Write latency of 1 waiting caller, p50", Workload.ONE_CALLER, Sample::writeP50),
+        latency("Write latency of 50 waiting callers, p99", Workload.CALLERS, Sample::writeP99),
+        latency("Top-100 latency during writes, p99", Workload.READS, Sample::readP99));
+  }
+
+  private Figure throughput(String title, Workload load) {
+    return new Figure(
+        title,
+        Figure.PER_SECOND,
+        standalone.select(load, Sample::perSecond),
+        nodes.select(load, Sample::perSecond));
+  }
+
+  private Figure latency(String title, Workload load, Function<Sample, @Nullable Double> millis) {
+    return new Figure(title, "ms", standalone.select(load, millis), nodes.select(load, millis));
+  }
+
+  private Sample show(String step, Workload load, Sample sample) {
+    String failures = sample.failures() == 0 ? "" : ", " + sample.failures() + " failed calls";
+    progress(
+        "%-24s %-13s %9s/s%s".formatted(step, load, Figure.round(sample.perSecond(), 3), failures));
+    return sample;
+  }
+
+  private void progress(String line) {
+    Duration time = elapsed.elapsed();
+    System.err.printf(Locale.ROOT, "%2d:%02d %s%n", time.toMinutes(), time.toSecondsPart(), line);
+  }
+
+  private static void cleanUp(ServerProcesses server, GeneratedCluster cluster, Path directory) {
+    server.close();
+    cluster.close();
+    try {
+      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+    } catch (IOException e) {
+      System.err.println("cannot delete " + directory + ": " + e);
+    }
+  }
+}
