@@ -44,8 +44,8 @@
  *   <li>The increments of a key and metric that one thread records are applied in that order.
  *   <li>A failure is definite (nothing was recorded), unless {@link
  *       org.tallyring.client.TallyringException#isInDoubt()} is true.
- *   <li>Recording never waits for the network. Memory is bounded: while {@code maxBytesInFlight}
- *       are unacknowledged, recording blocks for at most {@code maxBlock} (backpressure).
+ *   <li>Recording sends in the background. Memory is bounded: while {@code maxBytesInFlight} are
+ *       unacknowledged, recording blocks for at most {@code maxBlock} (backpressure).
  * </ul>
  *
  * <h2>Packages</h2>

@@ -10,7 +10,7 @@ import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.v1.NamespaceLimits;
 import picocli.CommandLine.Option;
 
-/** The options that set a namespace's rate limit and quotas. */
+/** The options that set a namespace's limits. */
 final class LimitOptions {
 
   private static final String NONE = "none";
