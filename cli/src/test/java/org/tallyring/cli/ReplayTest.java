@@ -13,6 +13,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.GZIPOutputStream;
@@ -372,7 +373,7 @@ final class ReplayTest {
   }
 
   private static List<Increment> read(MessageReader reader, String message) {
-    return reader.read("topic-0", 1, message.getBytes(StandardCharsets.UTF_8), 7);
+    return reader.read("topic-0", 1, message.getBytes(StandardCharsets.UTF_8), 7, new HashMap<>());
   }
 
   private Shell.Outcome replay(Path file, String options) {

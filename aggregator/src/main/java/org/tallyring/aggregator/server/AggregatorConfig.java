@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.server;
 
-import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.InstantSource;
 import java.util.List;
@@ -42,34 +41,13 @@ public record AggregatorConfig(
     origins = Set.copyOf(origins);
   }
 
-  /** Uses default limits, and no TLS or authentication. */
-  public AggregatorConfig(
-      String host,
-      int port,
-      List<String> seeds,
-      InstantSource clock,
-      PrometheusMeterRegistry metrics,
-      Set<String> origins) {
-    this(host, port, seeds, clock, metrics, origins, ServerSecurity.NONE, ServerLimits.DEFAULT);
-  }
-
-  /** Allows no cross-origin requests. */
+  /** Uses default limits, and no TLS, authentication or cross-origin requests. */
   public AggregatorConfig(
       String host,
       int port,
       List<String> seeds,
       InstantSource clock,
       PrometheusMeterRegistry metrics) {
-    this(host, port, seeds, clock, metrics, Set.of());
-  }
-
-  /** Uses the system clock and a new meter registry. */
-  public AggregatorConfig(String host, int port, List<String> seeds) {
-    this(
-        host,
-        port,
-        seeds,
-        InstantSource.system(),
-        new PrometheusMeterRegistry(PrometheusConfig.DEFAULT));
+    this(host, port, seeds, clock, metrics, Set.of(), ServerSecurity.NONE, ServerLimits.DEFAULT);
   }
 }

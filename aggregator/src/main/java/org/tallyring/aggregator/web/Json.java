@@ -14,7 +14,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.databind.node.ValueNode;
-import com.google.protobuf.Timestamp;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
@@ -23,7 +22,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -163,14 +161,5 @@ final class Json {
 
   static JsonNode text(String text) {
     return TextNode.valueOf(text);
-  }
-
-  /** Writes an ISO-8601 time, or null if it is absent. */
-  static void time(ObjectNode document, String name, boolean present, Timestamp time) {
-    if (present) {
-      document.put(name, Instant.ofEpochSecond(time.getSeconds(), time.getNanos()).toString());
-    } else {
-      document.putNull(name);
-    }
   }
 }

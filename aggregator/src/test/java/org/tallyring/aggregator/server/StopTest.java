@@ -2,6 +2,8 @@ package org.tallyring.aggregator.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -10,6 +12,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +41,12 @@ final class StopTest {
     }
     try (AggregatorServer aggregator =
         AggregatorServer.start(
-            new AggregatorConfig("127.0.0.1", 0, List.of("127.0.0.1:" + unusedPort)))) {
+            new AggregatorConfig(
+                "127.0.0.1",
+                0,
+                List.of("127.0.0.1:" + unusedPort),
+                InstantSource.system(),
+                new PrometheusMeterRegistry(PrometheusConfig.DEFAULT)))) {
       assertThat(aggregator.complete()).isNotDone();
       assertThat(get(aggregator, "/healthz").statusCode()).isEqualTo(503);
       assertThat(get(aggregator, "/top-k?window=all").statusCode()).isEqualTo(503);

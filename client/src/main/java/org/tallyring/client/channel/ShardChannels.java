@@ -39,11 +39,6 @@ public final class ShardChannels implements AutoCloseable {
     this(address -> Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()));
   }
 
-  /** Creates plaintext TCP channels whose I/O runs on the loop. */
-  public static ShardChannels on(NetworkLoop loop) {
-    return on(loop, Credentials.NONE);
-  }
-
   /**
    * Creates TCP channels whose I/O runs on the loop.
    *

@@ -64,12 +64,6 @@ public final class MessageReader {
     }
   }
 
-  /** Reads a message without regard to earlier ones. */
-  public List<Increment> read(
-      String from, long position, byte @Nullable [] value, long timeMillis) {
-    return read(from, position, value, timeMillis, new HashMap<>());
-  }
-
   /**
    * Returns the increments of a message, without those that are skipped or rejected.
    *

@@ -101,10 +101,6 @@ final class WebhookDispatcher {
     this.meters = meters;
   }
 
-  WebhookTarget target() {
-    return target;
-  }
-
   WebhookDelivery progress() {
     return progress.build();
   }

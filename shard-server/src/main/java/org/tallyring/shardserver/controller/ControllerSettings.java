@@ -32,9 +32,4 @@ public record ControllerSettings(Duration rejoinGrace, int expectedMembers, int 
       throw new IllegalArgumentException("movesAtOnce: " + movesAtOnce + " (expected: 1 or more)");
     }
   }
-
-  /** The default settings, which expect one shard. */
-  public static ControllerSettings defaults() {
-    return new ControllerSettings(DEFAULT_REJOIN_GRACE, 1, DEFAULT_MOVES_AT_ONCE);
-  }
 }

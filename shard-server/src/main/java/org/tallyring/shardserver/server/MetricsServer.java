@@ -67,21 +67,7 @@ public final class MetricsServer implements AutoCloseable {
   public static MetricsServer start(
       String host, int port, PrometheusMeterRegistry registry, Supplier<Health> health)
       throws IOException {
-    return start(host, port, registry, health, () -> health.get().isServing());
-  }
-
-  /**
-   * Starts a server with a separate readiness check.
-   *
-   * @param ready backs {@code /readyz}
-   */
-  public static MetricsServer start(
-      String host,
-      int port,
-      PrometheusMeterRegistry registry,
-      Supplier<Health> health,
-      BooleanSupplier ready)
-      throws IOException {
+    BooleanSupplier ready = () -> health.get().isServing();
     return start(
         host, port, registry, health, ready, StateMemory.ofProcess()::warning, ServerSecurity.NONE);
   }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.access.ServerSecurity;
 
 /** Tests the HTTP endpoints for metrics and probes. */
 final class MetricsServerTest {
@@ -34,7 +35,9 @@ final class MetricsServerTest {
 
   @BeforeEach
   void start() throws IOException {
-    server = MetricsServer.start("127.0.0.1", 0, registry, () -> health, () -> ready);
+    server =
+        MetricsServer.start(
+            "127.0.0.1", 0, registry, () -> health, () -> ready, ServerSecurity.NONE);
   }
 
   @AfterEach

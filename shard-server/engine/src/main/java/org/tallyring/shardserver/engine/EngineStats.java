@@ -76,39 +76,34 @@ public final class EngineStats {
     }
     NamespaceCounts namespace = held.counts();
     long keyBytes = held.bytes() + (namespace == null ? 0 : namespace.keyBytes());
-    usage.add(new StateUsage(uid, held.name(), "", StateKind.KEYS, keyBytes, 0));
-    usage.add(new StateUsage(uid, held.name(), "", StateKind.REQUESTS, requestBytes(uid), 0));
+    usage.add(new StateUsage("", StateKind.KEYS, keyBytes, 0));
+    usage.add(new StateUsage("", StateKind.REQUESTS, requestBytes(uid), 0));
     if (namespace != null) {
-      addUsage(uid, held.name(), namespace, usage);
+      addUsage(namespace, usage);
     }
     usage.removeIf(each -> each.heapBytes() == 0 && each.diskBytes() == 0);
     return usage;
   }
 
-  private static void addUsage(
-      long uid, String name, NamespaceCounts namespace, List<StateUsage> usage) {
-    usage.add(
-        new StateUsage(uid, name, "", StateKind.SOURCE_POSITIONS, namespace.sources().bytes(), 0));
-    usage.add(new StateUsage(uid, name, "", StateKind.RULES, namespace.thresholds().bytes(), 0));
+  private static void addUsage(NamespaceCounts namespace, List<StateUsage> usage) {
+    usage.add(new StateUsage("", StateKind.SOURCE_POSITIONS, namespace.sources().bytes(), 0));
+    usage.add(new StateUsage("", StateKind.RULES, namespace.thresholds().bytes(), 0));
     EventIds ids = namespace.eventIds();
     if (ids != null) {
-      usage.add(new StateUsage(uid, name, "", StateKind.EVENT_IDS, ids.bytes(), ids.diskBytes()));
+      usage.add(new StateUsage("", StateKind.EVENT_IDS, ids.bytes(), ids.diskBytes()));
     }
     for (MetricCounts metric : namespace.metrics()) {
       long bytes = metric.size().bytes();
       HitLog hits = metric.retainedHits();
       if (hits != null && metric.log() == null) {
-        usage.add(new StateUsage(uid, name, metric.name(), StateKind.HITS, hits.bytes(), 0));
+        usage.add(new StateUsage(metric.name(), StateKind.HITS, hits.bytes(), 0));
         bytes -= hits.bytes();
       }
-      usage.add(
-          new StateUsage(uid, name, metric.name(), kindOf(metric), bytes, metric.diskBytes()));
+      usage.add(new StateUsage(metric.name(), kindOf(metric), bytes, metric.diskBytes()));
       LabelledCounts labelled = namespace.labelled(metric.name());
       if (labelled != null) {
         usage.add(
             new StateUsage(
-                uid,
-                name,
                 metric.name(),
                 StateKind.LABELS,
                 labelled.size().bytes(),

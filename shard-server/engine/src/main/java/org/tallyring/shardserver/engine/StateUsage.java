@@ -6,10 +6,4 @@ package org.tallyring.shardserver.engine;
  * @param metric empty for state that the namespace's metrics share
  * @param diskBytes in history files, per replica
  */
-public record StateUsage(
-    long namespaceUid,
-    String namespace,
-    String metric,
-    StateKind kind,
-    long heapBytes,
-    long diskBytes) {}
+public record StateUsage(String metric, StateKind kind, long heapBytes, long diskBytes) {}

@@ -1,8 +1,6 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
@@ -268,11 +266,6 @@ final class SharedLedger {
     } else {
       append.written().completeExceptionally(failed);
     }
-  }
-
-  /** Wraps an array without copying; the caller must not modify it afterwards. */
-  static ByteString content(byte[] bytes) {
-    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   CompletableFuture<Void> close() {

@@ -36,7 +36,6 @@ public final class HeldNamespace {
   private final WindowSealing sealing = new WindowSealing();
   private @Nullable NamespaceDefinition definition;
   private @Nullable NamespaceReport report;
-  private long version;
 
   /** Packing loses the batch numbers in a {@link CountsVersion}, so this must tell them apart. */
   private int invalidations;
@@ -60,11 +59,6 @@ public final class HeldNamespace {
     return counts == null || counts.definitionRevision() == NamespaceCounts.UNDEFINED
         ? definition
         : counts.definition();
-  }
-
-  /** Increases with each change. */
-  public long version() {
-    return version;
   }
 
   /** Null while the namespace is packed. */
@@ -103,7 +97,6 @@ public final class HeldNamespace {
   void invalidate() {
     packed = null;
     report = null;
-    version++;
   }
 
   void pack(NamespaceCounts current, byte[] bytes) {

@@ -139,10 +139,6 @@ public final class NamespaceCounts {
     return definition == null ? UNDEFINED : definition.getRevision();
   }
 
-  Calendar calendar() {
-    return calendar;
-  }
-
   public Thresholds thresholds() {
     return thresholds;
   }
