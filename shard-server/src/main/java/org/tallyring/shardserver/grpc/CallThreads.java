@@ -16,7 +16,7 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
  * for a small batch a thread switch costs more than the work. So do heartbeats. All other calls may
  * sort, copy or serialize a lot, and run on a separate pool.
  */
-final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
+public final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
 
   /** Matched by name, because {@link CounterBinding} binds its own descriptors. */
   private static final Set<String> ON_EVENT_LOOP =
@@ -28,12 +28,12 @@ final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
 
   private final ExecutorService others;
 
-  CallThreads(String shardId) {
+  public CallThreads(String shardId) {
     others = Executors.newCachedThreadPool(task -> new Thread(task, shardId + "-call"));
   }
 
   /** The pool for calls that must not run on an event loop. */
-  Executor others() {
+  public Executor others() {
     return others;
   }
 

@@ -1,35 +1,18 @@
 package org.tallyring.shardserver.grpc;
 
-import io.grpc.Deadline;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.access.DeniedCallInterceptor;
 import org.tallyring.access.DeniedCallLog;
-import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.proto.internal.v1.CollectTopKRequest;
-import org.tallyring.proto.internal.v1.CollectTopKResponse;
-import org.tallyring.proto.v1.RecordRequest;
-import org.tallyring.proto.v1.RecordResponse;
-import org.tallyring.shardserver.controller.Rebalancer;
-import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
-import org.tallyring.shardserver.journal.RegisteredBookies;
-import org.tallyring.shardserver.journal.SnapshotArchive;
-import org.tallyring.shardserver.ownership.ShardMeters;
-import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.topology.range.RangeTable;
 
-/** The gRPC server of a shard. */
+/** The transport of a shard's services: its port, TLS, keepalive and connection limit. */
 public final class ShardEndpoint implements AutoCloseable {
 
   /** How long in-flight calls may take to finish at shutdown. */
@@ -44,60 +27,29 @@ public final class ShardEndpoint implements AutoCloseable {
   private static final Duration MIN_PING_INTERVAL = Duration.ofSeconds(10);
 
   private final ReceivedBytes received = new ReceivedBytes();
-  private final InFlightCalls calls;
+
   private final ConnectionLimiter connections;
   private final CallThreads callThreads;
   private final ShardServices services;
   private final Server server;
 
-  /** Builds the server; it does not listen yet. */
+  /** Builds the server; it does not listen yet. Closing it closes the services and the threads. */
   public ShardEndpoint(
-      String cluster,
-      String shardId,
-      String host,
-      int port,
-      RangeTable table,
-      ShardRanges ranges,
-      Coordination coordination,
-      RangeListing listing,
-      Rebalancer rebalancer,
-      SnapshotArchive archive,
-      RegisteredBookies bookies,
-      ShardMeters meters,
-      PeerChannels peers,
-      InstantSource clock,
-      ScheduledExecutorService scheduler,
+      InetSocketAddress address,
+      ShardServices services,
+      CallThreads callThreads,
       ServerSecurity security,
-      ServerLimits limits) {
-    calls = new InFlightCalls(limits.calls());
+      ServerLimits limits,
+      InstantSource clock) {
+    this.services = services;
+    this.callThreads = callThreads;
     connections = new ConnectionLimiter(limits.maxConnections());
-    callThreads = new CallThreads(shardId);
-    services =
-        new ShardServices(
-            cluster,
-            shardId,
-            table,
-            ranges,
-            coordination,
-            listing,
-            rebalancer,
-            archive,
-            bookies,
-            meters,
-            peers,
-            clock,
-            scheduler,
-            callThreads.others(),
-            security,
-            calls);
     // grpc-java's transport-neutral builder takes only a port and would bind every address.
     server =
         services
             .addTo(
                 withKeepalive(
-                    connections.of(
-                        NettyServerBuilder.forAddress(
-                            new InetSocketAddress(host, port), security.forServer())),
+                    connections.of(NettyServerBuilder.forAddress(address, security.forServer())),
                     KEEPALIVE_TIME,
                     KEEPALIVE_TIMEOUT))
             // Added last, so it runs first.
@@ -129,27 +81,8 @@ public final class ShardEndpoint implements AutoCloseable {
     return server.start().getPort();
   }
 
-  /** Registers the shards of this process, including this one. */
-  public void setColocated(List<ShardEndpoint> neighbours) {
-    services.setColocated(neighbours.stream().map(each -> each.services).toList());
-  }
-
-  /** Serves CollectTopK to an aggregator in this process, bypassing gRPC. */
-  public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
-    return services.collectTopK(request);
-  }
-
-  /** Serves Record to an aggregator in this process, bypassing gRPC. */
-  public CompletableFuture<RecordResponse> record(RecordRequest request, Deadline deadline) {
-    return services.record(request, deadline);
-  }
-
   public int port() {
     return server.getPort();
-  }
-
-  public InFlightCalls calls() {
-    return calls;
   }
 
   /** The number of open connections. */
@@ -160,11 +93,6 @@ public final class ShardEndpoint implements AutoCloseable {
   /** The total wire bytes of received messages. */
   public long receivedBytes() {
     return received.sum();
-  }
-
-  /** Sets the status that the health service reports. */
-  public void healthy(boolean serving) {
-    services.healthy(serving);
   }
 
   /** Rejects new calls, gives in-flight calls a grace period, then cancels the rest. */

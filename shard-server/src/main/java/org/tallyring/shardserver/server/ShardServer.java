@@ -3,6 +3,7 @@ package org.tallyring.shardserver.server;
 import io.grpc.Deadline;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
@@ -27,7 +29,11 @@ import org.tallyring.shardserver.alert.Alerts;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.environment.SystemEnvironment;
+import org.tallyring.shardserver.grpc.CallThreads;
+import org.tallyring.shardserver.grpc.ClusterAdmin;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
+import org.tallyring.shardserver.grpc.ShardRouting;
+import org.tallyring.shardserver.grpc.ShardServices;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.EventSource;
@@ -50,6 +56,7 @@ public final class ShardServer implements AutoCloseable {
   private final Coordination coordination;
   private final GrpcPeers peers;
   private final Shard shard;
+  private final ShardServices services;
   private final ShardEndpoint endpoint;
   private final UsageSampler usageSampler;
   private final Alerts alerts;
@@ -81,25 +88,21 @@ public final class ShardServer implements AutoCloseable {
             settings.copyBytesPerSecond(),
             System::nanoTime);
     this.usageSampler = new UsageSampler(ranges, meters, settings.maxExportedMetrics(), scheduler);
+    var calls = new InFlightCalls(settings.limits().calls());
+    var threads = new CallThreads(settings.shardId());
+    this.services =
+        new ShardServices(
+            settings.cluster(),
+            new ShardRouting(shard.context(), ranges, coordination, peers.channels(), scheduler),
+            new ClusterAdmin(shard.listing(), shard.controller(), journals.bookies()),
+            archive,
+            threads.others(),
+            settings.security(),
+            calls);
+    var address = new InetSocketAddress(settings.host(), settings.port());
     this.endpoint =
         new ShardEndpoint(
-            settings.cluster(),
-            settings.shardId(),
-            settings.host(),
-            settings.port(),
-            shard.context().table(),
-            ranges,
-            coordination,
-            shard.listing(),
-            shard.controller(),
-            archive,
-            journals.bookies(),
-            meters,
-            peers.channels(),
-            clock,
-            scheduler,
-            settings.security(),
-            settings.limits());
+            address, services, threads, settings.security(), settings.limits(), clock);
     this.drain = new ShardDrain(settings.shardId(), coordination);
     this.clocks =
         new ClockSkewMonitor(
@@ -115,7 +118,7 @@ public final class ShardServer implements AutoCloseable {
             registry);
     SecurityMeters.register(registry, settings.security(), settings.host());
     LoadMeters.register(
-        registry, settings.shardId(), settings.limits(), endpoint.calls(), endpoint::connections);
+        registry, settings.shardId(), settings.limits(), calls, endpoint::connections);
     ShardGauges.register(
         registry, settings.shardId(), settings.zone(), shard, endpoint, clocks, clock);
   }
@@ -155,10 +158,10 @@ public final class ShardServer implements AutoCloseable {
    * @param neighbours shards with the same cluster, clock and access rules
    */
   public static void connectColocated(List<ShardServer> neighbours) {
-    List<ShardEndpoint> endpoints = neighbours.stream().map(each -> each.endpoint).toList();
+    List<ShardServices> colocated = neighbours.stream().map(each -> each.services).toList();
     List<String> ids = neighbours.stream().map(each -> each.settings.shardId()).toList();
     for (ShardServer server : neighbours) {
-      server.endpoint.setColocated(endpoints);
+      server.services.setColocated(colocated);
       server.clocks.setColocated(ids);
     }
   }
@@ -212,7 +215,7 @@ public final class ShardServer implements AutoCloseable {
   }
 
   private void changed(ClusterView view) {
-    endpoint.healthy(shard.servesItsShare(view));
+    services.healthy(shard.servesItsShare(view));
     alerts.follow(view);
   }
 
@@ -243,12 +246,12 @@ public final class ShardServer implements AutoCloseable {
 
   /** Serves the CollectTopK RPC directly to an aggregator in this process. */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
-    return endpoint.collectTopK(request);
+    return services.collectTopK(request);
   }
 
   /** Serves the Record RPC directly to an aggregator in this process. */
   public CompletableFuture<RecordResponse> record(RecordRequest request, Deadline deadline) {
-    return endpoint.record(request, deadline);
+    return services.record(request, deadline);
   }
 
   public int port() {
@@ -276,7 +279,7 @@ public final class ShardServer implements AutoCloseable {
   @Override
   public void close() {
     resign();
-    endpoint.healthy(false);
+    services.healthy(false);
     alerts.close();
     replicas.close();
     try {

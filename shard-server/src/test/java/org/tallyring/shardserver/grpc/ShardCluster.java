@@ -176,9 +176,10 @@ final class ShardCluster {
                 environment.timer().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS),
             connection::currentEpoch,
             rangeId -> 0);
+    var context = new ShardContext(id, TABLE, settings, environment, meters, leases);
     ShardRanges held =
         new ShardRanges(
-            new ShardContext(id, TABLE, settings, environment, meters, leases),
+            context,
             journals,
             new PeerHandOffs(id, connection, grpc.peers()),
             connection.namespaces(),
@@ -190,18 +191,12 @@ final class ShardCluster {
     ShardServices served =
         new ShardServices(
             "test",
-            id,
-            TABLE,
-            held,
-            connection,
-            new RangeListing(id, connection, held, peer -> RangeListing.request(peers, peer)),
-            dryRun -> rebalance(id, dryRun),
+            new ShardRouting(context, held, connection, peers, scheduler),
+            new ClusterAdmin(
+                new RangeListing(id, connection, held, peer -> RangeListing.request(peers, peer)),
+                dryRun -> rebalance(id, dryRun),
+                RegisteredBookies.NONE),
             archive,
-            RegisteredBookies.NONE,
-            meters,
-            peers,
-            () -> Instant.ofEpochMilli(nowMillis),
-            scheduler,
             Runnable::run,
             ServerSecurity.NONE,
             new InFlightCalls(Integer.MAX_VALUE));

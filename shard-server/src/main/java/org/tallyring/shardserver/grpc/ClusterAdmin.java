@@ -1,0 +1,63 @@
+package org.tallyring.shardserver.grpc;
+
+import java.util.concurrent.ExecutorService;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.ListRangesResponse;
+import org.tallyring.shardserver.controller.Drains;
+import org.tallyring.shardserver.controller.Rebalancer;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
+import org.tallyring.shardserver.grpc.audit.JournalLogs;
+import org.tallyring.shardserver.grpc.audit.RangeVerifications;
+import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.ownership.ShardRanges;
+
+/** Serves the admin methods that operate the cluster: placement, storage and audits of ranges. */
+public final class ClusterAdmin {
+
+  private final RangeListing listing;
+  private final Rebalancer rebalancer;
+  private final RegisteredBookies bookies;
+
+  public ClusterAdmin(RangeListing listing, Rebalancer rebalancer, RegisteredBookies bookies) {
+    this.listing = listing;
+    this.rebalancer = rebalancer;
+    this.bookies = bookies;
+  }
+
+  void bind(AdminEndpoint admin, ShardRouting routing, ExecutorService blocking) {
+    String shardId = routing.shard.id();
+    ClusterWatch watch = routing.watch;
+    ShardRanges ranges = routing.ranges;
+    PeerChannels peers = routing.peers;
+
+    admin.unary(
+        AdminServiceGrpc.getListRangesMethod(),
+        request ->
+            listing
+                .list(request.getLocalOnly())
+                .thenApply(all -> ListRangesResponse.newBuilder().addAllRanges(all).build()));
+    var placement =
+        new PlacementEndpoint(shardId, watch, new Drains(routing.coordination), rebalancer, peers);
+    admin.guarded(AdminServiceGrpc.getDrainShardMethod(), placement::drain);
+    admin.unary(AdminServiceGrpc.getRebalanceMethod(), placement::rebalance);
+
+    var storage =
+        new StorageCalls(bookies, routing.coordination.tasks(), routing.clock(), blocking);
+    admin.guarded(AdminServiceGrpc.getListBookiesMethod(), request -> storage.listBookies());
+    admin.guarded(AdminServiceGrpc.getRemoveBookieMethod(), storage::removeBookie);
+    admin.guarded(AdminServiceGrpc.getCountReplicasMethod(), request -> storage.countReplicas());
+    admin.guarded(AdminServiceGrpc.getRecordTaskSuccessMethod(), storage::recordSuccess);
+    var local = new LocalUsage(shardId, ranges.quotas(), routing.shard.meters(), routing.fanOut);
+    var reports = new UsageReports(shardId, watch, local, peers, bookies, routing.clock());
+    admin.unary(AdminServiceGrpc.getGetUsageMethod(), reports::read);
+
+    var verifications = new RangeVerifications(shardId, watch, ranges, peers);
+    admin.observed(AdminServiceGrpc.getVerifyRangesMethod(), verifications::begin);
+    var repairs = new HistoryRepairs(shardId, watch, ranges.repair(), peers, blocking);
+    admin.observed(AdminServiceGrpc.getRepairHistoryMethod(), repairs::begin);
+    var logs = new JournalLogs(routing.owners, watch, ranges, peers);
+    admin.observed(AdminServiceGrpc.getReadLogMethod(), logs::begin);
+  }
+}

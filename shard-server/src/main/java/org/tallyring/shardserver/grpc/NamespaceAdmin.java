@@ -1,0 +1,153 @@
+package org.tallyring.shardserver.grpc;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.DeleteNamespaceResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.grpc.correction.Corrections;
+import org.tallyring.shardserver.grpc.namespace.DefinitionEdits;
+import org.tallyring.shardserver.grpc.namespace.FormatGate;
+import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
+import org.tallyring.shardserver.grpc.namespace.NamespaceListing;
+import org.tallyring.shardserver.grpc.namespace.NamespaceUsageReader;
+import org.tallyring.shardserver.grpc.namespace.WebhookEditor;
+import org.tallyring.shardserver.grpc.peer.OwnerCalls;
+
+/** Serves the admin methods that read, define and correct namespaces. */
+final class NamespaceAdmin {
+
+  private final AdminEndpoint admin;
+  private final ShardRouting routing;
+  private final NamespaceEditor editor;
+  private final Corrections corrections;
+
+  NamespaceAdmin(
+      AdminEndpoint admin, ShardRouting routing, OwnerCalls owners, ExecutorService blocking) {
+    this.admin = admin;
+    this.routing = routing;
+    FormatGate formats = routing.formats();
+    editor =
+        new NamespaceEditor(
+            routing.coordination.namespaces(),
+            formats,
+            () -> routing.watch.view().namespaces().size());
+
+    corrections =
+        new Corrections(routing.shard.table(), routing.namespaces, owners, formats, blocking);
+  }
+
+  void bind() {
+    NamespaceDirectory namespaces = routing.namespaces;
+    ClusterWatch watch = routing.watch;
+    returningDefinition(
+        AdminServiceGrpc.getGetNamespaceMethod(),
+        request -> namespaces.find(request.getName(), List.of()));
+    admin.unary(
+        AdminServiceGrpc.getListNamespacesMethod(),
+        request ->
+            CompletableFuture.completedFuture(
+                NamespaceListing.of(watch.view().namespaces(), request)));
+    var usage =
+        new NamespaceUsageReader(
+            routing.shard.id(), watch, namespaces, routing.ranges, routing.peers);
+    admin.unary(
+        AdminServiceGrpc.getGetNamespaceUseMethod(), request -> usage.of(request.getNamespace()));
+    var stats = new MetricStatsReader(routing.fanOut, namespaces);
+    admin.unary(AdminServiceGrpc.getGetMetricStatsMethod(), stats::stats);
+
+    bindDefinitionChanges();
+    admin.guarded(AdminServiceGrpc.getDeleteKeysMethod(), corrections::deleteKeys);
+    admin.guarded(AdminServiceGrpc.getDeleteMetricKeysMethod(), corrections::deleteMetricKeys);
+    admin.guarded(AdminServiceGrpc.getResetUndoneSourceMethod(), corrections::reset);
+
+    var webhooks =
+        new WebhookEditor(editor, namespaces, routing.coordination.deliveries(), routing.clock());
+    admin.unary(AdminServiceGrpc.getSetWebhookMethod(), webhooks::set);
+    admin.unary(
+        AdminServiceGrpc.getDeleteWebhookMethod(),
+        request -> webhooks.delete(request.getNamespace(), request.getName()));
+    admin.unary(AdminServiceGrpc.getListWebhooksMethod(), webhooks::list);
+  }
+
+  private void bindDefinitionChanges() {
+    returningDefinition(
+        AdminServiceGrpc.getCreateNamespaceMethod(),
+        request -> editor.create(request.getNamespace()));
+    admin.unary(
+        AdminServiceGrpc.getDeleteNamespaceMethod(),
+        request ->
+            editor
+                .delete(request.getName())
+                .thenApply(deleted -> DeleteNamespaceResponse.getDefaultInstance()));
+    returningDefinition(
+        AdminServiceGrpc.getUpdateNamespaceMethod(),
+        request ->
+            edit(
+                request.getNamespace(),
+                request.getDryRun(),
+                stored -> DefinitionEdits.update(stored, request)));
+    returningDefinition(
+        AdminServiceGrpc.getSetNamespaceLimitsMethod(),
+        request ->
+            editor.setLimits(
+                request.getNamespace(), request.getLimits(), request.getRemovedList()));
+    returningDefinition(
+        AdminServiceGrpc.getCreateMetricMethod(),
+        request -> editor.addMetric(request.getNamespace(), request.getMetric()));
+    returningDefinition(
+        AdminServiceGrpc.getSwapMetricMethod(),
+        request -> editor.swapMetric(request.getNamespace(), request.getMetric()));
+    returningDefinition(
+        AdminServiceGrpc.getDeleteMetricMethod(),
+        request ->
+            edit(
+                request.getNamespace(),
+                request.getDryRun(),
+                stored -> DefinitionEdits.deleteMetric(stored, request.getMetric())));
+    returningDefinition(
+        AdminServiceGrpc.getAddLabelMethod(),
+        request ->
+            edit(
+                request.getNamespace(),
+                false,
+                stored ->
+                    DefinitionEdits.addLabel(stored, request.getMetric(), request.getLabel())));
+    returningDefinition(
+        AdminServiceGrpc.getSetThresholdMethod(),
+        request -> editor.setRule(request.getNamespace(), request.getRule()));
+    returningDefinition(
+        AdminServiceGrpc.getDeleteThresholdMethod(),
+        request -> editor.deleteRule(request.getNamespace(), request.getName()));
+  }
+
+  private CompletableFuture<NamespaceDefinition> edit(
+      String namespace, boolean dryRun, UnaryOperator<NamespaceDefinition> edit) {
+    CompletableFuture<NamespaceDefinition> edited = editor.edit(namespace, dryRun, edit);
+    return dryRun ? edited : edited.thenCompose(corrections::rollOut);
+  }
+
+  /** Binds a unary method whose response has only a definition, in the field {@code namespace}. */
+  private <Q, R extends Message> void returningDefinition(
+      MethodDescriptor<Q, R> method, Function<Q, CompletableFuture<NamespaceDefinition>> handler) {
+    var responses = (PrototypeMarshaller<R>) method.getResponseMarshaller();
+    R empty = requireNonNull(responses.getMessagePrototype());
+    FieldDescriptor field =
+        requireNonNull(empty.getDescriptorForType().findFieldByName("namespace"));
+    Function<NamespaceDefinition, R> response =
+        stored ->
+            responses.getMessageClass().cast(empty.toBuilder().setField(field, stored).build());
+    admin.unary(method, request -> handler.apply(request).thenApply(response));
+  }
+}

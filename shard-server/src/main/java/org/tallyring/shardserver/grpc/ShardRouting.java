@@ -1,0 +1,66 @@
+package org.tallyring.shardserver.grpc;
+
+import java.time.InstantSource;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.tallyring.proto.call.MovingRangeRetries;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.grpc.namespace.FormatGate;
+import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.grpc.record.BatchRouter;
+import org.tallyring.shardserver.grpc.record.Forwarding;
+import org.tallyring.shardserver.ownership.ShardContext;
+import org.tallyring.shardserver.ownership.ShardRanges;
+
+/**
+ * Connects a shard's services to the ranges: resolves namespaces and owners, and reaches a range on
+ * this shard or a peer.
+ */
+public final class ShardRouting {
+
+  final ShardContext shard;
+  final ShardRanges ranges;
+  final Coordination coordination;
+  final ClusterWatch watch;
+  final PeerChannels peers;
+  final ScheduledExecutorService scheduler;
+  final NamespaceDirectory namespaces;
+  final RangeOwners owners;
+  final ShardFanOut fanOut;
+  final BatchRouter router;
+
+  public ShardRouting(
+      ShardContext shard,
+      ShardRanges ranges,
+      Coordination coordination,
+      PeerChannels peers,
+      ScheduledExecutorService scheduler) {
+    this.shard = shard;
+    this.ranges = ranges;
+    this.coordination = coordination;
+    this.peers = peers;
+    this.scheduler = scheduler;
+    watch = coordination.watch();
+    namespaces = new NamespaceDirectory(watch, coordination.namespaces());
+    owners = new RangeOwners(shard.id(), watch);
+    var retries =
+        new MovingRangeRetries(
+            (task, delay) -> {
+              var unused = scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
+            });
+    fanOut = new ShardFanOut(shard.table(), ranges, owners, peers, retries);
+    var forwarding = new Forwarding(peers, scheduler);
+    router = new BatchRouter(shard.table().rangeCount(), ranges, owners, forwarding, namespaces);
+  }
+
+  InstantSource clock() {
+    return shard.environment().clock();
+  }
+
+  FormatGate formats() {
+    return new FormatGate(() -> watch.view().readableFormat());
+  }
+}
