@@ -111,7 +111,7 @@ final class DefinitionDocument {
         NamespaceDefinition.newBuilder().setName(body.required("name"));
     JsonNode metrics = body.value("metrics");
     if (metrics != null && !metrics.isArray()) {
-      throw RequestBody.bad("metrics", metrics + " (expected: an array of names or metrics)");
+      throw Parameters.bad("metrics", metrics + " (expected: an array of names or metrics)");
     }
     for (int i = 0; metrics != null && i < metrics.size(); i++) {
       JsonNode metric = metrics.get(i);

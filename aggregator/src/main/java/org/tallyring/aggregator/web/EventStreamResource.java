@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -53,7 +52,8 @@ final class EventStreamResource {
           EventText.kind(kind)
               .orElseThrow(
                   () ->
-                      bad("kinds", kind + " (expected: event kinds, such as threshold_exceeded)")));
+                      Parameters.bad(
+                          "kinds", kind + " (expected: event kinds, such as threshold_exceeded)")));
     }
     String address = calls.anyAddress();
     if (address == null) {
@@ -75,11 +75,7 @@ final class EventStreamResource {
     try {
       return Double.parseDouble(text);
     } catch (NumberFormatException notANumber) {
-      throw bad("sample", text + " (expected: 0 to 1)");
+      throw Parameters.bad("sample", text + " (expected: 0 to 1)");
     }
-  }
-
-  private static RuntimeException bad(String name, String problem) {
-    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + ": " + problem);
   }
 }

@@ -72,7 +72,7 @@ final class QueryResource {
             .anyMatch(
                 element -> !element.isValueNode() || element.isNull() || element.asText().isEmpty())
         || (elements.isEmpty() && name.equals("key"))) {
-      throw RequestBody.bad(
+      throw Parameters.bad(
           name,
           value
               + " (expected: a string, a number or a boolean"

@@ -7,10 +7,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.DefinitionInput;
-import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * A JSON request body, whose field names and value formats match the CLI's options. Unknown fields
@@ -32,7 +30,7 @@ final class RequestBody implements DefinitionInput {
       try {
         object = Json.read(bytes);
       } catch (IOException malformed) {
-        throw bad("body", "not JSON (expected: an object with " + names(expected) + ")");
+        throw Parameters.bad("body", "not JSON (expected: an object with " + names(expected) + ")");
       }
     }
     return of("body", object, expected);
@@ -41,12 +39,12 @@ final class RequestBody implements DefinitionInput {
   /** Wraps a nested object. {@code at} is its path in error messages. */
   static RequestBody of(String at, JsonNode object, List<String> expected) {
     if (!object.isObject()) {
-      throw bad(at, "not an object (expected: an object with " + names(expected) + ")");
+      throw Parameters.bad(at, "not an object (expected: an object with " + names(expected) + ")");
     }
     for (Iterator<String> names = object.fieldNames(); names.hasNext(); ) {
       String name = names.next();
       if (!expected.contains(name)) {
-        throw bad(name, "unknown field (expected: " + names(expected) + ")");
+        throw Parameters.bad(name, "unknown field (expected: " + names(expected) + ")");
       }
     }
     return new RequestBody(object);
@@ -66,7 +64,7 @@ final class RequestBody implements DefinitionInput {
   public @Nullable String text(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isTextual()) {
-      throw bad(name, value + " (expected: a string)");
+      throw Parameters.bad(name, value + " (expected: a string)");
     }
     return value == null ? null : value.textValue();
   }
@@ -75,7 +73,7 @@ final class RequestBody implements DefinitionInput {
   String required(String name) {
     String text = text(name);
     if (text == null) {
-      throw bad(name, "none (expected: a string)");
+      throw Parameters.bad(name, "none (expected: a string)");
     }
     return text;
   }
@@ -84,7 +82,7 @@ final class RequestBody implements DefinitionInput {
   @Nullable Long number(String name) {
     JsonNode value = value(name);
     if (value != null && !(value.isIntegralNumber() && value.canConvertToLong())) {
-      throw bad(name, value + " (expected: a 64-bit integer)");
+      throw Parameters.bad(name, value + " (expected: a 64-bit integer)");
     }
     return value == null ? null : value.longValue();
   }
@@ -93,7 +91,7 @@ final class RequestBody implements DefinitionInput {
   public @Nullable Integer int32(String name) {
     Long value = number(name);
     if (value != null && value != value.intValue()) {
-      throw bad(name, value + " (expected: a 32-bit integer)");
+      throw Parameters.bad(name, value + " (expected: a 32-bit integer)");
     }
     return value == null ? null : value.intValue();
   }
@@ -106,14 +104,15 @@ final class RequestBody implements DefinitionInput {
       return number(name);
     }
     return Decimals.minorUnits(value.asText(), scale)
-        .orElseThrow(() -> bad(name, value + " (expected: " + Decimals.rule(scale) + ")"));
+        .orElseThrow(
+            () -> Parameters.bad(name, value + " (expected: " + Decimals.rule(scale) + ")"));
   }
 
   @Override
   public @Nullable Double fraction(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isNumber()) {
-      throw bad(name, value + " (expected: a number)");
+      throw Parameters.bad(name, value + " (expected: a number)");
     }
     return value == null ? null : value.doubleValue();
   }
@@ -122,7 +121,7 @@ final class RequestBody implements DefinitionInput {
   boolean flag(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isBoolean()) {
-      throw bad(name, value + " (expected: true or false)");
+      throw Parameters.bad(name, value + " (expected: true or false)");
     }
     return value != null && value.booleanValue();
   }
@@ -142,17 +141,13 @@ final class RequestBody implements DefinitionInput {
       names.add(element.isTextual() ? element.textValue() : "");
     }
     if (!value.isArray() || names.contains("")) {
-      throw bad(name, value + " (expected: an array of names)");
+      throw Parameters.bad(name, value + " (expected: an array of names)");
     }
     return names;
   }
 
   @Override
   public RuntimeException invalid(String name, String problem) {
-    return bad(name, problem);
-  }
-
-  static RuntimeException bad(String name, String problem) {
-    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + ": " + problem);
+    return Parameters.bad(name, problem);
   }
 }

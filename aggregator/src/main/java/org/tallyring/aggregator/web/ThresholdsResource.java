@@ -126,7 +126,7 @@ final class ThresholdsResource {
     String window = body.text("window");
     Long span = body.millis("last");
     if ((window == null) == (span == null)) {
-      throw RequestBody.bad(
+      throw Parameters.bad(
           "window",
           (window == null ? "none" : window)
               + " (expected: hour, day, month or all, or a span as last)");
@@ -137,7 +137,7 @@ final class ThresholdsResource {
       rule.setWindow(Parameters.window("window", window));
     }
     if (body.value("limit") == null) {
-      throw RequestBody.bad("limit", "none (expected: a number above 0)");
+      throw Parameters.bad("limit", "none (expected: a number above 0)");
     }
     Double aboveUsual = body.fraction("above_usual");
     if (aboveUsual != null) {
@@ -155,7 +155,7 @@ final class ThresholdsResource {
     if (key != null) {
       byte[] bytes = PercentDecoder.utf8(key);
       if (bytes == null) {
-        throw RequestBody.bad("key", "invalid (expected: a valid Unicode string)");
+        throw Parameters.bad("key", "invalid (expected: a valid Unicode string)");
       }
       rule.setKey(ByteString.copyFrom(bytes));
     }
@@ -166,7 +166,7 @@ final class ThresholdsResource {
     try {
       return FilterText.parse(where);
     } catch (IllegalArgumentException malformed) {
-      throw RequestBody.bad(
+      throw Parameters.bad(
           "where", where + " (expected: label filters, for example country=DE,device!=phone)");
     }
   }

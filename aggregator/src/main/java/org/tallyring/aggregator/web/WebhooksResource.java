@@ -73,7 +73,7 @@ final class WebhooksResource {
     JsonNode rules = body.value("rules");
     if (rules != null) {
       if (!rules.isArray()) {
-        throw RequestBody.bad("rules", rules + " (expected: an array of names)");
+        throw Parameters.bad("rules", rules + " (expected: an array of names)");
       }
       rules.forEach(rule -> webhook.addRules(rule.asText()));
     }
@@ -102,7 +102,7 @@ final class WebhooksResource {
     return switch (name == null ? "standard" : name) {
       case "standard" -> WebhookFormat.WEBHOOK_FORMAT_UNSPECIFIED;
       case "slack" -> WebhookFormat.WEBHOOK_FORMAT_SLACK;
-      default -> throw RequestBody.bad("format", name + " (expected: standard or slack)");
+      default -> throw Parameters.bad("format", name + " (expected: standard or slack)");
     };
   }
 

@@ -1,5 +1,7 @@
 package org.tallyring.load;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import java.time.Duration;
 
 /**
@@ -36,28 +38,25 @@ public record LoadPlan(
 
   /** Checks the bounds. */
   public LoadPlan {
-    require(rate >= 0 && rate <= MAX_RATE, "rate: " + rate + " (expected: 0 to 1000000000)");
-    require(
+    checkArgument(rate >= 0 && rate <= MAX_RATE, "rate: " + rate + " (expected: 0 to 1000000000)");
+    checkArgument(
         length.compareTo(Duration.ofSeconds(1)) >= 0,
         "seconds: " + length.toSeconds() + " (expected: at least 1)");
-    require(!warmUp.isNegative(), "warm-up: " + warmUp.toSeconds() + " (expected: at least 0)");
-    require(keys >= 1 && keys <= MAX_KEYS, "keys: " + keys + " (expected: 1 to " + MAX_KEYS + ")");
-    require(skew >= 0 && skew <= MAX_SKEW, "skew: " + skew + " (expected: 0 to " + MAX_SKEW + ")");
-    require(metrics >= 1, "metrics: none (expected: at least one)");
-    require(
+    checkArgument(
+        !warmUp.isNegative(), "warm-up: " + warmUp.toSeconds() + " (expected: at least 0)");
+    checkArgument(
+        keys >= 1 && keys <= MAX_KEYS, "keys: " + keys + " (expected: 1 to " + MAX_KEYS + ")");
+    checkArgument(
+        skew >= 0 && skew <= MAX_SKEW, "skew: " + skew + " (expected: 0 to " + MAX_SKEW + ")");
+    checkArgument(metrics >= 1, "metrics: none (expected: at least one)");
+    checkArgument(
         threads >= 1 && threads <= MAX_THREADS,
         "threads: " + threads + " (expected: 1 to " + MAX_THREADS + ")");
-    require(sampling >= 1, "sampling: " + sampling + " (expected: at least 1)");
+    checkArgument(sampling >= 1, "sampling: " + sampling + " (expected: at least 1)");
   }
 
   /** The same plan without the fill phase. */
   LoadPlan alreadyFilled() {
     return new LoadPlan(rate, warmUp, length, keys, skew, metrics, threads, false, sampling);
-  }
-
-  private static void require(boolean condition, String message) {
-    if (!condition) {
-      throw new IllegalArgumentException(message);
-    }
   }
 }

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.journal;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import java.time.Duration;
 
 /**
@@ -34,21 +36,21 @@ public record JournalSettings(
   private static final Duration MAX_RETENTION = Duration.ofDays(36_500);
 
   public JournalSettings {
-    require(!cluster.isEmpty(), "cluster: '' (expected: a name)");
-    require(!zooKeeper.isEmpty(), "zooKeeper: '' (expected: host:port[,host:port...])");
-    require(
+    checkArgument(!cluster.isEmpty(), "cluster: '' (expected: a name)");
+    checkArgument(!zooKeeper.isEmpty(), "zooKeeper: '' (expected: host:port[,host:port...])");
+    checkArgument(
         zooKeeperSessionTimeout.toMillis() > 0,
         "zooKeeperSessionTimeout: " + zooKeeperSessionTimeout + " (expected: positive)");
-    require(
+    checkArgument(
         appendTimeout.toSeconds() > 0,
         "appendTimeout: " + appendTimeout + " (expected: at least a second)");
-    require(rollBytes > 0, "rollBytes: " + rollBytes + " (expected: positive)");
-    require(
+    checkArgument(rollBytes > 0, "rollBytes: " + rollBytes + " (expected: positive)");
+    checkArgument(
         maxEntryBytes > 0 && maxEntryBytes <= ENTRY_BYTES_LIMIT,
         "maxEntryBytes: " + maxEntryBytes + " (expected: 1 to " + ENTRY_BYTES_LIMIT + ")");
-    require(
+    checkArgument(
         replayChunkBytes > 0, "replayChunkBytes: " + replayChunkBytes + " (expected: positive)");
-    require(
+    checkArgument(
         !retention.isNegative() && retention.compareTo(MAX_RETENTION) <= 0,
         "retention: " + retention + " (expected: 0 to " + MAX_RETENTION.toDays() + " days)");
   }
@@ -139,11 +141,5 @@ public record JournalSettings(
         replayChunkBytes,
         retention,
         cache);
-  }
-
-  private static void require(boolean condition, String message) {
-    if (!condition) {
-      throw new IllegalArgumentException(message);
-    }
   }
 }

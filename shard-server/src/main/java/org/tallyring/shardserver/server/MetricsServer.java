@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.server;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
@@ -117,12 +118,7 @@ public final class MetricsServer implements AutoCloseable {
     HttpServer server = bind(new InetSocketAddress(host, port), security);
     ExecutorService threads =
         Executors.newFixedThreadPool(
-            THREADS,
-            task -> {
-              Thread thread = new Thread(task, "metrics");
-              thread.setDaemon(true);
-              return thread;
-            });
+            THREADS, new ThreadFactoryBuilder().setNameFormat("metrics").setDaemon(true).build());
     server.setExecutor(threads);
     server.createContext(
         "/",

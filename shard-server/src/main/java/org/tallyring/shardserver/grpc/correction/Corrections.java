@@ -25,6 +25,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ResetUndoneSourceRequest;
 import org.tallyring.proto.v1.ResetUndoneSourceResponse;
+import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.grpc.namespace.FormatGate;
@@ -32,7 +33,6 @@ import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
-import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -102,16 +102,9 @@ public final class Corrections {
           "keys",
           "keys: " + request.getKeysCount() + " (expected: at most " + MAX_KEYS + ")");
     }
-    request.getKeysList().forEach(key -> checkKey("keys", key));
+    request.getKeysList().forEach(key -> RequestChecks.checkKey("keys", key));
     if (!request.getPrefix().isEmpty()) {
-      checkKey("prefix", request.getPrefix());
-    }
-  }
-
-  private static void checkKey(String field, ByteString key) {
-    String violation = KeyRules.violation(field, key.toByteArray(), 0, key.size());
-    if (violation != null) {
-      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_KEY, field, violation);
+      RequestChecks.checkKey("prefix", request.getPrefix());
     }
   }
 
@@ -163,8 +156,8 @@ public final class Corrections {
    * Clears the positions of a source part whose rows were undone, and returns the other positions.
    */
   public CompletableFuture<ResetUndoneSourceResponse> reset(ResetUndoneSourceRequest request) {
-    checkKey("source", request.getSourceBytes());
-    checkKey("part", request.getPartBytes());
+    RequestChecks.checkKey("source", request.getSourceBytes());
+    RequestChecks.checkKey("part", request.getPartBytes());
     return find(request.getNamespace())
         .thenApplyAsync(namespace -> reset(namespace.getUid(), request), executor);
   }
