@@ -21,8 +21,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
-import org.tallyring.proto.internal.v1.AcceptedBatch;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
+import org.tallyring.benchmarks.engine.JournalEntries;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -150,18 +149,7 @@ public class EngineApplyBenchmark {
       keys.append(String.format("%016x", rank * 0x9E3779B97F4A7C15L));
       batch.addKeyLengths(16);
     }
-    return JournalEntry.newBuilder()
-        .setBatches(
-            AcceptedBatches.newBuilder()
-                .addBatches(
-                    AcceptedBatch.newBuilder()
-                        .setNamespaceUid(1)
-                        .setAcceptedAtMillis(NOW)
-                        .setBatch(
-                            batch
-                                .setKeys(ByteString.copyFromUtf8(keys.toString()))
-                                .build()
-                                .toByteString())))
-        .build();
+    return JournalEntries.of(
+        batch.setKeys(ByteString.copyFromUtf8(keys.toString())).build().toByteString(), NOW);
   }
 }

@@ -16,8 +16,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
-import org.tallyring.proto.internal.v1.AcceptedBatch;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
+import org.tallyring.benchmarks.engine.JournalEntries;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -119,18 +118,7 @@ public class EngineSpanBenchmark {
       text.append(String.format("%016x", random.nextInt(keys)));
       batch.addKeyLengths(16);
     }
-    return JournalEntry.newBuilder()
-        .setBatches(
-            AcceptedBatches.newBuilder()
-                .addBatches(
-                    AcceptedBatch.newBuilder()
-                        .setNamespaceUid(1)
-                        .setAcceptedAtMillis(timeMillis)
-                        .setBatch(
-                            batch
-                                .setKeys(ByteString.copyFromUtf8(text.toString()))
-                                .build()
-                                .toByteString())))
-        .build();
+    return JournalEntries.of(
+        batch.setKeys(ByteString.copyFromUtf8(text.toString())).build().toByteString(), timeMillis);
   }
 }

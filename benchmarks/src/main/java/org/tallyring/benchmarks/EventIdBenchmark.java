@@ -17,8 +17,8 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
+import org.tallyring.benchmarks.engine.JournalEntries;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -140,14 +140,6 @@ public class EventIdBenchmark {
   }
 
   private JournalEntry entry(RecordBatch batch) {
-    return JournalEntry.newBuilder()
-        .setBatches(
-            AcceptedBatches.newBuilder()
-                .addBatches(
-                    AcceptedBatch.newBuilder()
-                        .setNamespaceUid(1)
-                        .setAcceptedAtMillis((long) nowMillis)
-                        .setBatch(batch.toByteString())))
-        .build();
+    return JournalEntries.of(batch.toByteString(), (long) nowMillis);
   }
 }

@@ -19,8 +19,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
-import org.tallyring.proto.internal.v1.AcceptedBatch;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
+import org.tallyring.benchmarks.engine.JournalEntries;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -140,18 +139,7 @@ public class LabelBenchmark {
               .putLabels("country", String.format("%c%c", 'A' + set % COUNTRIES, 'Z'))
               .putLabels("device", "device-" + set / COUNTRIES));
     }
-    return JournalEntry.newBuilder()
-        .setBatches(
-            AcceptedBatches.newBuilder()
-                .addBatches(
-                    AcceptedBatch.newBuilder()
-                        .setNamespaceUid(1)
-                        .setAcceptedAtMillis(NOW)
-                        .setBatch(
-                            batch
-                                .setKeys(ByteString.copyFromUtf8(keys.toString()))
-                                .build()
-                                .toByteString())))
-        .build();
+    return JournalEntries.of(
+        batch.setKeys(ByteString.copyFromUtf8(keys.toString())).build().toByteString(), NOW);
   }
 }

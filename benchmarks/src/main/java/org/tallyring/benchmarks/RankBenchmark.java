@@ -19,8 +19,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
-import org.tallyring.proto.internal.v1.AcceptedBatch;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
+import org.tallyring.benchmarks.engine.JournalEntries;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.Probe;
@@ -135,19 +134,9 @@ public class RankBenchmark {
       bytes.append(key(rank));
       batch.addKeyLengths(16).addDeltas(Math.max(1, keys / rank));
     }
-    return JournalEntry.newBuilder()
-        .setBatches(
-            AcceptedBatches.newBuilder()
-                .addBatches(
-                    AcceptedBatch.newBuilder()
-                        .setNamespaceUid(1)
-                        .setAcceptedAtMillis(1_709_208_000_000L)
-                        .setBatch(
-                            batch
-                                .setKeys(ByteString.copyFromUtf8(bytes.toString()))
-                                .build()
-                                .toByteString())))
-        .build();
+    return JournalEntries.of(
+        batch.setKeys(ByteString.copyFromUtf8(bytes.toString())).build().toByteString(),
+        1_709_208_000_000L);
   }
 
   private String key(int rank) {

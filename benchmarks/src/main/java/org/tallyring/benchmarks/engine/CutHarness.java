@@ -255,20 +255,13 @@ public final class CutHarness implements Callable<Integer> {
         batch.addUserLengths(user.length);
       }
     }
-    return JournalEntry.newBuilder()
-        .setBatches(
-            AcceptedBatches.newBuilder()
-                .addBatches(
-                    AcceptedBatch.newBuilder()
-                        .setNamespaceUid(1)
-                        .setAcceptedAtMillis(timeMillis)
-                        .setBatch(
-                            batch
-                                .setKeys(ByteString.copyFromUtf8(bytes.toString()))
-                                .setUsers(users.toByteString())
-                                .build()
-                                .toByteString())))
-        .build();
+    return JournalEntries.of(
+        batch
+            .setKeys(ByteString.copyFromUtf8(bytes.toString()))
+            .setUsers(users.toByteString())
+            .build()
+            .toByteString(),
+        timeMillis);
   }
 
   private void print(String step, Histogram times) {

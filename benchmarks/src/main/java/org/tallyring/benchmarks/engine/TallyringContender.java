@@ -2,9 +2,6 @@ package org.tallyring.benchmarks.engine;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
-import org.tallyring.proto.internal.v1.AcceptedBatch;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
-import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
@@ -23,16 +20,7 @@ final class TallyringContender implements Contender {
 
   @Override
   public void apply(byte[] batch, long timeMillis) {
-    engine.apply(
-        JournalEntry.newBuilder()
-            .setBatches(
-                AcceptedBatches.newBuilder()
-                    .addBatches(
-                        AcceptedBatch.newBuilder()
-                            .setNamespaceUid(1)
-                            .setAcceptedAtMillis(timeMillis)
-                            .setBatch(ByteString.copyFrom(batch))))
-            .build());
+    engine.apply(JournalEntries.of(ByteString.copyFrom(batch), timeMillis));
   }
 
   @Override
