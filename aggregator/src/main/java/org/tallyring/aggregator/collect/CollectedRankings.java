@@ -30,11 +30,6 @@ import org.tallyring.topology.window.WindowKey;
  * new owner's publication, so rankings stay complete. A publication is ignored once the topology or
  * another publication shows a higher epoch.
  *
- * If a publication is too old and its shard reports that it is disconnected from ZooKeeper, the
- * range is outdated: the publication is still used, and responses report that. Without ZooKeeper,
- * no other shard has newer data. This does not apply to an unresponsive shard: its ranges may have
- * moved, or the aggregator may be partitioned.
- *
  * Selection. With many namespaces, shards publish only selected rankings. An absent ranking then
  * does not mean that a range has no counts, so a ranking is read only if every publication covers it.
  *
@@ -61,9 +56,6 @@ public final class CollectedRankings {
   private static final int MAX_REFRESHES_PER_COLLECTION = 2;
 
   private final Map<Integer, RangePublication> ranges = new ConcurrentHashMap<>();
-
-  /** When each shard last reported that it is disconnected from ZooKeeper. */
-  private final Map<String, Long> disconnectedAtNanos = new ConcurrentHashMap<>();
 
   private final LongSupplier nanoClock;
   private final RankingDemand demand;
@@ -101,11 +93,6 @@ public final class CollectedRankings {
     return snapshot.topology().getRangesList().stream()
         .map(range -> range.toBuilder().clearStoredReplicas().build())
         .toList();
-  }
-
-  /** Records that a shard is disconnected from ZooKeeper, and cannot confirm its ownership. */
-  void markDisconnected(String shardId) {
-    disconnectedAtNanos.put(shardId, nanoClock.getAsLong());
   }
 
   /**
@@ -277,28 +264,16 @@ public final class CollectedRankings {
     TopologySnapshot now = topology;
     long nowNanos = nanoClock.getAsLong();
     int included = 0;
-    int outdated = 0;
     long asOf = Long.MAX_VALUE;
     for (Map.Entry<Integer, RangePublication> entry : ranges.entrySet()) {
       RangePublication held = entry.getValue();
       if (nowNanos - held.confirmedAtNanos() <= MAX_AGE.toNanos()) {
         included++;
-      } else if (held.epoch() >= now.epoch(entry.getKey())
-          && now.isLive(held.shardId())
-          && isDisconnected(held.shardId(), nowNanos)) {
-        outdated++;
-      } else {
-        continue;
+        asOf = Math.min(asOf, held.publishedAtMillis());
+        consumer.accept(entry.getKey(), held);
       }
-      asOf = Math.min(asOf, held.publishedAtMillis());
-      consumer.accept(entry.getKey(), held);
     }
-    return new Coverage(now.rangeCount(), included, outdated, asOf);
-  }
-
-  private boolean isDisconnected(String shardId, long nowNanos) {
-    Long reportedAt = disconnectedAtNanos.get(shardId);
-    return reportedAt != null && nowNanos - reportedAt <= MAX_AGE.toNanos();
+    return new Coverage(now.rangeCount(), included, asOf);
   }
 
   private interface RangeVisitor {

@@ -12,13 +12,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RankingFloor;
 import org.tallyring.proto.internal.v1.RankingId;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.topology.window.RankingKey;
 
@@ -240,9 +238,6 @@ public final class Collector implements AutoCloseable {
         timeout = doubled.compareTo(MAX_TIMEOUT) < 0 ? doubled : MAX_TIMEOUT;
       }
       recordFailure(status.getCode() + ": " + status.getDescription(), address);
-      if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NO_SESSION) {
-        collected.markDisconnected(shardId);
-      }
       if (status.getCode() == Status.Code.UNAVAILABLE) {
         cluster.doubt();
       }

@@ -5,16 +5,14 @@ package org.tallyring.aggregator.collect;
  *
  * @param rangesTotal the number of ranges; 0 while the topology is unknown
  * @param rangesIncluded ranges with a recent publication
- * @param rangesOutdated other ranges whose last publication is still used, because their owners are
- *     live but disconnected from ZooKeeper
  * @param asOfMillis the time of the oldest of these publications, in epoch milliseconds; {@link
  *     Long#MAX_VALUE} if there are none
  */
-public record Coverage(int rangesTotal, int rangesIncluded, int rangesOutdated, long asOfMillis) {
+public record Coverage(int rangesTotal, int rangesIncluded, long asOfMillis) {
 
   /** Whether no range has a usable publication. */
   public boolean isEmpty() {
-    return rangesIncluded + rangesOutdated == 0;
+    return rangesIncluded == 0;
   }
 
   /** Whether the topology is known and every range is included. */

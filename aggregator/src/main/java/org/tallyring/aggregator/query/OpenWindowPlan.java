@@ -115,8 +115,7 @@ final class OpenWindowPlan {
             .setMaxError(quality.maxError())
             .setStandardError(quality.standardError())
             .setRangesTotal(coverage.rangesTotal())
-            .setRangesIncluded(open.topK().rangesIncluded() - coverage.rangesOutdated())
-            .setRangesOutdated(coverage.rangesOutdated());
+            .setRangesIncluded(open.topK().rangesIncluded());
     quality.sinceMillis().ifPresent(since -> label.setSinceTime(ProtoTimes.timestamp(since)));
     return label.build();
   }

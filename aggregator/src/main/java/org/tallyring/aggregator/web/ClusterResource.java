@@ -157,7 +157,6 @@ final class ClusterResource {
   public HttpResponse health(ServiceRequestContext context) {
     new Parameters(context, List.of());
     Coverage coverage = rankings.coverage();
-    // Outdated ranges count too: without ZooKeeper no other aggregator has newer data.
     boolean serving = !coverage.isEmpty();
     ObjectNode document = Json.object();
     TopologySnapshot topology = cluster.topology();
@@ -194,9 +193,6 @@ final class ClusterResource {
     }
     if (disconnected) {
       document.put("out_of_touch", true);
-    }
-    if (coverage.rangesOutdated() > 0) {
-      document.put("ranges_outdated", coverage.rangesOutdated());
     }
     return Json.response(serving ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE, document);
   }

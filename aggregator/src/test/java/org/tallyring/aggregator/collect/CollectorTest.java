@@ -75,7 +75,7 @@ final class CollectorTest {
     collector.start();
 
     assertThat(collector.complete()).isCompleted();
-    assertThat(collected.coverage()).isEqualTo(new Coverage(RANGES, RANGES, 0, NOW.toEpochMilli()));
+    assertThat(collected.coverage()).isEqualTo(new Coverage(RANGES, RANGES, NOW.toEpochMilli()));
     assertThat(top(3)).containsExactly("key-0=100", "key-1=99", "key-2=98");
   }
 
@@ -106,7 +106,7 @@ final class CollectorTest {
         Set.of(),
         restored.collect("shard-1", CollectTopKRequest.getDefaultInstance()));
 
-    assertThat(collected.coverage()).isEqualTo(new Coverage(2, 2, 0, NOW.toEpochMilli()));
+    assertThat(collected.coverage()).isEqualTo(new Coverage(2, 2, NOW.toEpochMilli()));
     assertThat(top(1)).containsExactly("key-0=7");
   }
 
@@ -148,20 +148,6 @@ final class CollectorTest {
     assertThat(shards.collections(busy))
         .extracting(CollectTopKRequest::getPatienceMillis)
         .containsExactly(0, 0, longPollMillis, longPollMillis, 0);
-  }
-
-  @Test
-  void servesOutdatedRankingsWhileShardsAreDisconnectedFromZooKeeper() {
-    collector.start();
-    shards.loseSession(true);
-    loop.advance(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
-
-    assertThat(collected.coverage()).isEqualTo(new Coverage(RANGES, 0, RANGES, NOW.toEpochMilli()));
-    assertThat(top(2)).containsExactly("key-0=100", "key-1=99");
-
-    shards.loseSession(false);
-    loop.advance(Collector.PERIOD);
-    assertThat(collected.coverage().isComplete()).isTrue();
   }
 
   @Test
@@ -483,7 +469,7 @@ final class CollectorTest {
   }
 
   @Test
-  void marksRangesOutdatedWhenAnInProcessShardLosesZooKeeper() {
+  void omitsTheRangesOfAnInProcessShardThatThrows() {
     collector.start();
     addInProcessShard(
         "shard-2",
@@ -493,7 +479,7 @@ final class CollectorTest {
 
     loop.advance(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
 
-    assertThat(collected.coverage().rangesOutdated()).isEqualTo(RANGES / 2);
+    assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
   }
 
   private void addInProcessShard(String shardId, InProcessShard shard) {

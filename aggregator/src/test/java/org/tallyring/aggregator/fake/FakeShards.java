@@ -289,9 +289,7 @@ public final class FakeShards {
     return WatchTopologyResponse.newBuilder().setTopology(topology()).build();
   }
 
-  /**
-   * Sets whether the shards are disconnected from ZooKeeper and so reject collections and scans.
-   */
+  /** Sets whether the shards are disconnected from ZooKeeper and so reject scans. */
   public void loseSession(boolean lost) {
     withoutSession = lost;
   }
@@ -371,10 +369,6 @@ public final class FakeShards {
 
     @Override
     public void collectTopK(CollectTopKRequest request, StreamObserver<CollectTopKResponse> call) {
-      if (withoutSession) {
-        call.onError(noSessionError());
-        return;
-      }
       call.onNext(collect(shardId, request));
       call.onCompleted();
     }

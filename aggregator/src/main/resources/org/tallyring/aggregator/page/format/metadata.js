@@ -3,7 +3,7 @@
 import { count, percent } from "./numbers.js";
 import { formatInterval, formatTime } from "./times.js";
 
-const missingRanges = ({ ranges_total: total, ranges_included: included, ranges_outdated: outdated = 0 }) => total - included - outdated;
+const missingRanges = ({ ranges_total: total, ranges_included: included }) => total - included;
 
 function accuracy(response) {
   if (missingRanges(response) > 0) {
@@ -31,12 +31,11 @@ export function describeResponse(response, zone) {
 /** The metadata of the selected or the compared time, if it lacks ranges. */
 export const findIncomplete = (response) => [response, response?.compared].find((time) => time && missingRanges(time) > 0);
 
-/** Why a response is incomplete or stale; empty if it is neither. */
+/** Why a response is incomplete; empty if it is complete. */
 export function describeGaps(response) {
-  const { ranges_total: total, ranges_outdated: outdated = 0 } = response;
   const incomplete = findIncomplete(response);
   if (incomplete) {
     return `Incomplete: ${missingRanges(incomplete)} of ${incomplete.ranges_total} ranges are unavailable, so their keys are missing.`;
   }
-  return outdated > 0 ? `Stale: the shards of ${outdated} of ${total} ranges are disconnected from ZooKeeper.` : "";
+  return "";
 }
