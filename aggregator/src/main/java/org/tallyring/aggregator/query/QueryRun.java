@@ -141,20 +141,7 @@ final class QueryRun {
   private CompletableFuture<ClusterScans.Result> scan(TimedScan time, ScanRequest.Builder request) {
     // New keys change the zeros of a final window too.
     long endMillis = time.scan().getZeros() ? Long.MAX_VALUE : time.endMillis();
-    return scans
-        .run(plan, request, endMillis, nowMillis, abandoned)
-        .thenApply(this::requireVersion);
-  }
-
-  private ClusterScans.Result requireVersion(ClusterScans.Result found) {
-    ScanResponse response = found.response();
-    if (response.getRangesCount() > 0 && response.getVersion() < plan.scan().getMinVersion()) {
-      throw Errors.of(
-          Status.Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "a shard is too old for zeros and for conditions on the compared time. Upgrade all shards");
-    }
-    return found;
+    return scans.run(plan, request, endMillis, nowMillis, abandoned);
   }
 
   private PeriodResult result(

@@ -141,9 +141,6 @@ public final class FakeShards {
   /** Whether probes get no response either. */
   public volatile boolean holdsProbes;
 
-  /** The shard that responds to scans without a version, as those of earlier releases do. */
-  public volatile String outdatedShard = "";
-
   /** The shard that cannot read its history files. */
   public volatile String damagedShard = "";
 
@@ -398,9 +395,7 @@ public final class FakeShards {
               ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
               "history file 7 is unreadable");
         }
-        ScanResponse response = scan(request);
-        call.onNext(
-            shardId.equals(outdatedShard) ? response.toBuilder().clearVersion().build() : response);
+        call.onNext(scan(request));
         call.onCompleted();
       } catch (StatusRuntimeException rejected) {
         call.onError(rejected);

@@ -415,19 +415,6 @@ final class GrpcTest {
   }
 
   @Test
-  void zerosFailWhileAShardIgnoresThem() {
-    running.shards.outdatedShard = "shard-2";
-    QueryServiceGrpc.QueryServiceBlockingStub queries =
-        QueryServiceGrpc.newBlockingStub(running.channel);
-    QueryRequest.Builder keys = QueryRequest.newBuilder().setCountKeys(true);
-
-    assertThat(queries.query(keys.build()).getLabel().getRangesIncluded()).isEqualTo(4);
-    assertThatThrownBy(() -> queries.query(keys.setZeros(true).build()))
-        .extracting(Errors::reasonOf)
-        .isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
-  }
-
-  @Test
   void rejectsInvalidQueriesWithAReason() {
     assertRejected(hour().toBuilder().setK(0).build(), ErrorReason.ERROR_REASON_BAD_K);
     assertRejected(hour().toBuilder().setK(1001).build(), ErrorReason.ERROR_REASON_BAD_K);

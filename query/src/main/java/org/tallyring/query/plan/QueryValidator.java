@@ -32,7 +32,6 @@ import org.tallyring.proto.v1.Ties;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.query.scan.CountConditions;
 import org.tallyring.query.scan.LabelGroups;
-import org.tallyring.query.scan.Scan;
 import org.tallyring.topology.name.NameRules;
 
 /** Checks a query against its namespace, and decides which counts shards read for it. */
@@ -92,7 +91,7 @@ public final class QueryValidator {
     conditions.forEach(this::addCondition);
     zeros();
     if (!request.getSearch().isEmpty()) {
-      scan.setSearch(request.getSearch()).setMinVersion(Scan.VERSION);
+      scan.setSearch(request.getSearch());
     }
     scan.addAllKeys(new LinkedHashSet<>(request.getKeysList()))
         .setPrefix(request.getPrefix())
@@ -178,7 +177,7 @@ public final class QueryValidator {
         if (scan.getBy().isEmpty()) {
           scan.setBy(by);
         } else {
-          scan.setBy(scan.getBy() + "," + by).setMinVersion(Scan.VERSION);
+          scan.setBy(scan.getBy() + "," + by);
         }
       } else if (named.isPresent()) {
         if (cycle != null
@@ -257,7 +256,6 @@ public final class QueryValidator {
         throw QueryErrors.conflict("where=" + FilterText.format(filter), "a grouping by time");
       }
       column.setBaseline(Period.getDefaultInstance());
-      scan.setMinVersion(Scan.VERSION);
     }
     int index = index(column.build());
     scan.addConditions(
@@ -283,7 +281,7 @@ public final class QueryValidator {
       // A range would have to list its keys under label values that only other ranges have.
       throw QueryErrors.conflict("zeros", "by=" + scan.getBy() + "; filter by one value instead");
     } else if (applies || !scan.getBy().isEmpty()) {
-      scan.setZeros(true).setMinVersion(Scan.VERSION);
+      scan.setZeros(true);
     } else {
       noteIgnored(true, "zeros", "a ranking or number of keys by count or weighted sum");
     }
