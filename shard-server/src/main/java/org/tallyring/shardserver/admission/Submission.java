@@ -15,7 +15,7 @@ import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
  * @param sessionId the producer session; empty to disable deduplication
  * @param batch as received
  * @param namespace the definition of the batch's namespace
- * @param reply receives the response once: on the range's loop, or immediately under backpressure
+ * @param reply receives the response once, usually on the range's loop
  */
 public record Submission(
     ByteString sessionId,

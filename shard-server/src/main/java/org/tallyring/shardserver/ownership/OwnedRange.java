@@ -15,6 +15,7 @@ import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeStatus;
+import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.EngineReads;
@@ -46,6 +47,9 @@ public final class OwnedRange implements EventSource {
   private final OwnershipTerm term;
   private final QueryDispatcher dispatcher;
   private final EventListeners eventListeners;
+
+  /** Keeps responses in order while one waits for the lease. Confined to the loop. */
+  private CompletableFuture<Void> lastResponse = CompletableFuture.completedFuture(null);
 
   OwnedRange(
       int rangeId,
@@ -123,9 +127,42 @@ public final class OwnedRange implements EventSource {
           } else if (term.holdsWritesBack(open)) {
             counted.respond(BatchResponses.flushing(rangeId));
           } else {
-            open.intake().submit(counted);
+            open.intake()
+                .submit(
+                    new Submission(
+                        counted.sessionId(),
+                        counted.batch(),
+                        counted.namespace(),
+                        response -> respond(counted, response)));
           }
         });
+  }
+
+  /**
+   * A rejection is a read, which the journal does not fence. Without a lease, it could report a
+   * sequence gap or a count that a later owner has outdated.
+   */
+  private void respond(Submission submission, RecordStreamResponse response) {
+    boolean needsLease =
+        response.getOutcome() == RecordStreamResponse.Outcome.OUTCOME_REFUSED
+            && response.getError().getCode() != Code.UNAVAILABLE.value();
+    if (!needsLease && lastResponse.isDone()) {
+      submission.reply().accept(response);
+      return;
+    }
+    RangeQueries queries = dispatcher.target();
+    CompletableFuture<@Nullable RecordStreamResponse> current =
+        needsLease && queries != null
+            ? queries.unlessStale(response)
+            : CompletableFuture.completedFuture(needsLease ? null : response);
+    lastResponse =
+        lastResponse
+            .exceptionally(failure -> null)
+            .thenAcceptBoth(
+                current,
+                (sent, next) ->
+                    submission.respond(
+                        next == null ? BatchResponses.recovering(rangeId) : next.toBuilder()));
   }
 
   /**

@@ -7,6 +7,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.testkit.ManualScheduler;
 
 final class ReadLeaseTest {
@@ -96,6 +99,39 @@ final class ReadLeaseTest {
     outliveLease();
 
     assertThat(harness.count(range, "desk")).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, ERROR_REASON_SEQUENCE_GAP", "true, ERROR_REASON_RANGE_IN_HANDOFF"})
+  void onlyTheCurrentOwnerRejectsABatchForGood(boolean replaced, ErrorReason expected) {
+    OwnedRange range = rangeWithOneIncrement();
+    if (replaced) {
+      harness.open();
+    }
+    outliveLease();
+
+    harness.submit(range, 1, RangeHarness.batch(3, "desk"));
+
+    assertThat(Errors.reasonOf(Errors.fromProto(harness.answers.get(1).getError())))
+        .isEqualTo(expected);
+  }
+
+  @Test
+  void responsesStayInOrderWhileARejectionWaitsForTheLease() {
+    OwnedRange range = rangeWithOneIncrement();
+    outliveLease();
+    zooKeeperResponds = false;
+
+    for (int sequence : new int[] {3, 4, 2}) {
+      harness.submit(range, 1, RangeHarness.batch(sequence, "desk"));
+    }
+    harness.settle();
+    timers.runOne();
+    harness.settle();
+
+    assertThat(harness.answers)
+        .extracting(RecordStreamResponse::getSequence)
+        .containsExactly(1L, 3L, 4L, 2L);
   }
 
   @Test
