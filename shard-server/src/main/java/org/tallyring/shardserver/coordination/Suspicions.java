@@ -1,49 +1,70 @@
 package org.tallyring.shardserver.coordination;
 
+import com.dynatrace.hash4j.hashing.Hashing;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.IntStream;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Derives from the registrations which shards count as failed although their sessions are alive.
  * Pure, so that all shards reach the same verdict from the same view.
  *
- * <p>Each shard is monitored by the next {@value #MONITORS} in id order, which publish their
+ * <p>Each shard is monitored by the next {@value #MONITORS} on a ring, which publish their
  * suspicions in their own registrations. A majority of its monitors must agree. A shard that is cut
  * off therefore cannot evict the others, and its suspicions end with its session.
+ *
+ * <p>The monitors are in different zones as far as possible. With three zones, a lost zone thus
+ * leaves each of its shards a majority, and a zone that is cut off has none.
  */
 public final class Suspicions {
 
   private static final int MONITORS = 3;
 
-  private Suspicions() {}
+  private final List<Member> ring;
+
+  /** The number of zones among a shard's monitors. */
+  private final long zones;
+
+  private Suspicions(Collection<Member> byId) {
+    ring = new ArrayList<>(byId);
+    // 0.4.0 ignores zones, and all shards must agree on the monitors.
+    boolean upgraded =
+        ring.stream().allMatch(member -> member.getStorageFormat() >= StorageFormat.V5);
+    zones = upgraded ? ring.stream().map(Member::getZone).distinct().limit(MONITORS).count() : 1;
+    if (zones > 1) {
+      // Ids often sort by zone. The first shard of each zone would then monitor all other zones.
+      ring.sort(
+          Comparator.comparingLong(member -> Hashing.xxh3_64().hashCharsToLong(member.getId())));
+    }
+  }
 
   /** The shards that a shard must monitor; none while it is not registered. */
   public static List<Member> monitoredBy(String shardId, SortedMap<String, Member> registered) {
-    List<Member> ring = List.copyOf(registered.values());
-    int index = List.copyOf(registered.keySet()).indexOf(shardId);
-    return index < 0 ? List.of() : neighbours(ring, index, -1);
-  }
-
-  /** Whether there are shards, and all of them use read leases. */
-  static boolean allUseReadLeases(Collection<Member> registered) {
-    return !registered.isEmpty() && registered.stream().allMatch(Member::getUsesReadLeases);
+    Suspicions all = new Suspicions(registered.values());
+    return IntStream.range(0, all.ring.size())
+        .filter(
+            index ->
+                all.monitors(index).stream().anyMatch(monitor -> monitor.getId().equals(shardId)))
+        .mapToObj(all.ring::get)
+        .toList();
   }
 
   /** The ids of the shards that count as failed. */
   static Set<String> confirmed(SortedMap<String, Member> registered) {
-    List<Member> ring = List.copyOf(registered.values());
-    if (!allUseReadLeases(ring)) {
-      return Set.of();
-    }
+    Suspicions all = new Suspicions(registered.values());
+    List<Member> ring = all.ring;
+
     Set<String> failed = new HashSet<>();
     for (int index = 0; index < ring.size(); index++) {
       long incarnation = ring.get(index).getIncarnation();
-      List<Member> monitors = neighbours(ring, index, 1);
+      List<Member> monitors = all.monitors(index);
       long votes =
           monitors.stream()
               .filter(monitor -> monitor.getSuspectedIncarnationsList().contains(incarnation))
@@ -57,9 +78,15 @@ public final class Suspicions {
     return 2 * failed.size() > ring.size() ? Set.of() : failed;
   }
 
-  private static List<Member> neighbours(List<Member> ring, int index, int direction) {
-    return IntStream.rangeClosed(1, Math.min(MONITORS, ring.size() - 1))
-        .mapToObj(distance -> ring.get(Math.floorMod(index + direction * distance, ring.size())))
-        .toList();
+  /** The next shard of each zone, and then the next shards of any zone. */
+  private List<Member> monitors(int index) {
+    List<Member> monitors = new ArrayList<>();
+    Set<String> seen = new HashSet<>();
+    for (int i = 1; i < ring.size() && (i <= MONITORS || seen.size() < zones); i++) {
+      Member next = ring.get((index + i) % ring.size());
+      boolean isNewZone = seen.size() < zones && seen.add(next.getZone());
+      monitors.add(isNewZone ? 0 : monitors.size(), next);
+    }
+    return monitors.subList(0, Math.min(MONITORS, monitors.size()));
   }
 }

@@ -4,9 +4,11 @@ import com.google.common.base.Throwables;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +47,8 @@ final class PeerMonitor implements AutoCloseable {
   /** By incarnation. Guarded by this object's lock, as are the peers. */
   private final Map<Long, Peer> peers = new HashMap<>();
 
+  private SortedMap<String, Member> registered = Collections.emptySortedMap();
+  private List<Member> monitored = List.of();
   private volatile List<Long> suspected = List.of();
 
   PeerMonitor(
@@ -82,8 +86,12 @@ final class PeerMonitor implements AutoCloseable {
   }
 
   private synchronized List<Long> check() {
-    List<Member> monitored = Suspicions.monitoredBy(shardId, watch.view().registered());
-    peers.keySet().retainAll(monitored.stream().map(Member::getIncarnation).toList());
+    SortedMap<String, Member> previous = registered;
+    registered = watch.view().registered();
+    if (!registered.equals(previous)) {
+      monitored = Suspicions.monitoredBy(shardId, registered);
+      peers.keySet().retainAll(monitored.stream().map(Member::getIncarnation).toList());
+    }
     boolean allLate =
         peers.size() > 1 && peers.values().stream().allMatch(peer -> peer.detector.isLate());
     List<Long> silent = new ArrayList<>();

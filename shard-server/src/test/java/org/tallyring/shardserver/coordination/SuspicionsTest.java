@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.history.StorageFormat;
 
 final class SuspicionsTest {
 
@@ -18,8 +19,7 @@ final class SuspicionsTest {
     SortedMap<String, Member> shards = new TreeMap<>();
     for (int i = 0; i < ids.length(); i++) {
       String id = ids.substring(i, i + 1);
-      Member.Builder member =
-          Member.newBuilder().setId(id).setIncarnation(id.charAt(0)).setUsesReadLeases(true);
+      Member.Builder member = Member.newBuilder().setId(id).setIncarnation(id.charAt(0));
       Arrays.stream(votes.split(" "))
           .filter(vote -> vote.startsWith(id))
           .forEach(vote -> member.addSuspectedIncarnations(vote.charAt(1)));
@@ -49,24 +49,58 @@ final class SuspicionsTest {
   void aShardMonitorsThoseThatCountItsVote() {
     assertThat(Suspicions.monitoredBy("b", shards("abcdef", "")))
         .extracting(Member::getId)
-        .containsExactly("a", "f", "e");
+        .containsExactly("a", "e", "f");
     assertThat(Suspicions.monitoredBy("a", shards("a", ""))).isEmpty();
     assertThat(Suspicions.monitoredBy("c", shards("ab", ""))).isEmpty();
   }
 
   @Test
-  void noShardFailsEarlyWhileOneLacksReadLeases() {
-    SortedMap<String, Member> shards = shards("abcd", "ba ca");
-    shards.put("d", Member.newBuilder().setId("d").build());
+  void aRestartedShardIsNotSuspected() {
+    SortedMap<String, Member> shards = shards("abc", "ba ca");
+    shards.put("a", Member.newBuilder().setId("a").build());
 
     assertThat(Suspicions.confirmed(shards)).isEmpty();
   }
 
-  @Test
-  void aRestartedShardIsNotSuspected() {
-    SortedMap<String, Member> shards = shards("abc", "ba ca");
-    shards.put("a", Member.newBuilder().setId("a").setUsesReadLeases(true).build());
+  /** Three zones of four adjacent ids. */
+  private static SortedMap<String, Member> inZones() {
+    SortedMap<String, Member> shards = shards("abcdefghijkl", "");
+    shards.replaceAll(
+        (id, member) ->
+            member.toBuilder()
+                .setZone("zone-" + (id.charAt(0) - 'a') / 4)
+                .setStorageFormat(StorageFormat.V5)
+                .build());
+    return shards;
+  }
 
-    assertThat(Suspicions.confirmed(shards)).isEmpty();
+  @Test
+  void exactlyTheShardsOfAZoneThatIsCutOffFail() {
+    SortedMap<String, Member> shards = inZones();
+    shards.replaceAll(
+        (id, monitor) ->
+            monitor.toBuilder()
+                .addAllSuspectedIncarnations(
+                    Suspicions.monitoredBy(id, inZones()).stream()
+                        .filter(
+                            peer ->
+                                peer.getZone().equals("zone-0")
+                                    != monitor.getZone().equals("zone-0"))
+                        .map(Member::getIncarnation)
+                        .toList())
+                .build());
+
+    assertThat(Suspicions.confirmed(shards)).containsExactlyInAnyOrder("a", "b", "c", "d");
+  }
+
+  @Test
+  void zonesAreIgnoredWhileAShardOfThePreviousReleaseIsRegistered() {
+    SortedMap<String, Member> shards = inZones();
+    shards.computeIfPresent(
+        "l", (id, member) -> member.toBuilder().setStorageFormat(StorageFormat.V4).build());
+
+    assertThat(Suspicions.monitoredBy("e", shards))
+        .extracting(Member::getId)
+        .containsExactly("b", "c", "d");
   }
 }
