@@ -54,6 +54,12 @@ final class Standbys {
 
   private static final long MAX_PAUSE_MILLIS = 10_000;
 
+  /**
+   * A placement plans once per shard, and each step of a rebalancing outdates it. So it waits 1 s
+   * for this many shards, and then covers all changes of that time.
+   */
+  private static final int SHARDS_PER_PLACEMENT_SECOND = 10;
+
   /** The retry delay for a standby that failed to load or was evicted. */
   static final long RETRY_MILLIS = 60_000;
 
@@ -189,7 +195,12 @@ final class Standbys {
         || !placed.members().equals(view.members())
         || !placed.assignment().equals(view.assignment())) {
       busy = true;
-      background.execute(() -> place(view, PlanningInput.of(view).standbys(shardId)));
+      int seconds = view.members().size() / SHARDS_PER_PLACEMENT_SECOND;
+      if (seconds == 0) {
+        startPlacement();
+      } else {
+        var unused = scheduler.schedule(this::startPlacement, seconds, TimeUnit.SECONDS);
+      }
       return;
     }
     for (Standby standby : wanted.values()) {
@@ -219,6 +230,15 @@ final class Standbys {
       }
     }
     return true;
+  }
+
+  private synchronized void startPlacement() {
+    ClusterView view = latest;
+    if (view != null && isSettled(view)) {
+      background.execute(() -> place(view, PlanningInput.of(view).standbys(shardId)));
+    } else {
+      busy = false;
+    }
   }
 
   private synchronized void place(ClusterView view, Set<Integer> rangeIds) {

@@ -91,10 +91,11 @@ public final class AssignmentPlanner {
    */
   public static AssignmentPlan plan(
       Collection<Shard> members, Set<String> draining, Assignment current) {
-    List<Shard> eligible = eligible(members, draining);
-    Assignment target =
-        eligible.isEmpty() ? place(members, current, false) : place(eligible, current, true);
     Set<String> alive = members.stream().map(Shard::id).collect(Collectors.toSet());
+    Assignment target =
+        alive.isEmpty()
+            ? Assignment.empty(current.rangeCount())
+            : place(kept(members, current), alive, draining, Set.of()).toAssignment();
     return new AssignmentPlan(target, difference(alive, draining, current, target));
   }
 
@@ -135,6 +136,10 @@ public final class AssignmentPlanner {
    */
   public static Set<Integer> standbys(
       Collection<Shard> members, Set<String> draining, Assignment current, String shardId) {
+    Set<String> alive = members.stream().map(Shard::id).collect(Collectors.toSet());
+    if (!alive.contains(shardId)) {
+      return Set.of();
+    }
     Set<Set<String>> failures = new HashSet<>();
     members.forEach(shard -> failures.add(Set.of(shard.id())));
     failures.addAll(
@@ -146,12 +151,11 @@ public final class AssignmentPlanner {
             .values());
     failures.removeIf(failed -> failed.contains(shardId));
     Set<Integer> ranges = new TreeSet<>();
+    Placement kept = kept(members, current);
     for (Set<String> failed : failures) {
-      List<Shard> survivors =
-          members.stream().filter(shard -> !failed.contains(shard.id())).toList();
-      for (Move move : plan(survivors, draining, current).moves()) {
-        if (move.to().equals(shardId) && failed.contains(move.from())) {
-          ranges.add(move.rangeId());
+      for (int range : place(kept, alive, draining, failed).rangesOf(shardId)) {
+        if (failed.contains(current.toList().get(range))) {
+          ranges.add(range);
         }
       }
     }
@@ -162,25 +166,26 @@ public final class AssignmentPlanner {
     return members.stream().filter(shard -> !draining.contains(shard.id())).toList();
   }
 
-  private static Assignment place(
-      Collection<Shard> eligible, Assignment current, boolean rebalance) {
-    int rangeCount = current.rangeCount();
-    if (eligible.isEmpty()) {
-      return Assignment.empty(rangeCount);
+  private static Placement kept(Collection<Shard> members, Assignment current) {
+    Placement placement = new Placement(members, current.rangeCount());
+    for (int range = 0; range < current.rangeCount(); range++) {
+      placement.keep(range, current.toList().get(range));
     }
-    Placement placement = new Placement(eligible, rangeCount);
-    List<Integer> unplaced = new ArrayList<>();
-    for (int range = 0; range < rangeCount; range++) {
-      String owner = current.ownerOf(range);
-      if (owner == null || !placement.keep(range, owner)) {
-        unplaced.add(range);
-      }
-    }
-    unplaced.forEach(placement::place);
-    if (rebalance) {
+    return placement;
+  }
+
+  /** Completes a copy of the placement, as if some of the live shards had failed. */
+  private static Placement place(
+      Placement kept, Set<String> alive, Set<String> draining, Set<String> failed) {
+    Set<String> ineligible = new HashSet<>(failed);
+    ineligible.addAll(draining);
+    boolean anyEligible = !ineligible.containsAll(alive);
+    Placement placement = kept.without(anyEligible ? ineligible : failed);
+    placement.rangesOf("").forEach(placement::place);
+    if (anyEligible) {
       placement.even();
     }
-    return placement.toAssignment();
+    return placement;
   }
 
   private static List<Move> difference(

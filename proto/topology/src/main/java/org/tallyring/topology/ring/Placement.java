@@ -1,5 +1,6 @@
 package org.tallyring.topology.ring;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -7,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.tallyring.topology.assignment.Assignment;
@@ -26,7 +28,7 @@ public final class Placement {
   private final Quota[] quotas;
   private final int[] ownerOf;
   private final int[] load;
-  private final Map<Integer, long[]> distancesTo = new HashMap<>();
+  private final Map<Integer, long[]> distancesTo;
 
   /**
    * Creates an empty placement.
@@ -39,6 +41,7 @@ public final class Placement {
       throw new IllegalArgumentException("shards: none (expected: at least one)");
     }
     ring = new HashRing(shards);
+    distancesTo = new HashMap<>();
     long totalWeight = shards.stream().mapToLong(Shard::weight).sum();
     quotas =
         shards.stream()
@@ -48,6 +51,52 @@ public final class Placement {
     ownerOf = new int[rangeCount];
     Arrays.fill(ownerOf, NONE);
     load = new int[quotas.length];
+  }
+
+  private Placement(Placement original, Quota[] quotas) {
+    this.quotas = quotas;
+    ring = original.ring;
+    distancesTo = original.distancesTo;
+    ownerOf = original.ownerOf.clone();
+    load = original.load.clone();
+  }
+
+  /**
+   * Returns a copy in which some shards have no ranges and no share. It places ranges like a new
+   * placement of the other shards, but does not build the ring again.
+   *
+   * @param excluded not all shards
+   */
+  public Placement without(Set<String> excluded) {
+    long[] weights = new long[quotas.length];
+    Arrays.setAll(
+        weights, shard -> excluded.contains(ring.shards().get(shard)) ? 0 : quotas[shard].weight());
+    long totalWeight = Arrays.stream(weights).sum();
+    Placement copy =
+        new Placement(
+            this,
+            Arrays.stream(weights)
+                .mapToObj(weight -> new Quota(ownerOf.length, weight, totalWeight))
+                .toArray(Quota[]::new));
+    for (int range = 0; range < ownerOf.length; range++) {
+      if (ownerOf[range] != NONE && weights[ownerOf[range]] == 0) {
+        copy.load[ownerOf[range]] = 0;
+        copy.ownerOf[range] = NONE;
+      }
+    }
+    return copy;
+  }
+
+  /** Returns the ranges of a shard, or the unowned ones for an empty id, in ascending order. */
+  public List<Integer> rangesOf(String shard) {
+    int index = shard.isEmpty() ? NONE : ring.shards().indexOf(shard);
+    List<Integer> ranges = new ArrayList<>();
+    for (int range = 0; range < ownerOf.length; range++) {
+      if (ownerOf[range] == index) {
+        ranges.add(range);
+      }
+    }
+    return ranges;
   }
 
   /**
