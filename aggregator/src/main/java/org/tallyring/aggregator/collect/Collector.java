@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.collect;
 
+import com.google.common.collect.Maps;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
@@ -8,6 +9,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +53,9 @@ public final class Collector implements AutoCloseable {
    */
   static final Duration LONG_POLL_WAIT = Duration.ofSeconds(3);
 
+  /** A merge visits every range, so only this many of a round's last responses trigger one. */
+  private static final int MERGES_PER_ROUND = 3;
+
   private static final Logger logger = LoggerFactory.getLogger(Collector.class);
 
   private final Cluster cluster;
@@ -60,6 +66,10 @@ public final class Collector implements AutoCloseable {
   private final EventLoop loop;
   private final Map<String, ShardPoller> pollers = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> complete = new CompletableFuture<>();
+
+  /** The calls in flight, except for long polls. */
+  private final AtomicInteger awaited = new AtomicInteger();
+
   private Cluster.@Nullable Watch watch;
   private volatile boolean closed;
 
@@ -83,9 +93,11 @@ public final class Collector implements AutoCloseable {
     watch =
         cluster.watch(
             topology -> {
+              Set<String> changed = topology.ownersChangedSince(collected.topology());
               collected.observe(topology);
               pollers.keySet().removeIf(shardId -> !topology.isLive(shardId));
-              collect();
+              // Each move changes the topology, so polling all shards would not scale.
+              collect(shardId -> changed.contains(shardId) || !pollers.containsKey(shardId));
             });
     loop.schedule(this::round, PERIOD);
   }
@@ -109,10 +121,15 @@ public final class Collector implements AutoCloseable {
 
   /** Polls every live shard that has no call in flight. */
   void collect() {
+    collect(shardId -> true);
+  }
+
+  private void collect(Predicate<String> shardIds) {
     if (closed) {
       return;
     }
-    Map<String, String> addresses = collected.topology().addresses();
+    Map<String, String> addresses =
+        Maps.filterKeys(collected.topology().addresses(), shardIds::test);
     if (addresses.keySet().stream().allMatch(this::hasCallInFlight)) {
       return;
     }
@@ -167,6 +184,8 @@ public final class Collector implements AutoCloseable {
       List<RangeVersion> known = collected.known(shardId);
       long sentAt = loop.nanoTime();
       CollectorMetrics.Sample sample = metrics.begin();
+      int weight = longPollWait.isZero() ? 1 : 0;
+      awaited.addAndGet(weight);
       calls
           .collect(
               address,
@@ -180,6 +199,7 @@ public final class Collector implements AutoCloseable {
               timeout.plus(longPollWait))
           .whenComplete(
               (response, failure) -> {
+                awaited.addAndGet(-weight);
                 if (failure == null) {
                   // A long poll is not timed, because it mostly measures idle time.
                   if (longPollWait.isZero()) {
@@ -208,7 +228,9 @@ public final class Collector implements AutoCloseable {
       timeout = TIMEOUT;
       longPollWait = hasChanges(known, response) ? Duration.ZERO : LONG_POLL_WAIT;
       List<String> errors = collected.accept(shardId, known, selected, response);
-      rankings.refresh();
+      if (awaited.get() < MERGES_PER_ROUND) {
+        rankings.refresh();
+      }
       if (!errors.isEmpty()) {
         recordFailure("sent invalid rankings: " + errors, address);
       } else {

@@ -1,8 +1,10 @@
 package org.tallyring.aggregator.collect;
 
+import com.google.common.collect.ImmutableMap;
 import java.lang.module.ModuleDescriptor.Version;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RangeOwnership;
@@ -15,7 +17,7 @@ import org.tallyring.topology.range.RangeTable;
  * The live shards and the ranges' latest owners at one moment. Immutable.
  *
  * @param topology the message received from the shards
- * @param addresses the address of each live shard, by shard id
+ * @param addresses the address of each live shard, by shard id, in the order of the message
  * @param epochs the epoch of each range's latest owner, by range id
  */
 public record TopologySnapshot(
@@ -29,12 +31,24 @@ public record TopologySnapshot(
         topology,
         topology.getShardsList().stream()
             .collect(
-                Collectors.toUnmodifiableMap(
+                ImmutableMap.toImmutableMap(
                     ShardMember::getId, ShardMember::getAddress, (a, b) -> b)),
         topology.getRangesList().stream()
             .collect(
                 Collectors.toUnmodifiableMap(
                     RangeOwnership::getRangeId, RangeOwnership::getEpoch, Math::max)));
+  }
+
+  /** Returns the owners of the ranges that differ from an earlier topology. */
+  Set<String> ownersChangedSince(TopologySnapshot earlier) {
+    List<RangeOwnership> before = earlier.topology.getRangesList();
+    return topology.getRangesList().stream()
+        .filter(
+            range ->
+                range.getRangeId() >= before.size()
+                    || !range.equals(before.get(range.getRangeId())))
+        .map(RangeOwnership::getOwner)
+        .collect(Collectors.toSet());
   }
 
   public boolean isKnown() {

@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -427,6 +428,49 @@ final class CollectorTest {
     loop.advance(Collector.PERIOD);
     assertThat(rankings.isCurrent(ALL)).as("queried two rounds ago").isFalse();
     assertThat(rankings.read(ALL).topK().ranking().count(0)).isEqualTo(102);
+  }
+
+  @Test
+  void onlyTheLastResponsesOfARoundTriggerAMerge() {
+    List.of("shard-3", "shard-4").forEach(cluster::start);
+    cluster.publish();
+    for (int range = 0; range < RANGES; range++) {
+      shards.move(range, "shard-" + (range + 1));
+    }
+    collector.start();
+    List<Runnable> responses = new ArrayList<>();
+    cluster
+        .topology()
+        .addresses()
+        .forEach(
+            (id, address) ->
+                collector.addInProcessShard(
+                    address,
+                    request ->
+                        CompletableFuture.supplyAsync(
+                            () -> shards.collect(id, request), responses::add)));
+    rankings.read(ALL);
+    loop.advance(Collector.PERIOD);
+
+    List<Boolean> merged = new ArrayList<>();
+    for (Runnable response : responses) {
+      response.run();
+      loop.runAll();
+      merged.add(rankings.isCurrent(ALL));
+    }
+
+    assertThat(merged).containsExactly(false, true, true, true);
+  }
+
+  @Test
+  void aMovePollsOnlyTheNewOwner() {
+    collector.start();
+
+    shards.move(0, "shard-2");
+    cluster.publish();
+
+    assertThat(shards.collections("shard-1")).hasSize(1);
+    assertThat(shards.collections("shard-2")).hasSize(2);
   }
 
   @Test
