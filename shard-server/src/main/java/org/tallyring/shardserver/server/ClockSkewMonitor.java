@@ -19,6 +19,7 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.Suspicions;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 
 /**
@@ -52,8 +53,9 @@ final class ClockSkewMonitor {
    *
    * @param error how far this clock is ahead of theirs
    * @param isKnown whether any shard responded, or there are no others
+   * @param allAgree whether all responded, with an offset below half of {@link #WARNING}
    */
-  private record Comparison(Duration error, boolean isKnown) {}
+  private record Comparison(Duration error, boolean isKnown, boolean allAgree) {}
 
   private final String shardId;
   private final ClusterWatch watch;
@@ -147,12 +149,24 @@ final class ClockSkewMonitor {
         .formatted(error.abs().toMillis() / 1000.0, error.isNegative() ? "behind" : "ahead of");
   }
 
-  /** Probes all other shards, ignoring those that do not respond. */
+  /** Probes the monitored shards, and all shards only if one of those does not agree. */
   private CompletableFuture<Comparison> compare() {
     ClusterView view = watch.view();
+    List<Member> sample = Suspicions.monitoredBy(shardId, view.members());
+    Collection<Member> all = view.members().values();
+    return sample.isEmpty() || sample.size() == all.size() - 1
+        ? compare(view, all)
+        : compare(view, sample)
+            .thenCompose(
+                first ->
+                    first.allAgree ? CompletableFuture.completedFuture(first) : compare(view, all));
+  }
+
+  /** Ignores the shards that do not respond. */
+  private CompletableFuture<Comparison> compare(ClusterView view, Collection<Member> members) {
     Map<String, Long> ahead = new ConcurrentHashMap<>();
     List<CompletableFuture<Long>> probes = new ArrayList<>();
-    for (Member member : view.members().values()) {
+    for (Member member : members) {
       if (!member.getId().equals(shardId)) {
         probes.add(
             aheadOf(member)
@@ -170,7 +184,10 @@ final class ClockSkewMonitor {
                 new Comparison(
                     Duration.ofMillis(
                         median(ahead.getOrDefault(view.controller(), 0L), ahead.values())),
-                    probes.isEmpty() || !ahead.isEmpty()));
+                    probes.isEmpty() || !ahead.isEmpty(),
+                    anyFailure == null
+                        && ahead.values().stream()
+                            .allMatch(millis -> Math.abs(millis) < WARNING.toMillis() / 2)));
   }
 
   private CompletableFuture<Long> aheadOf(Member member) {

@@ -39,6 +39,9 @@ public final class QuotaPoller {
 
   private static final long PERIOD_MILLIS = 1_000;
 
+  /** Sharing visits every peer, so only this many of a round's last reports trigger it. */
+  private static final int SHARES_PER_ROUND = 3;
+
   /** What another shard has reported. */
   private static final class Peer {
     final Map<Long, NamespaceUse> uses = new HashMap<>();
@@ -52,6 +55,10 @@ public final class QuotaPoller {
   private final BiFunction<Member, TellUseRequest, CompletableFuture<TellUseResponse>> rpc;
   private final Map<String, Peer> peers = new HashMap<>();
   private final Set<Long> limited = new HashSet<>();
+
+  /** The namespaces with reports that their quotas have not seen yet. */
+  private final Set<Long> unshared = new HashSet<>();
+
   private NamespaceCatalog catalog = NamespaceCatalog.EMPTY;
   private UseVersion ownVersion = UseVersion.getDefaultInstance();
 
@@ -96,7 +103,8 @@ public final class QuotaPoller {
         // A share of a rate also depends on this shard's demand.
         TellUseResponse own = quotas.changesSince(ownVersion);
         ownVersion = own.getVersion();
-        own.getChangesMap().keySet().forEach(this::share);
+        unshared.addAll(own.getChangesMap().keySet());
+        shareChanges();
         view.members().values().forEach(this::request);
       }
     } catch (RuntimeException e) {
@@ -150,7 +158,16 @@ public final class QuotaPoller {
     }
     peer.version = report.getVersion();
     peer.uses.putAll(report.getChangesMap());
-    (restarted ? limited : report.getChangesMap().keySet()).forEach(this::share);
+    unshared.addAll(restarted ? limited : report.getChangesMap().keySet());
+    if (peers.values().stream().filter(each -> !each.request.isDone()).count()
+        <= SHARES_PER_ROUND) {
+      shareChanges();
+    }
+  }
+
+  private void shareChanges() {
+    unshared.forEach(this::share);
+    unshared.clear();
   }
 
   private void share(long uid) {

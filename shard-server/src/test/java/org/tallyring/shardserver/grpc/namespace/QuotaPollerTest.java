@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc.namespace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -100,5 +101,26 @@ final class QuotaPollerTest {
     view = view("own");
     poll();
     assertThat(own.of(3).memory()).isZero();
+  }
+
+  @Test
+  void aReportCountsAtTheNextPollIfManyPeersAreSilent() {
+    view = view("own", "a", "b", "c", "d", "e");
+    List<Runnable> responses = new ArrayList<>();
+    QuotaPoller waiting =
+        new QuotaPoller(
+            "own",
+            () -> view,
+            own,
+            (member, request) ->
+                CompletableFuture.supplyAsync(() -> respond(request).join(), responses::add));
+    peer.of(1).holdMemory("range", 5);
+    waiting.poll();
+
+    responses.get(0).run();
+    assertThat(own.of(1).memory()).isZero();
+
+    waiting.poll();
+    assertThat(own.of(1).memory()).isEqualTo(5);
   }
 }
