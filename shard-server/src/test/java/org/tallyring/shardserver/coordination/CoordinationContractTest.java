@@ -273,17 +273,22 @@ abstract class CoordinationContractTest extends CoordinationFixture {
     Coordination writer = connect();
     Coordination observer = connect();
     List<ClusterView> views = viewsOf(observer);
-    CountDownLatch burstIsOver = new CountDownLatch(1);
-    // Blocks the coordination thread, which a real listener must not do, until all writes are done.
-    observer.watch().listen(view -> awaitUninterruptibly(burstIsOver));
+    Runnable resume = stall(observer);
     int changes = 100;
     for (int i = 0; i < changes; i++) {
       get(writer.assignment().compareAndSet(i - 1, AssignmentTarget.getDefaultInstance()));
     }
-    burstIsOver.countDown();
+    resume.run();
     until(() -> views.get(views.size() - 1).assignment().version() == changes - 1);
 
     assertThat(views).hasSizeLessThan(changes / 4);
+  }
+
+  /** Blocks the coordination thread, which a real listener must not do, until the result is run. */
+  Runnable stall(Coordination coordination) {
+    CountDownLatch resumed = new CountDownLatch(1);
+    coordination.watch().listen(view -> awaitUninterruptibly(resumed));
+    return resumed::countDown;
   }
 
   private static void awaitUninterruptibly(CountDownLatch latch) {

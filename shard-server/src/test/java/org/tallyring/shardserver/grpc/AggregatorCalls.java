@@ -1,0 +1,22 @@
+package org.tallyring.shardserver.grpc;
+
+import java.time.InstantSource;
+import java.util.Set;
+import org.tallyring.aggregator.collect.InProcessShard;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.SessionState;
+import org.tallyring.shardserver.ownership.ShardRanges;
+
+/** Gives the simulation the responses that a shard sends to an aggregator. */
+public final class AggregatorCalls {
+  private AggregatorCalls() {}
+
+  public static Topology topology(ClusterView view) {
+    return TopologyMessages.of("simulation", view, SessionState.CONNECTED, Set.of());
+  }
+
+  public static InProcessShard rankings(String shardId, ShardRanges ranges, InstantSource clock) {
+    return new RangeRankings(shardId, ranges, () -> 1, clock)::collect;
+  }
+}

@@ -1,0 +1,80 @@
+package org.tallyring.shardserver.server;
+
+import static java.util.Objects.requireNonNull;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.tallyring.access.ServerSecurity;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.coordination.InMemoryCoordination;
+import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
+import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.ownership.RangeSettings;
+
+/** Runs the contract over gRPC. */
+final class GrpcPeersTest extends PeersContractTest {
+  private final InMemoryCoordination coordination = new InMemoryCluster().connect(2);
+  private final GrpcPeers peers =
+      new GrpcPeers("caller", coordination, ServerSecurity.NONE.peers());
+  private final ShardServer server;
+  private boolean stopped;
+
+  GrpcPeersTest() throws IOException {
+    server =
+        ShardServer.start(
+            new ShardServerSettings(
+                "test",
+                "peer",
+                "127.0.0.1",
+                0,
+                1,
+                "",
+                1,
+                RangeSettings.DEFAULT,
+                1,
+                Duration.ZERO,
+                1),
+            coordination,
+            new InMemoryJournals(coordination.ranges()),
+            new InMemoryArchive(),
+            InstantSource.system(),
+            new SimpleMeterRegistry());
+    Awaitility.await().until(server::isReady);
+  }
+
+  @AfterEach
+  void close() {
+    peers.close();
+    if (!stopped) {
+      stopPeer();
+    }
+    coordination.close();
+  }
+
+  @Override
+  protected Peers peers() {
+    return peers;
+  }
+
+  @Override
+  protected Member peer() {
+    return requireNonNull(coordination.view().members().get("peer"));
+  }
+
+  @Override
+  protected void stopPeer() {
+    stopped = true;
+    server.close();
+  }
+
+  @Override
+  protected <T> T join(CompletableFuture<T> call) {
+    return call.join();
+  }
+}

@@ -1,0 +1,78 @@
+package org.tallyring.shardserver.simulation;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+
+import java.time.Duration;
+import java.util.List;
+import org.tallyring.shardserver.coordination.ClusterView;
+
+/** One seed's run: rounds of overlapping faults under load, each followed by a full check. */
+final class FaultRun {
+  private static final int ROUNDS = 3;
+  private static final int FAULTS_PER_ROUND = 20;
+  static final int FAULTS = ROUNDS * FAULTS_PER_ROUND;
+
+  /** Covers a session timeout, a call's timeout, the grace period and the longest backoff. */
+  private static final Duration RECOVERY_BOUND = ofSeconds(25);
+
+  private final Timeline timeline;
+  private final SimulatedCluster cluster;
+  private final Workload workload;
+  private final Faults faults;
+  private int completedRounds;
+  private ClusterView view;
+
+  private FaultRun(Timeline timeline, long seed) {
+    this.timeline = timeline;
+    boolean large = seed % 40 == 0;
+    int shards = large ? 30 : timeline.oneOf(List.of(2, 3, 3, 3, 4, 6));
+    int ranges = large ? 64 : timeline.oneOf(List.of(4, 4, 8, 16));
+    timeline.trace.note("%d shards, %d ranges", shards, ranges);
+    cluster =
+        new SimulatedCluster(
+            timeline, shards, ranges, timeline.oneOf(List.of(1L, 2_000L, 1L << 20)));
+    // Only a ranking of over 1,000 keys has a floor.
+    workload = new Workload(cluster, seed % 20 == 10 ? 1_280 / ranges : 3);
+    faults = new Faults(cluster);
+    view = cluster.zooKeeper.view();
+  }
+
+  /** Returns the trace, or fails with the command that replays the run. */
+  static Trace run(long seed) {
+    return Simulations.run(
+        seed, "FaultSimulationTest#oneSeed", timeline -> new FaultRun(timeline, seed).run());
+  }
+
+  private void run() {
+    cluster.zooKeeper.listen(
+        next -> {
+          workload.followMoves(view, next);
+          view = next;
+        });
+    cluster.awaitSettled(RECOVERY_BOUND);
+    if (timeline.random.nextInt(4) > 0) {
+      // Failure detectors use their longest timeout at first.
+      timeline.runFor(ofSeconds(11));
+    }
+    while (completedRounds < ROUNDS) {
+      round(completedRounds);
+      completedRounds++;
+      workload.verify(RECOVERY_BOUND);
+    }
+  }
+
+  private void round(int number) {
+    timeline.setStallProbability(timeline.oneOf(List.of(0.0, 0.001, 0.01)));
+    workload.runWhile(
+        () -> completedRounds == number, ofMillis(timeline.oneOf(List.of(40, 150, 400))));
+    Duration maxInterval = ofMillis(timeline.oneOf(List.of(200, 800, 2_500)));
+    for (int injected = 0; injected < FAULTS_PER_ROUND; injected += faults.inject() ? 1 : 0) {
+      timeline.runFor(timeline.upTo(maxInterval));
+    }
+    timeline.runUntil(faults::haveEnded, ofSeconds(90), () -> "a shard has not stopped");
+    timeline.setStallProbability(0);
+    timeline.trace.note("all faults have ended");
+    cluster.awaitSettled(RECOVERY_BOUND);
+  }
+}

@@ -1,0 +1,55 @@
+package org.tallyring.shardserver.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
+
+/** Runs the production shard and ranking collection under random faults. */
+final class FaultSimulationTest {
+  private static final int FAULTS = 2_400;
+  private static final int SOAK_FAULTS = 100_000;
+
+  @Test
+  void oneSeed() {
+    FaultRun.run(Seed.get());
+  }
+
+  @Test
+  void invariantsHoldUnderFaults() {
+    Map<String, Long> counts = run(FAULTS);
+
+    assertThat(counts)
+        .containsKeys(
+            Producer.DUPLICATES,
+            Producer.REJECTIONS,
+            Reader.WITHHELD,
+            Reader.WITHOUT_ZOOKEEPER,
+            Reader.RANKINGS,
+            Reader.FLOORS);
+    assertThat(Faults.Kind.values()).allMatch(kind -> counts.containsKey(kind.name()));
+  }
+
+  @Test
+  @Tag(Tier.SOAK)
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void invariantsHoldInASoak() {
+    run(SOAK_FAULTS).forEach((name, count) -> System.out.println(name + ": " + count));
+  }
+
+  private static Map<String, Long> run(int faults) {
+    Map<String, Long> total = new TreeMap<>();
+    for (int i = 0; i * FaultRun.FAULTS < faults; i++) {
+      FaultRun.run(Seed.get() + i)
+          .takeCounts()
+          .forEach((name, count) -> total.merge(name, count, Long::sum));
+    }
+    return total;
+  }
+}

@@ -1,0 +1,104 @@
+package org.tallyring.shardserver.simulation;
+
+import io.grpc.Channel;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.tallyring.aggregator.collect.Cluster;
+import org.tallyring.aggregator.collect.CollectedRankings;
+import org.tallyring.aggregator.collect.Collector;
+import org.tallyring.aggregator.collect.CollectorMetrics;
+import org.tallyring.aggregator.collect.OpenRankings;
+import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.collect.TopologySnapshot;
+import org.tallyring.client.loop.EventLoop;
+import org.tallyring.shardserver.grpc.AggregatorCalls;
+
+/** The aggregator's production ranking collection, in a simulated process. */
+final class SimulatedAggregator implements Cluster, EventLoop {
+  static final String POLLS = "ranking polls";
+
+  final SimulatedProcess process;
+  final OpenRankings rankings;
+  private final SimulatedCluster cluster;
+  private final SimulatedThread thread;
+  private final Collector collector;
+  private TopologySnapshot topology = TopologySnapshot.UNKNOWN;
+
+  SimulatedAggregator(SimulatedCluster cluster) {
+    this.cluster = cluster;
+    process = new SimulatedProcess(cluster.timeline, "aggregator");
+    thread = process.newThread();
+    CollectedRankings collected = new CollectedRankings(process::nanos);
+    rankings = new OpenRankings(collected);
+    collector =
+        new Collector(
+            this,
+            new ShardCalls(this),
+            collected,
+            rankings,
+            new CollectorMetrics(new CompositeMeterRegistry(), collected, process.clock()),
+            this);
+    collector.start();
+  }
+
+  /** Routes the polls of a shard over the simulated network. */
+  void connectTo(String id) {
+    collector.addInProcessShard(
+        id,
+        request -> {
+          cluster.timeline.trace.count(POLLS);
+          SimulatedShard polled = cluster.shard(id);
+          return polled.call(thread, shard -> polled.rankings.collectTopK(request));
+        });
+  }
+
+  /** The topology comes straight from ZooKeeper, instead of through a shard. */
+  @Override
+  public Watch watch(Consumer<TopologySnapshot> listener) {
+    SimulatedCoordination coordination = cluster.zooKeeper.connect(process);
+    coordination.listen(
+        view -> {
+          TopologySnapshot next = TopologySnapshot.of(AggregatorCalls.topology(view));
+          if (!next.equals(topology)) {
+            topology = next;
+            listener.accept(next);
+          }
+        });
+    return coordination::close;
+  }
+
+  @Override
+  public TopologySnapshot topology() {
+    return topology;
+  }
+
+  @Override
+  public Channel channel(String address) {
+    throw new AssertionError("no route to " + address);
+  }
+
+  @Override
+  public void doubt() {}
+
+  @Override
+  public void execute(Runnable task) {
+    thread.execute(task);
+  }
+
+  @Override
+  public void schedule(Runnable task, Duration delay) {
+    var unused = thread.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  @Override
+  public long nanoTime() {
+    return process.nanos();
+  }
+
+  @Override
+  public void close() {
+    process.exit();
+  }
+}

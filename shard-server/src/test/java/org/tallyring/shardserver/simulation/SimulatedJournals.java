@@ -1,0 +1,116 @@
+package org.tallyring.shardserver.simulation;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.tallyring.shardserver.coordination.RangeStore;
+import org.tallyring.shardserver.journal.HistoryStore;
+import org.tallyring.shardserver.journal.JournalFollower;
+import org.tallyring.shardserver.journal.JournalReplay;
+import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+
+/** A process's access to {@link InMemoryJournals} that are stored across the network. */
+final class SimulatedJournals implements RangeJournals {
+  static final String CALLS = "bookie calls";
+
+  private final InMemoryJournals stored;
+  private final Port bookies;
+  private final RangeStore records;
+  private final SimulatedThread thread;
+
+  SimulatedJournals(
+      InMemoryJournals stored, Port bookies, RangeStore records, SimulatedProcess process) {
+    this.stored = stored;
+    this.bookies = bookies;
+    this.records = records;
+    this.thread = process.newThread();
+  }
+
+  <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> handler) {
+    thread.process.timeline.trace.count(CALLS);
+    return bookies.call(thread, handler);
+  }
+
+  CompletableFuture<Boolean> roundTrip() {
+    return call(() -> completedFuture(true));
+  }
+
+  /** Delays a read or a fence until the bookies respond. */
+  private void whenReachable(Runnable task) {
+    var unused =
+        roundTrip()
+            .whenComplete(
+                (done, failure) -> {
+                  if (failure == null) {
+                    task.run();
+                  } else {
+                    whenReachable(task);
+                  }
+                });
+  }
+
+  @Override
+  public CompletableFuture<RangeJournal> open(
+      int rangeId, String owner, JournalReplay replay, Executor executor) {
+    return follow(rangeId, owner, replay, executor).take();
+  }
+
+  @Override
+  public JournalFollower follow(
+      int rangeId, String owner, JournalReplay replay, Executor executor) {
+    JournalFollower follower =
+        stored.follow(
+            records, rangeId, owner, replay, task -> whenReachable(() -> executor.execute(task)));
+    return new JournalFollower() {
+      @Override
+      public CompletableFuture<Long> advance() {
+        return follower.advance();
+      }
+
+      @Override
+      public CompletableFuture<Void> prepare() {
+        return call(follower::prepare);
+      }
+
+      @Override
+      public CompletableFuture<RangeJournal> take() {
+        return follower
+            .take()
+            .thenApply(taken -> new SimulatedJournal(taken, SimulatedJournals.this));
+      }
+
+      @Override
+      public CompletableFuture<RangeJournal> takeHandedOff() {
+        return take();
+      }
+
+      @Override
+      public void stop() {
+        follower.stop();
+      }
+    };
+  }
+
+  @Override
+  public CompletableFuture<StoredJournal> stored(int rangeId) {
+    return call(() -> stored.stored(rangeId));
+  }
+
+  @Override
+  public void allowFormat(int format) {
+    stored.allowFormat(format);
+  }
+
+  @Override
+  public HistoryStore history() {
+    return stored.history();
+  }
+
+  @Override
+  public void close() {}
+}
