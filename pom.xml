@@ -28,11 +28,12 @@
     <module>integrations/client-shaded</module>
     <module>integrations/spring-boot-starter</module>
     <module>integrations/testing</module>
-    <module>cli/console</module>
+    <module>connectors/connection</module>
     <module>connectors/storage</module>
     <module>connectors/files</module>
     <module>connectors/kafka</module>
     <module>connectors/export</module>
+    <module>cli/console</module>
     <module>cli/load</module>
     <module>cli</module>
     <module>deploy/archive</module>
@@ -401,6 +402,11 @@
       <dependency>
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-connection</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

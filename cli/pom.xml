@@ -38,6 +38,10 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-connection</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-storage</artifactId>
     </dependency>
     <dependency>
@@ -99,6 +103,11 @@
     <dependency>
       <groupId>org.dhatim</groupId>
       <artifactId>fastexcel</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -169,7 +178,7 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <includeArtifactIds>
-                tallyring-console,tallyring-files,tallyring-client,tallyring-query,tallyring-proto,tallyring-topology,
+                tallyring-console,tallyring-connection,tallyring-files,tallyring-client,tallyring-query,tallyring-proto,tallyring-topology,
                 hash4j,picocli,jackson-core,
                 grpc-api,grpc-core,grpc-netty-shaded,grpc-protobuf,grpc-protobuf-lite,grpc-services,grpc-stub,grpc-util,
                 protobuf-java,proto-google-common-protos,perfmark-api,guava,failureaccess,

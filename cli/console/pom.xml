@@ -13,26 +13,12 @@
 
   <artifactId>tallyring-console</artifactId>
   <name>Tallyring: console</name>
-  <description>What commands and connectors share: the server connection, exit codes and terminal output.</description>
+  <description>Exit codes and terminal output for commands.</description>
 
   <dependencies>
     <dependency>
-      <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-services</artifactId>
-    </dependency>
-    <dependency>
       <groupId>me.tongfei</groupId>
       <artifactId>progressbar</artifactId>
-    </dependency>
-
-    <dependency>
-      <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-testkit</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

@@ -18,7 +18,7 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-console</artifactId>
+      <artifactId>tallyring-connection</artifactId>
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>

@@ -18,7 +18,7 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-console</artifactId>
+      <artifactId>tallyring-connection</artifactId>
     </dependency>
     <!-- The JDK's HTTP client replaces the two that the SDK brings by default. -->
     <dependency>
