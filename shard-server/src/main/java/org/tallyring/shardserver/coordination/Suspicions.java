@@ -20,8 +20,9 @@ import org.tallyring.shardserver.history.StorageFormat;
  * suspicions in their own registrations. A majority of its monitors must agree. A shard that is cut
  * off therefore cannot evict the others, and its suspicions end with its session.
  *
- * <p>The monitors are in different zones as far as possible. With three zones, a lost zone thus
- * leaves each of its shards a majority, and a zone that is cut off has none.
+ * <p>With three or more zones, the monitors are in different ones. A lost zone thus leaves each of
+ * its shards a majority, and a zone that is cut off has none. No choice achieves both with two
+ * zones, which keep the id order.
  */
 public final class Suspicions {
 
@@ -30,14 +31,17 @@ public final class Suspicions {
   private final List<Member> ring;
 
   /** The number of zones among a shard's monitors. */
-  private final long zones;
+  private final int zones;
 
   private Suspicions(Collection<Member> byId) {
     ring = new ArrayList<>(byId);
     // 0.4.0 ignores zones, and all shards must agree on the monitors.
     boolean upgraded =
         ring.stream().allMatch(member -> member.getStorageFormat() >= StorageFormat.V5);
-    zones = upgraded ? ring.stream().map(Member::getZone).distinct().limit(MONITORS).count() : 1;
+    zones =
+        upgraded && ring.stream().map(Member::getZone).distinct().count() >= MONITORS
+            ? MONITORS
+            : 1;
     if (zones > 1) {
       // Ids often sort by zone. The first shard of each zone would then monitor all other zones.
       ring.sort(

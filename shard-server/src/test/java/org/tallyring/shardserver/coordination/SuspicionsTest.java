@@ -103,4 +103,15 @@ final class SuspicionsTest {
         .extracting(Member::getId)
         .containsExactly("b", "c", "d");
   }
+
+  @Test
+  void twoZonesKeepTheIdOrder() {
+    SortedMap<String, Member> shards = inZones();
+    shards.replaceAll(
+        (id, member) -> member.toBuilder().setZone("zone-" + id.charAt(0) % 2).build());
+
+    assertThat(Suspicions.monitoredBy("e", shards))
+        .extracting(Member::getId)
+        .containsExactly("b", "c", "d");
+  }
 }
