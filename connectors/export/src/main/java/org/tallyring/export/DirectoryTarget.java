@@ -2,6 +2,7 @@ package org.tallyring.export;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -88,6 +89,10 @@ public final class DirectoryTarget implements Target {
   }
 
   private static ConnectorException failure(String path, IOException e) {
+    if (e instanceof FileAlreadyExistsException file) {
+      return ConnectorException.failed(
+          "--to: " + file.getFile() + " is not a directory. Remove it, or choose another path", e);
+    }
     return ConnectorException.failed(
         "--to: cannot write "
             + path

@@ -359,6 +359,14 @@ final class ExportRunTest {
         .hasMessageStartingWith("--to: cannot read " + parquetFile("clicks"));
   }
 
+  @Test
+  void aFileInPlaceOfTheDirectoryIsNamed() throws IOException {
+    Path file = Files.createFile(exportDirectory.resolve("counts.csv"));
+
+    assertThatThrownBy(() -> parquet(file))
+        .hasMessage("--to: " + file + " is not a directory. Remove it, or choose another path");
+  }
+
   private Target parquet(Path directory) {
     return DirectoryTarget.at(
             () -> new DirectoryStore(directory),
