@@ -52,7 +52,7 @@ final class AdminEndpoint implements BindableService {
             throw Errors.retryable(
                 Code.UNAVAILABLE,
                 ErrorReason.ERROR_REASON_NO_SESSION,
-                "the shard rejects reads while its ZooKeeper session is "
+                "the shard rejects this admin call while its ZooKeeper session is "
                     + state
                     + ". Check that ZooKeeper is reachable",
                 Duration.ofMillis(200));
