@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -33,7 +34,8 @@ public final class ChangeNotifier {
   void signal() {
     changedAtNanos = nanoTime.getAsLong();
     if (!waiting.isEmpty()) {
-      waiting.forEach(each -> each.complete(true));
+      // A copy, because a woken waiter may wait again.
+      List.copyOf(waiting).forEach(each -> each.complete(true));
     }
   }
 
@@ -42,16 +44,22 @@ public final class ChangeNotifier {
    * completes with true once that is published. A caller that stops waiting must complete the
    * future.
    */
+  @SuppressWarnings("CollectionUndefinedEquality") // Waiters are compared by identity.
   public CompletableFuture<Boolean> next(Duration timeout) {
     CompletableFuture<Boolean> next = new CompletableFuture<>();
     waiting.add(next);
-    next.thenAccept(changed -> waiting.remove(next));
+
     boolean unpublished = nanoTime.getAsLong() - changedAtNanos < PUBLISHED_AFTER.toNanos();
     Duration longest =
         unpublished && timeout.compareTo(PUBLISHED_AFTER) > 0 ? PUBLISHED_AFTER : timeout;
     Future<?> pending =
         timer.schedule(() -> next.complete(unpublished), longest.toNanos(), TimeUnit.NANOSECONDS);
-    next.thenAccept(changed -> pending.cancel(false));
+    var unused =
+        next.thenRun(
+            () -> {
+              waiting.remove(next);
+              pending.cancel(false);
+            });
     return next;
   }
 

@@ -324,7 +324,7 @@ public final class ShardRanges {
   private CompletableFuture<Optional<HandOffResult>> leave(OwnedRange range) {
     Leaving left = new Leaving(range, range.term().release());
     leaving.add(left);
-    left.released().thenRun(() -> leaving.remove(left));
+    var unused = left.released().thenRun(() -> leaving.remove(left));
     return left.released();
   }
 
