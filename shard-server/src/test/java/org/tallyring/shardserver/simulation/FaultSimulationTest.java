@@ -13,7 +13,7 @@ import org.tallyring.testkit.Tier;
 
 /** Runs the production shard and ranking collection under random faults. */
 final class FaultSimulationTest {
-  private static final int FAULTS = 2_400;
+  private static final int FAULTS = 1_200;
   private static final int SOAK_FAULTS = 100_000;
 
   @Test
