@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.tallyring.testkit.Seed;
@@ -13,8 +12,7 @@ import org.tallyring.testkit.Tier;
 
 /** Runs the production shard and ranking collection under random faults. */
 final class FaultSimulationTest {
-  private static final int FAULTS = 1_200;
-  private static final int SOAK_FAULTS = 100_000;
+  private static final int FAULTS = Tier.isSoak() ? 100_000 : 1_200;
 
   @Test
   void oneSeed() {
@@ -22,8 +20,10 @@ final class FaultSimulationTest {
   }
 
   @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS) // For a soak.
   void invariantsHoldUnderFaults() {
     Map<String, Long> counts = run(FAULTS);
+    System.out.println(counts);
 
     assertThat(counts)
         .containsKeys(
@@ -34,13 +34,6 @@ final class FaultSimulationTest {
             Reader.RANKINGS,
             Reader.FLOORS);
     assertThat(Faults.Kind.values()).allMatch(kind -> counts.containsKey(kind.name()));
-  }
-
-  @Test
-  @Tag(Tier.SOAK)
-  @Timeout(value = 2, unit = TimeUnit.HOURS)
-  void invariantsHoldInASoak() {
-    run(SOAK_FAULTS).forEach((name, count) -> System.out.println(name + ": " + count));
   }
 
   private static Map<String, Long> run(int faults) {
