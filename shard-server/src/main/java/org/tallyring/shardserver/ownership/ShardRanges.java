@@ -114,7 +114,9 @@ public final class ShardRanges {
     this.namespaceCleaner = new NamespaceCleaner(namespaces, this::all, quotas);
     this.audit = new RangeAudit(journals, loops.scanner(), scheduler, shard.meters());
     this.repair = new HistoryRepair(journals, this::find);
-    this.standbys = new Standbys(shard, journals, this::newRange, loops.replayer(), scheduler);
+    this.standbys =
+        new Standbys(
+            shard, journals, this::newRange, this::isRecovering, loops.replayer(), scheduler);
     shard.meters().ranges(this::countIn);
     // Asynchronous, because the caller is a metadata thread that must not wait for this lock.
     journals.onBookiesAvailable(() -> environment.timer().execute(this::retryEarly));
@@ -281,6 +283,11 @@ public final class ShardRanges {
     return loops.scanner();
   }
 
+  private boolean isRecovering(int rangeId) {
+    OwnedRange range = held.get(rangeId);
+    return range != null && range.state() == RangeState.RECOVERING;
+  }
+
   private OwnedRange newRange(int rangeId) {
     return new OwnedRange(rangeId, shard, loops.executorsOf(rangeId), budgets, this::afterLoss);
   }
@@ -309,6 +316,7 @@ public final class ShardRanges {
   private synchronized void opened(OwnedRange range) {
     arriving.remove(range);
     lost.opened();
+    standbys.maintain();
     if (latest != null) {
       // The range missed the views that arrived while it was opening.
       namespaceCleaner.compare(range, latest);

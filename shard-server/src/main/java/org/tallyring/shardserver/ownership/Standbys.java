@@ -16,6 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,6 +97,7 @@ final class Standbys {
   private final String shardId;
   private final RangeJournals journals;
   private final IntFunction<OwnedRange> newRange;
+  private final IntPredicate recovering;
   private final Environment environment;
   private final InstantSource clock;
   private final Executor background;
@@ -115,17 +117,21 @@ final class Standbys {
   /**
    * Starts without standbys; {@link #reconcile} loads them.
    *
+   * @param recovering whether this shard is opening a range. After a restart, the range's record
+   *     still names it as serving
    * @param background computes the placement, which runs the planner once per shard
    */
   Standbys(
       ShardContext shard,
       RangeJournals journals,
       IntFunction<OwnedRange> newRange,
+      IntPredicate recovering,
       Executor background,
       ScheduledExecutorService scheduler) {
     this.shardId = shard.id();
     this.journals = journals;
     this.newRange = newRange;
+    this.recovering = recovering;
     this.environment = shard.environment();
     this.clock = environment.clock();
     this.background = background;
@@ -224,7 +230,8 @@ final class Standbys {
     for (int rangeId = 0; rangeId < view.ranges().size(); rangeId++) {
       RangeRecord record = view.ranges().get(rangeId);
       String assigned = view.assigned(rangeId);
-      boolean servedHere = record.getServing() && record.getOwner().equals(shardId);
+      boolean servedHere =
+          record.getServing() && record.getOwner().equals(shardId) && !recovering.test(rangeId);
       if (!view.members().containsKey(assigned) || (assigned.equals(shardId) && !servedHere)) {
         return false;
       }

@@ -53,6 +53,7 @@ final class StandbysTest {
   private final ManualScheduler scheduler = new ManualScheduler.Direct();
   private final Object otherRanges = new Object();
   private final ObservedJournals journals = new ObservedJournals();
+  private final Set<Integer> recovering = new HashSet<>();
   private final Standbys standbys;
   private OwnedRange owner;
 
@@ -126,6 +127,7 @@ final class StandbysTest {
             harness.context(STANDBY),
             journals,
             rangeId -> harness.newRange(),
+            recovering::contains,
             harness.loop,
             scheduler);
     owner = harness.open();
@@ -421,5 +423,27 @@ final class StandbysTest {
 
     retry();
     assertThat(gauge("ready")).isOne();
+  }
+
+  @Test
+  void aRestartedShardRecoversItsOwnRangeFirst() throws InterruptedException {
+    ClusterView restarted =
+        ClusterView.of(
+            ClusterConfig.newBuilder().setRangeCount(2).build(),
+            new TreeMap<>(view(OWNER, STANDBY).members()),
+            List.of(),
+            new Versioned<>(
+                0, AssignmentTarget.newBuilder().addOwners(OWNER).addOwners(STANDBY).build()),
+            List.of(record(), record().toBuilder().setOwner(STANDBY).build()),
+            new TreeMap<>());
+    recovering.add(1);
+    standbys.reconcile(restarted);
+    settle();
+    assertThat(journals.loads).isEqualTo(0);
+
+    recovering.clear();
+    standbys.maintain();
+    settle();
+    assertThat(journals.loads).isEqualTo(1);
   }
 }
