@@ -143,6 +143,7 @@ public final class ServerGroup implements AutoCloseable {
       throws IOException {
     BookKeeperJournals journals =
         closeOnStop(BookKeeperJournals.connect(settings.journal(), coordination.ranges()));
+    journals.openConnections();
     journals.register(metrics());
     ShardServer shard = startShard(settings.server(), coordination, journals);
     checks.add(shard::health);

@@ -34,6 +34,12 @@ public final class ReroutedBookKeeper extends BookKeeper {
     transport = decorator.apply(getBookieClient());
   }
 
+  /** Starts connecting to a bookie. If that fails, the next request connects again. */
+  public void connectTo(BookieId bookie) {
+    super.getBookieClient()
+        .getBookieInfo(bookie, /* requested= */ 0, (code, info, context) -> {}, bookie);
+  }
+
   /** This client's instance of the configured placement policy. */
   public EnsemblePlacementPolicy placement() {
     return getPlacementPolicy();

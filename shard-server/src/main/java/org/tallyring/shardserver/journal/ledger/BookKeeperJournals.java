@@ -189,6 +189,7 @@ public final class BookKeeperJournals implements RangeJournals {
       JournalSettings settings, RangeStore store, InstantSource clock, ReroutedBookKeeper client) {
     BookKeeperJournals journals = new BookKeeperJournals(settings, store, clock, client);
     FailFastBookieClient.install(client, journals.watch, journals::evacuate);
+
     return journals.start();
   }
 
@@ -252,6 +253,12 @@ public final class BookKeeperJournals implements RangeJournals {
   @Override
   public RegisteredBookies bookies() {
     return new BookKeeperBookies(settings, client, bookies);
+  }
+
+  /** Connects in the background, so that a takeover waits for no ZooKeeper session or handshake. */
+  public void openConnections() {
+    watch.execute(() -> BookKeeperClient.openConnections(client));
+    history.connectInBackground();
   }
 
   /** Where named snapshots are stored, on the same bookies. */

@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.bookkeeper.client.BKException;
-import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.api.WriteHandle;
@@ -43,7 +42,7 @@ import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 /**
  * History files as ledgers, with one block of the local cache per entry. Thread-safe.
  *
- * <p>Reads use a second BookKeeper client, which connects on the first cache miss. Apply can run on
+ * <p>Reads use a second BookKeeper client, which connects by the first cache miss. Apply can run on
  * a callback thread of the journal's client, and would wait for itself if it read through that one.
  */
 final class LedgerHistory implements HistoryStore, AutoCloseable {
@@ -225,7 +224,18 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
     return HistoryException.unreadable(file, cause);
   }
 
-  private synchronized BookKeeper client() {
+  void connectInBackground() {
+    queries.execute(
+        () -> {
+          try {
+            BookKeeperClient.openConnections(client());
+          } catch (IllegalStateException e) {
+            log.debug("Cannot connect yet; the first cache miss retries", e);
+          }
+        });
+  }
+
+  private synchronized ReroutedBookKeeper client() {
     if (closed) {
       throw new IllegalStateException("the shard is stopping");
     }

@@ -67,6 +67,11 @@ public final class BookKeeperClient {
     }
   }
 
+  /** Starts connecting to the writable bookies, which a client otherwise does on first use. */
+  public static void openConnections(ReroutedBookKeeper client) {
+    ((ZonePlacement) client.placement()).writable().forEach(client::connectTo);
+  }
+
   /** Converts a ZooKeeper connect string into the metadata URI that bookies and clients share. */
   public static String metadataUri(String zooKeeper) {
     int slash = zooKeeper.indexOf('/');
