@@ -220,7 +220,9 @@ final class ShardFanOut {
                     peer.getId(),
                     peer.getAddress(),
                     read.method().getBareMethodName(),
-                    cause.toString());
+
+                    // The text of a timeout differs each time, which defeats the log's rate limit.
+                    code == Code.DEADLINE_EXCEEDED ? code : cause.toString());
                 if (served.stream()
                     .flatMap(id -> owners.peerServing(id).stream())
                     .anyMatch(owner -> owner.getId().equals(peer.getId()))) {
