@@ -51,7 +51,11 @@ final class LongChaosIT {
   void everyIncrementCountsOnceDespiteFaults() {
     long seed = Seed.get();
     Duration duration = Duration.parse(System.getProperty("chaos.duration", "PT1H"));
-    List<Fault> faults = Fault.parse(System.getProperty("chaos.faults", ""));
+    List<Fault> faults = new ArrayList<>(Fault.parse(System.getProperty("chaos.faults", "")));
+    String skipped = System.getProperty("chaos.skip", "");
+    if (!skipped.isEmpty()) {
+      faults.removeAll(Fault.parse(skipped));
+    }
     int count = Integer.getInteger("chaos.count", Integer.MAX_VALUE);
     Duration quietPeriod = Duration.parse(System.getProperty("chaos.calm", "PT0S"));
     int rate = Integer.getInteger("chaos.rate", 1_000);
