@@ -40,7 +40,7 @@ import org.tallyring.shardserver.quota.Quotas;
  * only the one that opened it last.
  *
  * <p>A range that another live shard serves arrives through a {@link HandOff}. So an owner keeps
- * serving a range assigned to another live shard until that shard requests it.
+ * serving a range assigned to another shard until that shard requests it.
  */
 public final class ShardRanges {
 
@@ -156,7 +156,9 @@ public final class ShardRanges {
     if (taken) {
       log.info("range {}: taken over by {}", rangeId, view.ranges().get(rangeId).getOwner());
     }
-    boolean awaited = range.state() == RangeState.SERVING && view.members().containsKey(assigned);
+    // Also if the target has died: a release would stop writes until another shard has recovered
+    // the range.
+    boolean awaited = range.state() == RangeState.SERVING && !assigned.isEmpty();
     if (taken || !(assigned.equals(shardId) || awaited)) {
       release(range);
     } else {

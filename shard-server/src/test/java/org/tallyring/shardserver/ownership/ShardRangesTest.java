@@ -159,7 +159,7 @@ final class ShardRangesTest {
     OwnedRange third = serving(ranges, 2);
     assertThat(ranges.all()).containsExactlyInAnyOrder(first, third);
 
-    ranges.reconcile(view(List.of(ME, ME, OTHER, "")));
+    ranges.reconcile(view(List.of(ME, ME, "", "")));
     serving(ranges, 1);
     awaitState(third, RangeState.RELEASED);
     assertThat(ranges.find(0)).containsSame(first);
@@ -422,7 +422,7 @@ final class ShardRangesTest {
     assertThat(Scraped.values(meters, "tallyring.metric.hits")).containsExactly(1.0);
     assertThat(Scraped.values(meters, "tallyring.metric.keys")).containsExactly(1.0);
     record(first, key);
-    ranges.reconcile(view(List.of(OTHER, ME), RangeHarness.NAMESPACE));
+    ranges.reconcile(view(List.of("", ME), RangeHarness.NAMESPACE));
     awaitState(first, RangeState.RELEASED);
     next.task().run();
 
@@ -751,14 +751,17 @@ final class ShardRangesTest {
   }
 
   @Test
-  void releasesARangeAssignedToADeadShard() {
+  void keepsServingARangeWhoseTargetDiesBeforeTheHandOff() {
     ShardRanges ranges = ranges(1, journals);
-    ranges.reconcile(view(List.of(ME), BOTH));
+    ranges.reconcile(view(List.of(ME), List.of(ME)));
     OwnedRange range = serving(ranges, 0);
+
     ranges.reconcile(view(List.of(OTHER), BOTH));
     ranges.reconcile(view(List.of(OTHER), List.of(ME)));
+    assertThat(ranges.all()).containsExactly(range);
 
-    awaitState(range, RangeState.RELEASED);
+    ranges.reconcile(view(List.of(ME), List.of(ME)));
+    assertThat(serving(ranges, 0).epoch()).isEqualTo(1);
   }
 
   @Test
