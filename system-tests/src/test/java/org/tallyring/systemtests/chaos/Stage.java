@@ -303,9 +303,8 @@ final class Stage {
     hold(randomDuration(Duration.ofSeconds(5), Duration.ofSeconds(15)));
   }
 
-  /** The caches share the disk of the first bookie. */
+  /** The caches share the disk of the first bookie, whose process may exit once it is full. */
   void fillCacheDisk() {
-    disks.get(0).fill();
     damageCaches(CacheFile::wipe);
     disks.get(0).fill();
     hold(Duration.ofSeconds(5));
