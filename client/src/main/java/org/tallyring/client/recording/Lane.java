@@ -448,9 +448,9 @@ final class Lane {
       boolean overdue =
           batches.sent().stream()
               .anyMatch(
-                  batch -> batch.pendingOn == open && isResponseOverdue(batch.pendingSince, now));
-      if (overdue || (blocked && isResponseOverdue(blockedSince, now))) {
-        open.abort("no response within " + RecordingSettings.RESPONSE_TIMEOUT.toSeconds() + " s");
+                  batch -> batch.pendingOn == open && open.isOverdue(batch.pendingSince, now));
+      if (overdue || (blocked && open.isOverdue(blockedSince, now))) {
+        open.abort("no response for over " + RecordingSettings.RESPONSE_TIMEOUT.toSeconds() + " s");
       }
     }
     if (idle) {
@@ -477,10 +477,6 @@ final class Lane {
     if (state != LaneState.WAITING) {
       flow();
     }
-  }
-
-  private static boolean isResponseOverdue(long since, long now) {
-    return now - since > RecordingSettings.RESPONSE_TIMEOUT.toNanos();
   }
 
   /** See {@link LaneFailures#expire}. */

@@ -50,8 +50,14 @@ public record RecordingSettings(
   /** The maximum number of batches in flight per range. */
   static final int BATCHES_IN_FLIGHT = 8;
 
-  /** A stream is replaced if a batch on it gets no response for this long. */
+  /** A stream is replaced if it delivers no response for this long while a batch waits. */
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * The longest wait of a batch on a stream that delivers other responses. Replacing that stream
+   * discards the responses in flight for all ranges, and adds their retries to a slow shard's load.
+   */
+  static final Duration SLOW_RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
   /** How long a session's first batch may stay in doubt. Ranges expire sessions after 1 hour. */
   static final Duration MAX_SESSION_DOUBT = Duration.ofMinutes(30);

@@ -56,11 +56,13 @@ final class ShardStream
   private volatile @Nullable ClientCallStreamObserver<EncodedStreamRequest> call;
   private boolean ended;
   private boolean verified;
+  private long respondedAt;
 
   ShardStream(String address, EventLoop loop, Listener listener) {
     this.address = address;
     this.loop = loop;
     this.listener = listener;
+    respondedAt = loop.nanoTime();
   }
 
   String address() {
@@ -79,6 +81,12 @@ final class ShardStream
   boolean isReady() {
     ClientCallStreamObserver<EncodedStreamRequest> open = call;
     return verified && !ended && open != null && open.isReady();
+  }
+
+  /** Whether a batch that has waited since the given time needs a new stream. */
+  boolean isOverdue(long since, long now) {
+    return Math.min(now - since, now - respondedAt) > RecordingSettings.RESPONSE_TIMEOUT.toNanos()
+        || now - since > RecordingSettings.SLOW_RESPONSE_TIMEOUT.toNanos();
   }
 
   /** Whether no batch is in flight. */
@@ -165,6 +173,7 @@ final class ShardStream
     loop.execute(
         () -> {
           if (!ended) {
+            respondedAt = loop.nanoTime();
             canCoalesce |= response.getTakesTogether();
             inFlight -= 1 + response.getTogetherCount();
             listener.onResponse(this, response);
