@@ -63,10 +63,11 @@ public final class ProcessCluster implements AutoCloseable {
 
   /**
    * C1 only and a serial GC: otherwise the many freshly started JVMs would spend most of the few
-   * cores on JIT compilation.
+   * cores on JIT compilation. C1 alone would also shrink the code cache from 240 MB to 48 MB, which
+   * a node fills in 15 minutes of chaos.
    */
   private static final List<String> JVM_OPTIONS =
-      List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+      List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m");
 
   private static final int[] AGGREGATOR_OFFSETS = {0, 7, 8};
   private static final int ZOOKEEPER_OFFSET = 20;
