@@ -19,11 +19,14 @@ public final class StorageFormat {
   /** Adds deletions of keys from one metric. */
   public static final int V5 = 5;
 
+  /** Changes how retries, rejected batches and sliding quotas apply. */
+  public static final int V6 = 6;
+
   /** The oldest format that this release writes. Every supported live shard reads it. */
   public static final int OLDEST_WRITTEN = V4;
 
   /** The newest format that this release reads. */
-  public static final int LATEST = V5;
+  public static final int LATEST = V6;
 
   private StorageFormat() {}
 }
