@@ -476,6 +476,29 @@ tests:
               summary: "The replicas of the stored data of c cannot be counted."
               runbook: docs/guides/runbooks.md#tallyringreplicasareunknown
 
+  - name: TallyringBookieDiskIsDamaged
+    interval: 1m
+    input_series:
+      - series: 'tallyring_bookie_disk_faults_total{instance="repaired"}'
+        values: '1x90'
+      - series: 'tallyring_bookie_replica_problem{instance="waiting"}'
+        values: '0x30 1x60'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringBookieDiskIsDamaged
+        exp_alerts:
+          - exp_labels: {instance: "repaired", severity: "warning"}
+            exp_annotations:
+              summary: "The bookie at repaired has found stale, damaged or lost data."
+              runbook: docs/guides/runbooks.md#tallyringbookiediskisdamaged
+      - eval_time: 80m
+        alertname: TallyringBookieDiskIsDamaged
+        exp_alerts:
+          - exp_labels: {instance: "waiting", severity: "warning"}
+            exp_annotations:
+              summary: "The bookie at waiting has found stale, damaged or lost data."
+              runbook: docs/guides/runbooks.md#tallyringbookiediskisdamaged
+
   - name: TallyringWritesAreSlow
     interval: 15s
     input_series:

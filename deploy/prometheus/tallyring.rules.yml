@@ -230,6 +230,18 @@ groups:
           summary: "The replicas of the stored data of {{ $labels.cluster }} cannot be counted."
           runbook: docs/guides/runbooks.md#tallyringreplicasareunknown
 
+      - alert: TallyringBookieDiskIsDamaged
+        # A fault is mostly found before the first scrape, so increase() would miss it.
+        expr: |
+          tallyring_bookie_replica_problem > 0
+          or (tallyring_bookie_disk_faults_total > 0
+            unless tallyring_bookie_disk_faults_total == tallyring_bookie_disk_faults_total offset 1h)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The bookie at {{ $labels.instance }} has found stale, damaged or lost data."
+          runbook: docs/guides/runbooks.md#tallyringbookiediskisdamaged
+
       - alert: TallyringWritesAreSlow
         expr: |
           histogram_quantile(0.99,

@@ -14,7 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
+import org.apache.zookeeper.server.quorum.Election;
 import org.apache.zookeeper.server.quorum.FastLeaderElection;
+import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig.ConfigException;
@@ -86,10 +88,35 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
 
     @Override
+    protected Election createElectionAlgorithm(int type) {
+      QuorumCnxManager connections = createCnxnManager();
+      connections.listener.start();
+      FirstElection election = new FirstElection(this, connections);
+      election.start();
+      return election;
+    }
+
+    /**
+     * Each start begins a new log. ZooKeeper would not notice that an earlier one is cut off, and
+     * would replay around the gap. After a snapshot, it needs only the new one.
+     */
+    private void supersedeEarlierLogs() {
+      try {
+        getActiveServer().takeSnapshot(/* syncSnap= */ true);
+      } catch (IOException e) {
+        end(e);
+      }
+    }
+
+    @Override
     public void setZabState(ZabState state) {
       super.setZabState(state);
       inQuorum = state == ZabState.BROADCAST;
       if (state == ZabState.BROADCAST) {
+        // A leader has just taken a snapshot.
+        if (follower != null && !serving.isDone()) {
+          supersedeEarlierLogs();
+        }
         serving.complete(null);
         if (follower != null) {
           Socket leader = follower.getSocket();
@@ -253,7 +280,8 @@ public final class EnsembleZooKeeper implements AutoCloseable {
           new IOException(
               "ZooKeeper has stopped after a failure: "
                   + failure
-                  + ". Check the log, then start it again",
+                  + ". Check the log, then start it again. If its files are damaged, empty its data"
+                  + " directory while the other servers have a quorum",
               failure));
     }
   }

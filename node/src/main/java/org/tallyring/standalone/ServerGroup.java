@@ -121,6 +121,7 @@ public final class ServerGroup implements AutoCloseable {
     createChroot(settings.zooKeeper());
     JournalBookie bookie = closeOnStop(JournalBookie.start(settings));
     failWith(bookie.stopped());
+    failWith(metrics.thenAccept(bookie::register));
     checks.add(() -> StorageHealth.of(bookie.status()));
     return bookie;
   }

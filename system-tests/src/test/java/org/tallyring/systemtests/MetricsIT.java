@@ -162,6 +162,8 @@ final class MetricsIT {
     Set<String> referenced = MonitoringFiles.metricNames();
     // This cluster has no TLS. SecurityIT checks this metric.
     referenced.remove("tallyring_certificate_left_seconds");
+    // A standalone has no replicas to compare. StaleReplicaIT checks these.
+    referenced.removeIf(name -> name.startsWith("tallyring_bookie_"));
     assertThat(referenced).hasSizeGreaterThan(15).isSubsetOf(exported);
   }
 

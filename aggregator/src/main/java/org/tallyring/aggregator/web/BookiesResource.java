@@ -7,9 +7,11 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Delete;
 import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
+import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
+import org.tallyring.proto.v1.AcceptBookieLossRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.ListBookiesRequest;
@@ -40,10 +42,26 @@ final class BookiesResource {
                     .put("bookie", bookie.getId())
                     .put("address", bookie.getAddress())
                     .put("zone", bookie.getZone())
-                    .put("state", bookie.getState().name().replace("BOOKIE_STATE_", ""));
+                    .put("state", bookie.getState().name().replace("BOOKIE_STATE_", ""))
+                    .put("problem", bookie.getProblem());
               }
               return parameters.reply().with(document);
             });
+  }
+
+  /** Lets a bookie continue without the entries that it cannot repair. */
+  @Post("/v1/bookies/{bookie}/accept-loss")
+  @PermissionOf("AdminService/AcceptBookieLoss")
+  public CompletableFuture<HttpResponse> acceptLoss(
+      ServiceRequestContext context, @Param("bookie") String bookie) {
+    Parameters parameters = new Parameters(context, List.of());
+    return admin
+        .call(
+            AdminServiceGrpc.getAcceptBookieLossMethod(),
+            AcceptBookieLossRequest.newBuilder().setBookieId(bookie).build())
+        .thenApply(
+            response -> Json.object().put("bookie", bookie).put("problem", response.getProblem()))
+        .thenApply(document -> parameters.reply().with(document));
   }
 
   /** Decommissions a bookie that is down, or reports how many ledgers still need re-replication. */

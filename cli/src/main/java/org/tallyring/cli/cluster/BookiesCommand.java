@@ -1,12 +1,15 @@
 package org.tallyring.cli.cluster;
 
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.ListBookiesRequest;
@@ -51,16 +54,27 @@ public final class BookiesCommand extends AdminCommand {
         new Replication(console, connection, limit).awaitReplicas();
       }
     }
-    Listing listing = new Listing("bookies", "bookie", "address", "zone", "state");
-    for (Bookie bookie :
+    List<Bookie> bookies =
         callAdmin(stub -> stub.listBookies(ListBookiesRequest.getDefaultInstance()))
-            .getBookiesList()) {
-      listing.add(
-          bookie.getId(),
-          bookie.getAddress(),
-          bookie.getZone(),
-          bookie.getState().name().replace("BOOKIE_STATE_", ""));
+            .getBookiesList();
+    // A problem is too long for a table cell, and the TSV columns are fixed.
+    boolean json = output.format() == OutputFormat.JSON;
+    String[] fields = {"bookie", "address", "zone", "state", "problem"};
+    int columns = json ? fields.length : fields.length - 1;
+    Listing listing = new Listing("bookies", Arrays.copyOf(fields, columns));
+    for (Bookie bookie : bookies) {
+      String state = bookie.getState().name().replace("BOOKIE_STATE_", "");
+      Object[] row = {
+        bookie.getId(), bookie.getAddress(), bookie.getZone(), state, bookie.getProblem()
+      };
+      listing.add(Arrays.copyOf(row, columns));
     }
     listing.print(output.format(), console.out());
+    for (Bookie bookie : bookies) {
+      if (!json && !bookie.getProblem().isEmpty()) {
+        console.err().println(bookie.getId() + ": " + bookie.getProblem());
+      }
+    }
+    console.err().flush();
   }
 }

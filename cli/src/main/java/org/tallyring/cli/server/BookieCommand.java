@@ -1,6 +1,7 @@
 package org.tallyring.cli.server;
 
 import java.util.concurrent.Callable;
+import org.tallyring.cli.cluster.BookieAcceptLossCommand;
 import org.tallyring.cli.cluster.BookieRemoveCommand;
 import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.output.Console;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "bookie",
     description = "Runs a bookie, which stores the journals, until Ctrl-C.",
-    synopsisSubcommandLabel = "[remove]",
+    synopsisSubcommandLabel = "[remove | accept-loss]",
     footer = {
       "",
       "Examples:",
@@ -31,7 +32,8 @@ public final class BookieCommand implements Callable<Integer> {
 
   public static CommandLine commandLine(Roles roles, Console console) {
     return new CommandLine(new BookieCommand(roles))
-        .addSubcommand(new BookieRemoveCommand(console));
+        .addSubcommand(new BookieRemoveCommand(console))
+        .addSubcommand(new BookieAcceptLossCommand(console));
   }
 
   @Override

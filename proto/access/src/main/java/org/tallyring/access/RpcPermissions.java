@@ -92,6 +92,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getListRangesMethod(), SEE_CLUSTER);
     put(AdminServiceGrpc.getListBookiesMethod(), SEE_CLUSTER);
     put(AdminServiceGrpc.getRemoveBookieMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getAcceptBookieLossMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getDrainShardMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getRebalanceMethod(), CHANGE_CLUSTER);
     // These read whole journals, which contain the keys and users of all namespaces.

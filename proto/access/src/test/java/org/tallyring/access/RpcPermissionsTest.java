@@ -53,6 +53,7 @@ final class RpcPermissionsTest {
   /** The callers that each RPC admits. Others are denied, and unknown ones are unauthenticated. */
   private static final String PERMITTED =
       """
+      AdminService/AcceptBookieLoss: admin:* peer
       AdminService/AddLabel: admin:shop admin:* peer
       AdminService/BackUpRange: admin:* peer
       AdminService/CountReplicas: admin:* peer

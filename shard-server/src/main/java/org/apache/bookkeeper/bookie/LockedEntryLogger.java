@@ -1,7 +1,10 @@
 package org.apache.bookkeeper.bookie;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
+import java.util.function.Predicate;
+import org.apache.bookkeeper.bookie.storage.EntryLogScanner;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.meta.LedgerManager;
 import org.apache.bookkeeper.stats.StatsLogger;
@@ -16,7 +19,10 @@ import org.apache.bookkeeper.stats.StatsLogger;
  */
 public final class LockedEntryLogger extends DefaultEntryLogger {
 
+  private final Predicate<ByteBuf> isIntact;
+
   LockedEntryLogger(
+      Predicate<ByteBuf> isIntact,
       ServerConfiguration conf,
       LedgerDirsManager directories,
       EntryLogListener listener,
@@ -24,10 +30,11 @@ public final class LockedEntryLogger extends DefaultEntryLogger {
       ByteBufAllocator allocator)
       throws IOException {
     super(conf, directories, listener, stats, allocator);
+    this.isIntact = isIntact;
   }
 
   /** Creates the storage below a {@link SortedLedgerStorage}, with this logger. */
-  public static InterleavedLedgerStorage newStorage() {
+  public static InterleavedLedgerStorage newStorage(Predicate<ByteBuf> isIntact) {
     return new InterleavedLedgerStorage() {
       @Override
       void initializeWithEntryLogListener(
@@ -39,10 +46,30 @@ public final class LockedEntryLogger extends DefaultEntryLogger {
           StatsLogger stats,
           ByteBufAllocator allocator)
           throws IOException {
-        var logger = new LockedEntryLogger(conf, directories, listener, stats, allocator);
+        var logger = new LockedEntryLogger(isIntact, conf, directories, listener, stats, allocator);
         initializeWithEntryLogger(conf, ledgers, directories, indexes, logger, stats);
       }
     };
+  }
+
+  /** Skips damaged entries, which compaction would put in the place of their repaired copies. */
+  @Override
+  public void scanEntryLog(long logId, EntryLogScanner scanner) throws IOException {
+    super.scanEntryLog(
+        logId,
+        new EntryLogScanner() {
+          @Override
+          public boolean accept(long ledgerId) {
+            return scanner.accept(ledgerId);
+          }
+
+          @Override
+          public void process(long ledgerId, long offset, ByteBuf entry) throws IOException {
+            if (isIntact.test(entry)) {
+              scanner.process(ledgerId, offset, entry);
+            }
+          }
+        });
   }
 
   @Override

@@ -47,6 +47,7 @@ public final class ClusterAdmin {
         new StorageCalls(bookies, routing.coordination.tasks(), routing.clock(), blocking);
     admin.guarded(AdminServiceGrpc.getListBookiesMethod(), request -> storage.listBookies());
     admin.guarded(AdminServiceGrpc.getRemoveBookieMethod(), storage::removeBookie);
+    admin.guarded(AdminServiceGrpc.getAcceptBookieLossMethod(), storage::acceptBookieLoss);
     admin.guarded(AdminServiceGrpc.getCountReplicasMethod(), request -> storage.countReplicas());
     admin.guarded(AdminServiceGrpc.getRecordTaskSuccessMethod(), storage::recordSuccess);
     var local = new LocalUsage(shardId, ranges.quotas(), routing.shard.meters(), routing.fanOut);

@@ -5,6 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.StoredReplicas;
+import org.tallyring.proto.v1.AcceptBookieLossRequest;
+import org.tallyring.proto.v1.AcceptBookieLossResponse;
 import org.tallyring.proto.v1.CountReplicasResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ListBookiesResponse;
@@ -46,6 +48,11 @@ final class StorageCalls {
   CompletableFuture<RemoveBookieResponse> removeBookie(RemoveBookieRequest request) {
     return Calls.mapStoreFailure(bookies.remove(request.getBookieId()))
         .thenApply(left -> RemoveBookieResponse.newBuilder().setLedgersLeft(left).build());
+  }
+
+  CompletableFuture<AcceptBookieLossResponse> acceptBookieLoss(AcceptBookieLossRequest request) {
+    return Calls.mapStoreFailure(bookies.acceptLoss(request.getBookieId()))
+        .thenApply(problem -> AcceptBookieLossResponse.newBuilder().setProblem(problem).build());
   }
 
   CompletableFuture<CountReplicasResponse> countReplicas() {

@@ -61,6 +61,14 @@ public interface RegisteredBookies {
    */
   CompletableFuture<Integer> remove(String id);
 
+  /**
+   * Lets a bookie continue without the entries that it cannot repair. Completes with the problem
+   * that it reported; if that is empty, nothing has changed.
+   */
+  default CompletableFuture<String> acceptLoss(String id) {
+    return CompletableFuture.failedFuture(unknown(id, List.of()));
+  }
+
   /** A number that rises when a bookie becomes writable, stops being so, or is removed. */
   long changes();
 

@@ -441,7 +441,12 @@ final class OwnershipTerm {
     meters.lost();
     ServedRange open = served;
     boolean wasOpening = state == RangeState.FOLLOWING || state == RangeState.RECOVERING;
-    if (wasOpening || cause instanceof JournalLostException) {
+    if (state == RangeState.RECOVERING && !JournalLostException.isFenced(cause)) {
+      log.warn(
+          "range {}: cannot open its journal, and retries; if this lasts, see `tally bookies` ({})",
+          rangeId,
+          getRootCause(cause).toString());
+    } else if (wasOpening || cause instanceof JournalLostException) {
       log.info("range {}: lost in state {} ({})", rangeId, state, getRootCause(cause).toString());
       if (open != null) {
         // Report the counters before the engine is dropped.

@@ -29,6 +29,7 @@ final class LockedEntryLoggerTest {
         new LedgerDirsManager(conf, conf.getLedgerDirs(), new DiskChecker(0.99f, 0.99f));
     try (DefaultEntryLogger logger =
         new LockedEntryLogger(
+            entry -> true,
             conf,
             directories,
             () -> {},

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.tallyring.systemtests.cluster.MachineDisk;
 import org.tallyring.systemtests.proxy.Link;
 
 /**
@@ -201,6 +202,14 @@ public enum Fault {
       }),
   /** Fills the disk of one or all bookies temporarily. Requires permission to mount. */
   DISK_FULL(2, Stage::fillBookieDisk),
+  /** Restarts a bookie or node on a copy of its disk from seconds before. */
+  STALE_DISK(4, stage -> stage.rollBackDisk(stage::kill)),
+  /** The same after all processes were killed. */
+  KILL_CLUSTER_AND_STALE_DISK(2, stage -> stage.rollBackDisk(bookie -> stage.killCluster())),
+  /** Kills a bookie or node, and truncates its files. */
+  CUT_OFF_FILE(3, stage -> stage.damageDisk(MachineDisk::cutOff)),
+  /** Kills a bookie or node, and flips a byte of its data. */
+  FLIP_BYTE(3, stage -> stage.damageDisk(MachineDisk::flipByte)),
   /** Truncates the history caches of all running shards. Linux only. */
   WIPE_CACHES(3, stage -> stage.damageCaches(CacheFile::wipe)),
   /** Corrupts every page in the history caches of all shards. Linux only. */

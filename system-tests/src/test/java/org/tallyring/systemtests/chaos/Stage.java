@@ -3,17 +3,20 @@ package org.tallyring.systemtests.chaos;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.cluster.ClusterLinks;
+import org.tallyring.systemtests.cluster.MachineDisk;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.proxy.Link;
@@ -301,6 +304,27 @@ final class Stage {
       disks.forEach(SmallDisk::fill);
     }
     hold(randomDuration(Duration.ofSeconds(5), Duration.ofSeconds(15)));
+  }
+
+  /** Copies a bookie's disk, and puts the copy back after more writes and a crash. */
+  void rollBackDisk(Consumer<String> crash) {
+    cluster.awaitRepairs();
+    String bookie = anyBookie();
+    MachineDisk disk = new MachineDisk(cluster, bookie);
+    Path copy = disk.copy();
+    hold(randomDuration(Duration.ofMillis(500), Duration.ofSeconds(6)));
+    crash.accept(bookie);
+    disk.rollBack(copy);
+  }
+
+  void damageDisk(BiConsumer<MachineDisk, Random> damage) {
+    cluster.awaitRepairs();
+    String bookie = anyBookie();
+    // A restart moves the entries from memory into an entry log.
+    stop(bookie);
+    recover();
+    kill(bookie);
+    damage.accept(new MachineDisk(cluster, bookie), random);
   }
 
   /** The caches share the disk of the first bookie, whose process may exit once it is full. */

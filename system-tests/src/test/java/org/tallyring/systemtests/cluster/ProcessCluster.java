@@ -557,6 +557,16 @@ public final class ProcessCluster implements AutoCloseable {
             .allMatch(bookie -> bookie.getState() == BookieState.BOOKIE_STATE_WRITABLE);
   }
 
+  /** Waits until no bookie reports a problem with its replicas. */
+  public void awaitRepairs() {
+    await("the bookies to repair their replicas")
+        .atMost(START_TIMEOUT)
+        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+        .until(
+            () -> api().admin().listBookies(ListBookiesRequest.getDefaultInstance()),
+            all -> all.getBookiesList().stream().allMatch(each -> each.getProblem().isEmpty()));
+  }
+
   private boolean isComplete(Topology topology) {
     return topology.getShardsCount() == shards().size()
         && topology.getRangesCount() > 0
@@ -568,7 +578,7 @@ public final class ProcessCluster implements AutoCloseable {
     return port + FIRST_BOOKIE_OFFSET + number - 1;
   }
 
-  private String dataOf(String name) {
+  String dataOf(String name) {
     return directories
         .getOrDefault(name, processes.directory().resolve("data-of-roles").resolve(name))
         .toString();

@@ -13,6 +13,11 @@ public record BookieStatus(boolean writable, Optional<String> problem) {
   /** Well below the 98% at which the bookie becomes read-only. */
   private static final int DISK_WARNING_PERCENT = 90;
 
+  BookieStatus with(String another) {
+    return new BookieStatus(
+        writable, Optional.of(problem.map(first -> first + "; ").orElse("") + another));
+  }
+
   static BookieStatus stopped() {
     return new BookieStatus(false, Optional.of("the bookie has stopped; check its log and disk"));
   }

@@ -1,14 +1,16 @@
 package org.tallyring.shardserver.journal.bookie;
 
-import static org.apache.bookkeeper.proto.checksum.DigestManager.METADATA_LENGTH;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.util.zip.CRC32C;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.function.BiConsumer;
+import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
 import org.apache.bookkeeper.bookie.LockedEntryLogger;
 import org.apache.bookkeeper.bookie.SortedLedgerStorage;
+import org.apache.bookkeeper.proto.checksum.DigestManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,12 +24,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Its journal is preallocated and has no checksums, so a torn write is replayed as an entry that
  * ends in zeros. A ledger cannot be recovered if every reachable replica ends in such an entry.
+ *
+ * <p>Its disk may be stale, so it reports an entry as missing only if {@link Limbo} allows it.
  */
 public final class GuardedLedgerStorage extends SortedLedgerStorage {
 
   private static final Logger log = LoggerFactory.getLogger(GuardedLedgerStorage.class);
 
-  private static final int PAYLOAD_OFFSET = METADATA_LENGTH + Integer.BYTES;
+  private final Limbo limbo = new Limbo();
+  private volatile BiConsumer<Long, Long> onDamagedRead = (ledgerId, entryId) -> {};
 
   private volatile boolean replaying = true;
   private volatile boolean closed;
@@ -36,7 +41,34 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
   private @Nullable ByteBuf withheld;
 
   public GuardedLedgerStorage() {
-    super(LockedEntryLogger.newStorage());
+    super(LockedEntryLogger.newStorage(EntryFrame::isIntact));
+  }
+
+  Limbo limbo() {
+    return limbo;
+  }
+
+  /** Sets the listener for the ledger and entry id of a damaged entry. It must not block. */
+  void onDamagedRead(BiConsumer<Long, Long> listener) {
+    onDamagedRead = listener;
+  }
+
+  /** The key of every ledger, because none has a password. */
+  static byte[] masterKey() {
+    try {
+      return DigestManager.generateMasterKey(new byte[0]);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** A damaged key would make the bookie reject, and so abort, every recovery of the ledger. */
+  @Override
+  public void setMasterKey(long ledgerId, byte[] key) throws IOException {
+    if (replaying && !Arrays.equals(key, masterKey())) {
+      throw new IOException("the key of ledger " + ledgerId + " is damaged");
+    }
+    super.setMasterKey(ledgerId, key);
   }
 
   @Override
@@ -57,13 +89,9 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
 
   private static boolean looksTorn(ByteBuf entry) {
     int size = entry.readableBytes();
-    if (size < PAYLOAD_OFFSET || entry.getByte(size - 1) != 0) {
-      return false;
-    }
-    CRC32C digest = new CRC32C();
-    digest.update(entry.nioBuffer(0, METADATA_LENGTH));
-    digest.update(entry.nioBuffer(PAYLOAD_OFFSET, size - PAYLOAD_OFFSET));
-    return (int) digest.getValue() != entry.getInt(METADATA_LENGTH);
+    return size >= EntryFrame.PAYLOAD_OFFSET
+        && entry.getByte(size - 1) == 0
+        && !EntryFrame.isIntact(entry);
   }
 
   /** Called after the journal's replay. */
@@ -85,11 +113,60 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
 
   @Override
   public ByteBuf getEntry(long ledgerId, long entryId) throws IOException, BookieException {
+    ByteBuf entry;
     try {
-      return super.getEntry(ledgerId, entryId);
-    } catch (IOException e) {
-      throw maskIfClosed(e);
+      entry = storedEntry(ledgerId, entryId);
+    } catch (IOException | RuntimeException e) {
+      requireOpen();
+      if (!isAbsence(e)) {
+        reportDamage(ledgerId, entryId);
+        throw new IOException(
+            "entry %d of ledger %d is unreadable".formatted(entryId, ledgerId), e);
+      }
+      if (!limbo.mayDeny(ledgerId, entryId)) {
+        throw BookieException.create(BookieException.Code.DataUnknownException);
+      }
+      throw e;
     }
+    if (!EntryFrame.isIntact(entry)) {
+      try {
+        reportDamage(ledgerId, entryId);
+      } catch (Bookie.NoEntryException discarded) {
+        entry.release();
+        throw discarded;
+      }
+    }
+    // The client verifies the checksum too, and then reads another replica.
+    return entry;
+  }
+
+  private void reportDamage(long ledgerId, long entryId) throws Bookie.NoEntryException {
+    if (limbo.isDiscarded(ledgerId, entryId)) {
+      throw new Bookie.NoEntryException(ledgerId, entryId);
+    }
+    onDamagedRead.accept(ledgerId, entryId);
+  }
+
+  /** Reads an entry without any guard. */
+  ByteBuf storedEntry(long ledgerId, long entryId) throws IOException, BookieException {
+    return super.getEntry(ledgerId, entryId);
+  }
+
+  static boolean isAbsence(Exception failure) {
+    return failure instanceof Bookie.NoEntryException
+        || failure instanceof Bookie.NoLedgerException;
+  }
+
+  @Override
+  public boolean ledgerExists(long ledgerId) throws IOException {
+    boolean exists = super.ledgerExists(ledgerId);
+    requireOpen();
+    return exists;
+  }
+
+  @Override
+  public boolean isFenced(long ledgerId) throws IOException {
+    return limbo.isFenced(ledgerId) || super.isFenced(ledgerId);
   }
 
   @Override
@@ -97,7 +174,8 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
     try {
       return super.getLastAddConfirmed(ledgerId);
     } catch (IOException e) {
-      throw maskIfClosed(e);
+      requireOpen();
+      throw e;
     }
   }
 
@@ -106,12 +184,15 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
     try {
       return super.setFenced(ledgerId);
     } catch (IOException e) {
-      throw maskIfClosed(e);
+      requireOpen();
+      throw e;
     }
   }
 
-  /** BookKeeper reports a missing ledger or entry by subclasses of {@link IOException}. */
-  private IOException maskIfClosed(IOException failure) {
-    return closed ? new IOException("the bookie is stopping", failure) : failure;
+  /** Replaces the result of a closed storage, which finds no unflushed ledger or entry. */
+  void requireOpen() throws IOException {
+    if (closed) {
+      throw new IOException("the bookie is stopping");
+    }
   }
 }

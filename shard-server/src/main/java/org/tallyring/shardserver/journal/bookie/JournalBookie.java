@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static java.util.Objects.requireNonNull;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -12,12 +13,15 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
 import org.apache.bookkeeper.bookie.BookieImpl;
 import org.apache.bookkeeper.bookie.CompactableLedgerStorage;
+import org.apache.bookkeeper.client.BKException.ZKException;
 import org.apache.bookkeeper.common.component.LifecycleComponentStack;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.discover.RegistrationManager;
@@ -58,6 +62,9 @@ public final class JournalBookie implements AutoCloseable {
 
   /** Null until started. */
   private volatile @Nullable MetadataGuard guard;
+
+  /** Null until started, and in a standalone, which has no other replicas. */
+  private volatile @Nullable ReplicaCheck replicas;
 
   private JournalBookie(BookieSettings settings) {
     this.settings = settings;
@@ -114,10 +121,20 @@ public final class JournalBookie implements AutoCloseable {
     }
     File disk = settings.directory().toFile();
     long total = Math.max(1, disk.getTotalSpace());
-    return BookieStatus.running(
-        running.isReadOnly(),
-        requireNonNull(guard).isConnected(),
-        (int) (100 * (total - disk.getUsableSpace()) / total));
+    BookieStatus status =
+        BookieStatus.running(
+            running.isReadOnly(),
+            requireNonNull(guard).isConnected(),
+            (int) (100 * (total - disk.getUsableSpace()) / total));
+    return Optional.ofNullable(replicas)
+        .flatMap(ReplicaCheck::problem)
+        .map(status::with)
+        .orElse(status);
+  }
+
+  /** Registers the metrics of the replica check. */
+  public void register(MeterRegistry registry) {
+    Optional.ofNullable(replicas).ifPresent(check -> check.register(registry));
   }
 
   private void run() throws Exception {
@@ -152,15 +169,35 @@ public final class JournalBookie implements AutoCloseable {
     closeOnStop(components::close);
     BookieImpl built = (BookieImpl) server.getBookieService().getServer().getBookie();
     retryWhileDisconnected(() -> checkLedgerIds(checks, built));
+    ReplicaCheck check = null;
+    if (settings.listen().isPresent()) {
+      ReplicaCheck prepared =
+          new ReplicaCheck(
+              settings,
+              built,
+              closeOnStop(metadata.getLedgerManagerFactory().newLedgerManager()),
+              new PeerReplicas(conf, registration),
+              ((ZKMetadataDriverBase) metadata).getZk());
+      retryWhileDisconnected(() -> prepared.prepare(checks.isDiskRolledBack()));
+      check = prepared;
+    } else {
+      retryWhileDisconnected(() -> warnIfRolledBack(checks));
+    }
     components.setExceptionHandler((thread, failure) -> onFailure(storageFailure(failure)));
     components.start();
     if (!server.getBookieService().getServer().isRunning()) {
-      throw new IllegalStateException("its storage failed; see the preceding log lines");
+      throw new IllegalStateException(
+          "its storage failed; see the preceding log lines. If its files are damaged, replace the disk"
+              + " (docs/guides/bookies.md)");
     }
     // After a crash, the newest ledgers are known only now that the journal has been replayed.
     retryWhileDisconnected(() -> checkLedgerIds(checks, built));
     bookie = built;
     closeOnStop(GenerationUpdater.start(checks, built.getJournals().get(0), this::onFailure));
+    if (check != null) {
+      replicas = closeOnStop(check);
+      check.start();
+    }
     if (settings.autoRecovery()) {
       closeOnStop(ReplicaRecovery.start(conf));
     }
@@ -184,6 +221,14 @@ public final class JournalBookie implements AutoCloseable {
     }
   }
 
+  private void warnIfRolledBack(MetadataGuard checks) throws Exception {
+    if (checks.isDiskRolledBack()) {
+      log.warn(
+          "{} is older than ZooKeeper's data, and lacks the increments recorded since it was copied",
+          settings.directory());
+    }
+  }
+
   private static void checkLedgerIds(MetadataGuard guard, Bookie bookie) throws Exception {
     long highest = -1;
     for (long id :
@@ -204,9 +249,8 @@ public final class JournalBookie implements AutoCloseable {
       try {
         check.run();
         return;
-      } catch (KeeperException.ConnectionLossException
-          | KeeperException.SessionExpiredException e) {
-        if (System.nanoTime() - deadline >= 0) {
+      } catch (Exception e) {
+        if (!isConnectionLoss(e) || System.nanoTime() - deadline >= 0) {
           throw e;
         }
       }
@@ -215,7 +259,10 @@ public final class JournalBookie implements AutoCloseable {
 
   private static boolean isConnectionLoss(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof KeeperException.ConnectionLossException) {
+      if (cause instanceof KeeperException.ConnectionLossException
+          || cause instanceof KeeperException.SessionExpiredException
+          || cause instanceof TimeoutException
+          || cause instanceof ZKException) {
         return true;
       }
     }

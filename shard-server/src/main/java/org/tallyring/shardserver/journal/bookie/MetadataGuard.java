@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class MetadataGuard implements AutoCloseable {
 
   /** Not below {@code /ledgers}, where BookKeeper would take the nodes for ledgers. */
-  private static final String GENERATIONS = "/tallyring-bookies";
+  static final String GENERATIONS = "/tallyring-bookies";
 
   private static final String ID_GENERATOR = "/ledgers/idgen";
   private static final int ANY_VERSION = -1;
@@ -83,6 +83,12 @@ final class MetadataGuard implements AutoCloseable {
     return stored;
   }
 
+  /** Whether the disk is further behind ZooKeeper than a crash can leave it. */
+  synchronized boolean isDiskRolledBack()
+      throws IOException, KeeperException, InterruptedException {
+    return checkGeneration() > generation + 1;
+  }
+
   /**
    * Checks that ZooKeeper has assigned the id of a ledger that the bookie holds.
    *
@@ -117,6 +123,10 @@ final class MetadataGuard implements AutoCloseable {
       createIfAbsent(zooKeeper, GENERATIONS);
       createIfAbsent(zooKeeper, node);
     }
+    // After an interrupted attempt, the disk must not fall behind by a second step.
+    if (file.read() < stored) {
+      file.write(stored);
+    }
     zooKeeper.setData(node, encode(stored + 1), ANY_VERSION);
     generation = stored + 1;
     file.write(generation);
@@ -133,7 +143,7 @@ final class MetadataGuard implements AutoCloseable {
     return generations == null ? 0 : generations.getVersion();
   }
 
-  private static void createIfAbsent(ZooKeeper zooKeeper, String path)
+  static void createIfAbsent(ZooKeeper zooKeeper, String path)
       throws KeeperException, InterruptedException {
     try {
       zooKeeper.create(path, encode(0), Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);

@@ -29,10 +29,12 @@ import org.apache.bookkeeper.discover.RegistrationManager;
 import org.apache.bookkeeper.meta.LedgerUnderreplicationManager;
 import org.apache.bookkeeper.meta.MetadataDrivers;
 import org.apache.bookkeeper.meta.exceptions.MetadataException;
+import org.apache.bookkeeper.meta.zk.ZKMetadataDriverBase;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.GetBookieInfoCallback;
 import org.apache.bookkeeper.replication.ReplicationException;
 import org.apache.bookkeeper.versioning.Versioned;
+import org.apache.zookeeper.KeeperException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
@@ -44,6 +46,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.journal.bookie.ReplicaFindings;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
@@ -136,7 +139,41 @@ final class BookKeeperBookies implements RegisteredBookies {
         .getBookieServiceInfo(id)
         // The bookie may have stopped since it was listed.
         .handle((info, failure) -> failure == null ? withServiceInfo(row, info.getValue()) : row)
+        .thenCombine(findings(id).problem(), Bookie.Builder::setProblem)
         .thenApply(Bookie.Builder::build);
+  }
+
+  private ReplicaFindings findings(BookieId id) {
+    return new ReplicaFindings(
+        ((ZKMetadataDriverBase) client.getMetadataClientDriver()).getZk(),
+        settings.zooKeeper(),
+        id);
+  }
+
+  @Override
+  public CompletableFuture<String> acceptLoss(String id) {
+    return withTimeout(list().thenApplyAsync(all -> acceptLoss(id, all)));
+  }
+
+  private String acceptLoss(String id, List<Bookie> all) {
+    String problem =
+        all.stream()
+            .filter(bookie -> bookie.getId().equals(id))
+            .findFirst()
+            .orElseThrow(
+                () -> RegisteredBookies.unknown(id, all.stream().map(Bookie::getId).toList()))
+            .getProblem();
+    try {
+      if (!problem.isEmpty()) {
+        findings(BookieId.parse(id)).acceptLoss();
+      }
+      return problem;
+    } catch (KeeperException e) {
+      throw new CompletionException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CompletionException(e);
+    }
   }
 
   private static Bookie.Builder withServiceInfo(Bookie.Builder row, BookieServiceInfo info) {

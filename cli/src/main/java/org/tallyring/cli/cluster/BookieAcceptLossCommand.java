@@ -1,0 +1,58 @@
+package org.tallyring.cli.cluster;
+
+import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.proto.v1.AcceptBookieLossRequest;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "accept-loss",
+    description = {
+      "Lets a bookie continue without the entries that it cannot get from other bookies, and clears"
+          + " its report of lost writes.",
+      "This can discard acknowledged increments permanently. First read the problem in `tally"
+          + " bookies`, and start every bookie that still has its disk."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally bookie accept-loss bookie-2",
+      "TSV columns: bookie, the accepted problem."
+    })
+public final class BookieAcceptLossCommand extends AdminCommand {
+
+  @Mixin private OutputOption output = new OutputOption();
+
+  @Parameters(paramLabel = "BOOKIE", description = "The running bookie that reports the problem.")
+  private String bookie = "";
+
+  public BookieAcceptLossCommand(Console console) {
+    super(console);
+  }
+
+  @Override
+  public void run() {
+    AcceptBookieLossRequest request =
+        AcceptBookieLossRequest.newBuilder().setBookieId(bookie).build();
+    String problem = callAdmin(stub -> stub.acceptBookieLoss(request)).getProblem();
+    if (output.format() == OutputFormat.TABLE) {
+      console
+          .out()
+          .println(
+              problem.isEmpty()
+                  ? bookie + " reports no problem or is not running; nothing has changed"
+                  : bookie
+                      + " continues without the missing data; check `tally ranges` and `tally verify`");
+      console.out().flush();
+      return;
+    }
+    Listing listing = new Listing("losses", "bookie", "problem");
+    listing.add(bookie, problem);
+    listing.print(output.format(), console.out());
+  }
+}

@@ -1,0 +1,118 @@
+package org.tallyring.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.systemtests.cluster.MachineDisk;
+import org.tallyring.systemtests.cluster.ProcessCluster;
+import org.tallyring.systemtests.process.Processes;
+import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
+
+/** Kills three nodes, and restarts them with one stale or damaged disk. */
+@Tag(Tier.CLUSTERS)
+final class StaleDiskIT {
+
+  private static final List<String> KEYS =
+      IntStream.range(0, 40).mapToObj(i -> "key-" + i).toList();
+
+  @RegisterExtension static final Processes processes = new Processes();
+
+  private static ProcessCluster cluster;
+
+  /** The acknowledged count of each key. */
+  private static long count;
+
+  @BeforeAll
+  static void start() {
+    cluster = ProcessCluster.startNodes(processes, Map.of(), 8);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"bookie-1", "bookie-2", "bookie-3"})
+  void aRecentCopyAndOneFromBeforeTheLastRestartLoseNothing(String bookie) {
+    MachineDisk disk = new MachineDisk(cluster, bookie);
+    write();
+    Path old = disk.copy();
+    Path recent = disk.copy();
+
+    for (Path copy : List.of(recent, old)) {
+      write();
+      killAll();
+      disk.rollBack(copy);
+      startAndCompare();
+    }
+
+    assertThat(cluster.role(bookie).stderr()).contains("disk of bookie " + bookie + " is stale");
+  }
+
+  @Test
+  void aStaleAndALaggingVoterWaitForTheThird() {
+    MachineDisk disk = new MachineDisk(cluster, "bookie-3");
+    Path copy = disk.copy();
+    cluster.role("node-2").kill9();
+    write();
+    killAll();
+    disk.rollBack(copy);
+
+    cluster.restart("node-2");
+    cluster.restart("node-3");
+    await().until(() -> cluster.role("node-3").stderr().contains("Waiting for a ZooKeeper quorum"));
+
+    startAndCompare();
+  }
+
+  private static void write() {
+    for (int i = 0; i < 10; i++) {
+      count++;
+      String events =
+          KEYS.stream()
+              .map(
+                  key ->
+                      "{\"key\":\"%s\",\"metric\":\"clicks\",\"event_id\":\"%s-%d\"}"
+                          .formatted(key, key, count))
+              .collect(Collectors.joining(",", "[", "]"));
+      await()
+          .ignoreExceptions()
+          .untilAsserted(
+              () ->
+                  assertThat(cluster.api().post("/v1/namespaces/default/events", events).status())
+                      .isEqualTo(200));
+    }
+  }
+
+  private static void killAll() {
+    // Frozen first, so that none takes over the ranges of another.
+    List<TallyProcess> nodes =
+        cluster.names().stream().map(cluster::role).filter(TallyProcess::isAlive).toList();
+    nodes.forEach(TallyProcess::pause);
+    nodes.forEach(TallyProcess::kill9);
+  }
+
+  private static void startAndCompare() {
+    cluster.startAll();
+    Map<String, Long> counts =
+        await()
+            .ignoreExceptions()
+            .until(() -> cluster.api().counts("default", "clicks", KEYS), any -> true);
+    assertThat(counts).isEqualTo(KEYS.stream().collect(Collectors.toMap(key -> key, key -> count)));
+    cluster.awaitRepairs();
+  }
+}
