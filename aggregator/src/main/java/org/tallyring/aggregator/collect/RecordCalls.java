@@ -88,17 +88,18 @@ public final class RecordCalls {
     return ShardCalls.inOrder(
         route(request),
         retry,
-        address -> {
+        (address, resent) -> {
+          RecordRequest sent = resent ? request.toBuilder().setResent(true).build() : request;
           long nanos = deadline.timeRemaining(TimeUnit.NANOSECONDS);
           Recorder shard = inProcessShards.get(address);
           if (shard == null) {
             return calls.to(
-                address, CounterServiceGrpc.getRecordMethod(), request, Duration.ofNanos(nanos));
+                address, CounterServiceGrpc.getRecordMethod(), sent, Duration.ofNanos(nanos));
           }
 
           CompletableFuture<RecordResponse> call =
-              CompletableFuture.completedFuture(request)
-                  .thenCompose(same -> shard.record(request, deadline));
+              CompletableFuture.completedFuture(sent)
+                  .thenCompose(same -> shard.record(sent, deadline));
           inFlight.put(call, address);
           var unused =
               call.orTimeout(nanos, TimeUnit.NANOSECONDS)

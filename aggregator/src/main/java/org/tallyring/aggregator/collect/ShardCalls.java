@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.call.Departure;
 import org.tallyring.proto.error.Errors;
@@ -146,7 +145,7 @@ public final class ShardCalls {
     return inOrder(
         addresses,
         retry,
-        address ->
+        (address, resent) ->
             to(address, method, request, Duration.ofNanos(deadlineNanos - System.nanoTime())));
   }
 
@@ -158,12 +157,16 @@ public final class ShardCalls {
     return inOrder(
         rotatedAddresses(),
         Retry.UNSAFE,
-        address -> call(address, method, request, CallOptions.DEFAULT));
+        (address, resent) -> call(address, method, request, CallOptions.DEFAULT));
+  }
+
+  /** Calls one shard. A request is {@code resent} if another shard may have received it. */
+  interface Attempt<R> {
+    CompletableFuture<R> start(String address, boolean resent);
   }
 
   /** Calls the first address, and fails over to the next ones as {@link #toAny} does. */
-  static <R> CompletableFuture<R> inOrder(
-      List<String> addresses, Retry retry, Function<String, CompletableFuture<R>> call) {
+  static <R> CompletableFuture<R> inOrder(List<String> addresses, Retry retry, Attempt<R> call) {
     if (addresses.isEmpty()) {
       return CompletableFuture.failedFuture(noShard());
     }
@@ -233,20 +236,20 @@ public final class ShardCalls {
   /** Tries the shards in order until a call succeeds or must not be retried. */
   private static final class Attempts<R> {
 
-    private final Function<String, CompletableFuture<R>> call;
+    private final Attempt<R> call;
     private final Retry retry;
     private final Iterator<String> addresses;
     private volatile @Nullable Throwable lastRejection;
     final CompletableFuture<R> result = new CompletableFuture<>();
 
-    Attempts(Function<String, CompletableFuture<R>> call, Retry retry, List<String> addresses) {
+    Attempts(Attempt<R> call, Retry retry, List<String> addresses) {
       this.call = call;
       this.retry = retry;
       this.addresses = addresses.iterator();
     }
 
     void next() {
-      CompletableFuture<R> attempt = call.apply(addresses.next());
+      CompletableFuture<R> attempt = call.start(addresses.next(), lastRejection != null);
       result.whenComplete(
           (response, failure) -> {
             if (result.isCancelled()) {

@@ -143,7 +143,8 @@ final class RecordCallsTest {
 
     assertThat(withId.join()).isEqualTo(APPLIED);
     assertThat(reason(withoutId)).isEqualTo(ErrorReason.ERROR_REASON_IN_DOUBT);
-    assertThat(shards.recorded()).containsExactly(clickWithId());
+    assertThat(shards.recorded())
+        .containsExactly(clickWithId().toBuilder().setResent(true).build());
     assertThat(routesOf(click(0))).doesNotContain("direct");
   }
 

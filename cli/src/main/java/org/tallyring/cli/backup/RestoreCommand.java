@@ -210,6 +210,11 @@ public final class RestoreCommand extends AdminCommand {
   }
 
   private static NamespaceDefinition withoutIdentity(NamespaceDefinition definition) {
-    return definition.toBuilder().clearUid().clearRevision().clearReplacesUid().build();
+    return definition.toBuilder()
+        .clearUid()
+        .clearRevision()
+        .clearReplacesUid()
+        .clearFormerUids()
+        .build();
   }
 }

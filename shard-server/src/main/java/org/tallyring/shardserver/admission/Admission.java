@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
@@ -53,7 +54,7 @@ public final class Admission {
     RateCheck rate = new RateCheck(quotas);
     definitions = new PendingDefinitions(engine.reads());
     finalRejections = new FinalRejections(dryRun, pipeline);
-    sessions = new SessionCheck(dryRun, rate, clock.millis());
+    sessions = new SessionCheck(dryRun, pipeline, rate, clock.millis());
     minimums = new MinimumCheck(dryRun, pipeline);
     keyLimit = new KeyLimitCheck(engine, quotas);
     MemoryCheck memory = new MemoryCheck(engine, pipeline, reservation, quotas);
@@ -89,10 +90,11 @@ public final class Admission {
       received.respond(BatchResponses.invalid(malformed));
       return new Verdict.Handled();
     }
-    if (finalRejections.repeat(received)) {
+    Submission present = received.in(definitions.present(received.namespace()));
+    if (finalRejections.repeat(present)) {
       return new Verdict.Handled();
     }
-    Submission submission = sessions.scoped(finalRejections.watched(received));
+    Submission submission = sessions.scoped(finalRejections.watched(present));
     Candidate batch =
         new Candidate(
             submission,
@@ -120,6 +122,14 @@ public final class Admission {
   }
 
   private @Nullable Verdict checkSize(Candidate batch) {
+    // A shard looks up a request id with an empty batch, which no limit should delay.
+    if (batch.submission().batch().increments() == 0 && batch.submission().request() != null) {
+      return batch.reject(
+          BatchViolation.of(
+              ErrorReason.ERROR_REASON_BAD_SIZE,
+              "key_lengths",
+              "key_lengths: 0 rows (expected: at least 1)"));
+    }
     int bytes = batch.submission().bytes();
     return bytes > pipeline.maxBatchBytes()
         ? batch.respond(BatchResponses.tooLarge(bytes, pipeline.maxBatchBytes()))

@@ -39,7 +39,7 @@ final class Candidate {
       @Nullable EventIdLookup lookup,
       BatchColumns columns) {
     this.submission = submission;
-    this.namespace = definitions.present(submission.namespace());
+    this.namespace = submission.namespace();
     this.inEffect = definitions.inEffect(namespace);
     this.nowMillis = nowMillis;
     this.lookup = lookup;

@@ -99,11 +99,15 @@ final class FinalRejections {
   }
 
   /** Names the rejected increments of a request, because a retry may put them in other rows. */
-  private static RecordStreamResponse withIncrements(
-      RecordStreamResponse response, ReceivedBatch batch) {
+  private RecordStreamResponse withIncrements(RecordStreamResponse response, ReceivedBatch batch) {
     try {
-      List<Integer> indexes = RecordBatch.parseFrom(batch.bytes()).getIncrementIndexesList();
-      return response.toBuilder()
+      RecordBatch parsed = RecordBatch.parseFrom(batch.bytes());
+      List<Integer> indexes = parsed.getIncrementIndexesList();
+      RecordStreamResponse.Builder named = response.toBuilder();
+      if (!indexes.isEmpty() && pipeline.format() >= StorageFormat.V6) {
+        named.getResultsBuilder().setRequestContext(parsed.getRequestContext());
+      }
+      return named
           .addAllInvalidIncrements(
               response.getInvalidRowsList().stream()
                   .filter(row -> row < indexes.size())

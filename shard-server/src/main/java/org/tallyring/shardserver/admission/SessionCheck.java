@@ -24,12 +24,14 @@ final class SessionCheck implements Check {
   }
 
   private final DryRun dryRun;
+  private final WritePipeline pipeline;
   private final RateCheck rate;
   private final long termStartMillis;
   private final Map<ByteString, Admitted> inFlight = new HashMap<>();
 
-  SessionCheck(DryRun dryRun, RateCheck rate, long termStartMillis) {
+  SessionCheck(DryRun dryRun, WritePipeline pipeline, RateCheck rate, long termStartMillis) {
     this.dryRun = dryRun;
+    this.pipeline = pipeline;
     this.rate = rate;
     this.termStartMillis = termStartMillis;
   }
@@ -42,12 +44,11 @@ final class SessionCheck implements Check {
     if (submission.request() == null) {
       return submission;
     }
-    long namespaceUid = submission.namespace().getUid();
     ByteString derived = submission.namespacedSessionId();
     RequestIdentity first = request(submission.sessionId());
     // The derived session can outlive the first one.
     boolean taken =
-        (first != null && first.namespaceUid() != namespaceUid) || request(derived) != null;
+        (first != null && !submission.sharesNamespace(first)) || request(derived) != null;
     return taken ? submission.inSession(derived) : submission;
   }
 
@@ -67,8 +68,12 @@ final class SessionCheck implements Check {
         return null;
       }
       RequestIdentity known = request(session);
-      if (known != null && (ahead != 0 || !known.equals(request))) {
+      if (known != null && (ahead != 0 || !submission.isPartOf(known))) {
         return batch.respond(BatchResponses.requestIdConflict());
+      }
+      if (known != null && known.namespaceUid() != request.namespaceUid() && !pipeline.isIdle()) {
+        // A restore in flight may drop the request's first batch, which would leave a gap.
+        return new Verdict.AwaitIdle();
       }
     } else if (sequence == last + 1 && request(session) != null) {
       // A deletion in flight may remove the request id, which would leave a gap before this batch.

@@ -34,6 +34,24 @@ public record Submission(
         : RequestIdentity.of(namespace.getUid(), batch.requestFingerprint());
   }
 
+  /** Whether a request went to this namespace, possibly before a restore replaced its counts. */
+  boolean sharesNamespace(RequestIdentity known) {
+    return known.namespaceUid() == namespace.getUid()
+        || namespace.getFormerUidsList().contains(known.namespaceUid());
+  }
+
+  /** Whether the batch belongs to an attempt of a known request. */
+  boolean isPartOf(RequestIdentity known) {
+    return sharesNamespace(known)
+        && (known.fingerprint() == batch.requestFingerprint()
+            || known.fingerprint() == batch.otherRequestFingerprint());
+  }
+
+  /** The same batch under another definition of its namespace. */
+  Submission in(NamespaceDefinition present) {
+    return new Submission(sessionId, batch, present, reply);
+  }
+
   /**
    * A session id derived from this one and the namespace. Ranges store it, so it must not change.
    */
@@ -41,7 +59,10 @@ public record Submission(
     return ByteString.copyFrom(
         Hashing.murmur3_128()
             .newHasher()
-            .putLong(namespace.getUid())
+            .putLong(
+                namespace.getFormerUidsCount() == 0
+                    ? namespace.getUid()
+                    : namespace.getFormerUids(0))
             .putBytes(sessionId.toByteArray())
             .hash()
             .asBytes());

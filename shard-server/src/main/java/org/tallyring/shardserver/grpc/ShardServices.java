@@ -140,7 +140,8 @@ public final class ShardServices implements AutoCloseable {
 
     String clusterId = watch.view().config().getId();
     RowRecorder rows =
-        new RowRecorder(clusterId, table, router, namespaces, clock, routing.scheduler);
+        new RowRecorder(
+            clusterId, table, router, namespaces, routing.formats(), clock, routing.scheduler);
     writes = new DirectWrites(rows::record, calls, executor);
     services =
         List.of(

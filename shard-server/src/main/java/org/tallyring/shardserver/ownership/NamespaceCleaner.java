@@ -113,7 +113,8 @@ final class NamespaceCleaner {
                 recheckLater(uid, name);
               } else if (stored.version() == Versioned.ABSENT || stored.value().getUid() != uid) {
                 log.info("namespace {} ({}): deleted; dropping its counts", name, uid);
-                ranges.get().forEach(range -> range.deleteNamespace(uid));
+                boolean replaced = stored.value().getFormerUidsList().contains(uid);
+                ranges.get().forEach(range -> range.deleteNamespace(uid, replaced));
               }
             });
   }

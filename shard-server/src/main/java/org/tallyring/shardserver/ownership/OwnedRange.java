@@ -212,8 +212,8 @@ public final class OwnedRange implements EventSource {
     return result;
   }
 
-  void deleteNamespace(long namespaceUid) {
-    withIntake(intake -> intake.deleteNamespace(namespaceUid));
+  void deleteNamespace(long namespaceUid, boolean replaced) {
+    withIntake(intake -> intake.deleteNamespace(namespaceUid, replaced));
   }
 
   /** Applies newer definitions of the namespaces that the range holds. */

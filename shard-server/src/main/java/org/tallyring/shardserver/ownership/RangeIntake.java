@@ -126,12 +126,15 @@ final class RangeIntake implements WritePipeline {
     return applied;
   }
 
-  /** Journals the deletion of a namespace. */
-  void deleteNamespace(long namespaceUid) {
+  /** Journals the deletion of a namespace, which a restore may have {@code replaced}. */
+  void deleteNamespace(long namespaceUid, boolean replaced) {
     var unused =
         enqueueUnstamped(
             JournalEntry.newBuilder()
-                .setNamespaceDeleted(NamespaceDeleted.newBuilder().setNamespaceUid(namespaceUid))
+                .setNamespaceDeleted(
+                    NamespaceDeleted.newBuilder()
+                        .setNamespaceUid(namespaceUid)
+                        .setReplaced(replaced))
                 .build());
     flush();
   }

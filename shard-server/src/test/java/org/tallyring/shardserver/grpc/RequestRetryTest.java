@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,13 +23,16 @@ import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceBlockingStub;
 import org.tallyring.proto.v1.CreateMetricRequest;
+import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.DeleteMetricRequest;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RowCount;
+import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 
@@ -167,24 +171,164 @@ final class RequestRetryTest {
         .containsExactly(10L, 10L, 0L);
   }
 
-  @Test
-  void aRetryAfterAMetricIsDeletedReportsNothingOfAnotherEvent() {
+  private void startWithRevenue() {
     cluster.upgrade();
     cluster.assign(ShardCluster.UNOWNED, SECOND);
-    createMetric(MetricDefinition.newBuilder().setName("revenue"));
-    RecordRequest.Builder request =
-        request(0, order(0, 5), increment("clicks", 0, 10), increment("typo", 0, 1))
-            .setReturnCounts(true);
-    assertThat(record(request)).containsExactly("APPLIED", "APPLIED", "METRIC_NOT_FOUND");
+    createMetric(MetricDefinition.newBuilder().setName("revenue").setScale(2));
+  }
 
+  private void deleteRevenue() {
     AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
         .deleteMetric(
             DeleteMetricRequest.newBuilder().setNamespace("default").setMetric("revenue").build());
     cluster.tell();
+  }
 
-    assertThat(record(request)).containsExactly("DUPLICATE", "DUPLICATE", "METRIC_NOT_FOUND");
-    assertThat(counters.record(request.build()).getCountsList()).noneMatch(RowCount::hasCount);
+  private static RecordRequest.Builder plain(Increment.Builder... increments) {
+    return request(0, increments).setPartial(false).setOutcomesByRow(true);
+  }
+
+  @Test
+  void aRetryAfterAMetricIsDeletedReturnsTheFirstCounts() {
+    startWithRevenue();
+    RecordRequest.Builder request =
+        request(
+                0,
+                order(0, 5),
+                increment("clicks", 0, 10),
+                increment("revenue", 0, 2),
+                increment("typo", 0, 1))
+            .setReturnCounts(true);
+    assertThat(record(request))
+        .containsExactly("APPLIED", "APPLIED", "APPLIED", "METRIC_NOT_FOUND");
+    deleteRevenue();
+
+    assertThat(record(request))
+        .containsExactly("DUPLICATE", "DUPLICATE", "DUPLICATE", "METRIC_NOT_FOUND");
+    assertThat(counters.record(request.build()).getCountsList().subList(1, 3))
+        .containsExactly(
+            RowCount.newBuilder().setCount(11).build(),
+            RowCount.newBuilder().setCount(700).setScale(2).build());
     assertThat(count("clicks", 0)).isEqualTo(11);
+  }
+
+  @Test
+  void anAmountOfZeroInADeletedMetricDoesNotTakeTheSequenceOfAnotherEvent() {
+    startWithRevenue();
+    RecordRequest.Builder request =
+        request(
+            0,
+            order(0, 0).removeAmounts("clicks"),
+            increment("clicks", 0, 5).setEventTimeMillis(NOW));
+    assertThat(record(request)).containsExactly("APPLIED", "APPLIED");
+    deleteRevenue();
+
+    assertThat(record(request)).containsExactly("METRIC_NOT_FOUND", "DUPLICATE");
+    assertThat(count("clicks", 0)).isEqualTo(5);
+  }
+
+  @Test
+  void aPlainRequestThatHasBecomeInvalidIsADuplicateOrInDoubt() {
+    startWithRevenue();
+    RecordRequest.Builder request = plain(increment("clicks", 0, 1), increment("revenue", 2, 1));
+    assertThat(record(request)).containsExactly("APPLIED", "APPLIED");
+    deleteRevenue();
+
+    assertThat(record(request)).containsExactly("DUPLICATE", "DUPLICATE");
+    RecordRequest another = request.clone().setRequestId(ShardCluster.session(2)).build();
+    assertThat(counters.record(another).getOutcomesList())
+        .containsExactly(RowOutcome.ROW_OUTCOME_LEFT_OUT, RowOutcome.ROW_OUTCOME_REJECTED);
+    cluster.abandon(2);
+    assertThat(
+            counters
+                .withDeadlineAfter(3, TimeUnit.SECONDS)
+                .record(request.build())
+                .getOutcomesList())
+        .containsExactly(RowOutcome.ROW_OUTCOME_DUPLICATE, RowOutcome.ROW_OUTCOME_IN_DOUBT);
+    assertThat(count("clicks", 0)).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aQuotaDecisionRepeatsAfterAMetricIsDeleted(boolean partial) {
+    startWithRevenue();
+    Increment.Builder denied = increment("clicks", 0, 0);
+    denied.getLimitedBuilder().setPer(Window.WINDOW_DAY).getMaximumBuilder().setInteger(1);
+    RecordRequest.Builder request = plain(order(0, 5), denied).setPartial(partial);
+    RecordResponse first = counters.record(request.build());
+    deleteRevenue();
+
+    assertThat(record(request)).containsExactly("DUPLICATE", "ABOVE_MAXIMUM");
+    assertThat(counters.record(request.build()).getCountsList()).isEqualTo(first.getCountsList());
+  }
+
+  /** With a current view, a shard drops the replaced counts before the restore tells it to. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRequestIdSurvivesRestoresInPlace(boolean currentView) {
+    startWithRevenue();
+    RecordRequest.Builder request = request(0, increment("clicks", 0, 5), increment("typo", 0, 1));
+    record(request);
+    var admin = AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST));
+    admin
+        .createSnapshot(
+            CreateSnapshotRequest.newBuilder().setNamespace("default").setName("s").build())
+        .forEachRemaining(progress -> {});
+    if (currentView) {
+      cluster.followViews(FIRST);
+    }
+    for (int i = 0; i < 2; i++) {
+      admin
+          .restoreSnapshot(RestoreSnapshotRequest.newBuilder().setName("s").build())
+          .forEachRemaining(progress -> {});
+    }
+    createMetric(MetricDefinition.newBuilder().setName("typo"));
+
+    assertThat(record(request)).containsExactly("DUPLICATE", "METRIC_NOT_FOUND");
+    assertThat(count("clicks", 0)).isEqualTo(5);
+  }
+
+  @Test
+  void aRetryIsRecognizedAcrossTheSwitchToFormat6() {
+    createMetric(MetricDefinition.newBuilder().setName("revenue").setScale(2));
+    RecordRequest.Builder request =
+        plain(
+                order(0, 0).removeAmounts("clicks"),
+                increment("revenue", 0, 5).setEventTimeMillis(NOW))
+            .setReturnCounts(true);
+    RecordResponse first = counters.record(request.build());
+    cluster.upgrade();
+
+    assertThat(record(request)).containsExactly("APPLIED", "DUPLICATE");
+    assertThat(counters.record(request.build()).getCountsList()).isEqualTo(first.getCountsList());
+    assertThat(count("revenue", 0)).isEqualTo(500);
+  }
+
+  private static Increment.Builder click(String eventId) {
+    return increment("clicks", 0, 1).setEventId(ByteString.copyFromUtf8(eventId));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aShardsOwnRetryIsNoDuplicate(boolean blind) {
+    cluster.upgrade();
+    record(request(0, click("old")));
+    cluster.journals.failNextAppend(0, /* isInJournal= */ true);
+
+    assertThat(record(request(1, click("new"), click("old"), click("")).setBlind(blind)))
+        .containsExactly("APPLIED", "DUPLICATE", "APPLIED");
+    assertThat(count("clicks", 0)).isEqualTo(3);
+  }
+
+  @Test
+  void anAggregatorsOwnRetryIsNoDuplicate() {
+    cluster.upgrade();
+    record(request(0, click("old")));
+    RecordRequest.Builder request = request(1, click("new"), click("old"), click(""));
+    record(request);
+
+    assertThat(record(request.setResent(true))).containsExactly("APPLIED", "DUPLICATE", "APPLIED");
+    assertThat(count("clicks", 0)).isEqualTo(3);
   }
 
   @Test

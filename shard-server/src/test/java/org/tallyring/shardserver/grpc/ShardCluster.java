@@ -261,6 +261,13 @@ final class ShardCluster {
     }
   }
 
+  /** Makes a shard's ranges react to each change at once, until the next {@link #tell}. */
+  void followViews(String id) {
+    of(ranges, id).reconcile(connection(id).view());
+    connection(id).listen(of(ranges, id)::reconcile);
+    connection(id).releaseViews();
+  }
+
   /** Elects another controller and publishes the change. */
   void elect(String id) {
     if (candidate != null) {

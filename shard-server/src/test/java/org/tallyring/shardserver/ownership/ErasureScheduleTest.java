@@ -129,7 +129,7 @@ final class ErasureScheduleTest {
   @Test
   void aDeletedNamespaceIsErased() {
     write(KEY);
-    range.deleteNamespace(UID);
+    range.deleteNamespace(UID, /* replaced= */ false);
     harness.settle();
 
     assertErasedAndThenIdle();

@@ -40,7 +40,7 @@ final class IdleTenantsTest {
     for (int round = 1; round <= 5; round++) {
       write(harness, range, round);
       write(harness, range, 1_000 + round);
-      range.deleteNamespace(10 + round);
+      range.deleteNamespace(10 + round, /* replaced= */ false);
       maintain(harness, range);
       maintain(harness, range);
     }

@@ -395,7 +395,7 @@ final class RangeIntakeTest {
   void aNamespaceDeletionIsOrderedWithBatchesAndPermanent() {
     submit(A, batch(1, "x"));
     submit(A, batch(2, "y"));
-    range.deleteNamespace(UID);
+    range.deleteNamespace(UID, /* replaced= */ false);
     harness.loop.runAll();
     submit(A, batch(3, "z"));
     harness.settle();

@@ -132,7 +132,7 @@ class RedefinitionTest {
   @Test
   void aDeletedNamespaceIsNotDefinedAgain() {
     submit(intake, 1);
-    intake.deleteNamespace(UID);
+    intake.deleteNamespace(UID, /* replaced= */ false);
     intake.redefineNamespaces(List.of(definition(1)));
 
     assertThat(journal.entries).hasSize(3);

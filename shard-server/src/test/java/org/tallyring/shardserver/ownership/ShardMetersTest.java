@@ -194,7 +194,7 @@ final class ShardMetersTest {
     harness.submit(range, A, batch(1, "x"));
     harness.settle();
     look(range);
-    range.deleteNamespace(RangeHarness.UID);
+    range.deleteNamespace(RangeHarness.UID, /* replaced= */ false);
     harness.settle();
     look(range);
     assertThat(sampled("tallyring.metric.hits", CLICKS)).isEqualTo(1);

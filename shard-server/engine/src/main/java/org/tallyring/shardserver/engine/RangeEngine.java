@@ -150,7 +150,7 @@ public final class RangeEngine {
         long uid = entry.getNamespaceDeleted().getNamespaceUid();
         state.restores.drop(uid);
         HeldNamespace deleted = state.namespaces.remove(uid);
-        markDeleted(uid);
+        markDeleted(uid, entry.getNamespaceDeleted().getReplaced());
         if (deleted != null && state.history.isAtLeast(StorageFormat.V4)) {
           eraseEvents(deleted.name());
         }
@@ -182,11 +182,14 @@ public final class RangeEngine {
     }
   }
 
-  private void markDeleted(long uid) {
+  private void markDeleted(long uid, boolean replaced) {
     state.deletedNamespaceUids.add(uid);
     if (state.history.isAtLeast(StorageFormat.V5)) {
-      state.sessions.removeRequests(uid);
-      state.rejections.removeRequests(uid);
+      // The restored counts may include a request that is still being retried.
+      if (!replaced || !state.history.isAtLeast(StorageFormat.V6)) {
+        state.sessions.removeRequests(uid);
+        state.rejections.removeRequests(uid);
+      }
       while (state.deletedNamespaceUids.size() > MAX_DELETED_UIDS) {
         state.deletedNamespaceUids.remove(state.deletedNamespaceUids.iterator().next());
       }
@@ -265,7 +268,7 @@ public final class RangeEngine {
     long replaced = definition.getReplacesUid();
     if (replaced != 0) {
       state.namespaces.remove(replaced);
-      markDeleted(replaced);
+      markDeleted(replaced, definition.getFormerUidsList().contains(replaced));
     }
   }
 
@@ -296,6 +299,7 @@ public final class RangeEngine {
     RowResults.Builder rowResults = columns.hasResults() ? RowResults.newBuilder() : null;
     long added = applier.apply(namespace, accepted, columns, batches, skipped, rowResults, lookup);
     addOutcome(accepted.getSessionId(), rowResults);
+    retainForRequest(accepted.getSessionId());
     state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
     state
         .events
@@ -331,6 +335,25 @@ public final class RangeEngine {
     results.add(built);
     if (!sessionId.isEmpty()) {
       state.sessions.retain(sessionId, columns.sequence(), built.toByteString());
+    }
+  }
+
+  /** Retains what the retry of a request needs besides the batch's results. Usually nothing. */
+  private void retainForRequest(ByteString sessionId) {
+    if (sessionId.isEmpty()
+        || columns.requestFingerprint() == 0
+        || !state.history.isAtLeast(StorageFormat.V6)) {
+      return;
+    }
+    RowResults.Builder retained = RowResults.newBuilder();
+    if (!columns.hasResults()) {
+      skipped.stream().forEach(retained::addDuplicateRows);
+    }
+    if (!columns.requestContext().isEmpty()) {
+      retained.setRequestContext(columns.requestContext());
+    }
+    if (retained.hasRequestContext() || retained.getDuplicateRowsCount() > 0) {
+      state.sessions.retain(sessionId, columns.sequence(), retained.build().toByteString());
     }
   }
 

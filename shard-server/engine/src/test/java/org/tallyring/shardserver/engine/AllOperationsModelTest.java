@@ -46,6 +46,7 @@ import org.tallyring.topology.window.WindowLevel;
  * Runs random sequences of all namespace operations on ranges that flush and crash, and compares
  * counts, duplicates and expiries with {@link ModelCounts}. Add each new operation to {@link
  * Run#operations}. The seed is fixed, and {@code -Djqwik.tries.default=1000} explores more runs.
+ * Retries of requests pass through a whole shard, so {@code RetryModelTest} covers them.
  */
 class AllOperationsModelTest {
 

@@ -19,9 +19,14 @@ public final class FormatGate {
     this.readableFormat = readableFormat;
   }
 
+  /** Whether every live shard reads a storage format. */
+  public boolean allows(int format) {
+    return readableFormat.getAsInt() >= format;
+  }
+
   /** Rejects an operation unless every live shard reads a storage format. */
   public void require(int format, String operation) {
-    if (readableFormat.getAsInt() < format) {
+    if (!allows(format)) {
       throw Errors.of(
           Code.FAILED_PRECONDITION,
           ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,

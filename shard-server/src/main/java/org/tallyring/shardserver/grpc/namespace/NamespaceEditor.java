@@ -57,6 +57,7 @@ public final class NamespaceEditor {
             .setUid(random.nextLong(Long.MAX_VALUE) + 1)
             .setRevision(1)
             .clearReplacesUid()
+            .clearFormerUids()
             .clearDeletedMetrics()
             .clearWebhooks()
             .addAllWebhooks(WebhookVersions.created(wanted.getWebhooksList()));
@@ -200,6 +201,7 @@ public final class NamespaceEditor {
         .clearUid()
         .clearRevision()
         .clearReplacesUid()
+        .clearFormerUids()
         .clearDeletedMetrics()
         .clearWebhooks()
         .addAllWebhooks(WebhookVersions.userFields(definition.getWebhooksList()))

@@ -11,6 +11,7 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
@@ -138,6 +139,11 @@ public final class BatchRouter {
   /** A retry gets the stored response to its first attempt, which may not have been blind. */
   private static RecordStreamResponse withoutCounts(RecordStreamResponse response) {
     RecordStreamResponse.Builder blind = response.toBuilder().clearResults();
+    RowResults results = response.getResults();
+    if (results.hasRequestContext()) {
+      blind.getResultsBuilder().setRequestContext(results.getRequestContext());
+    }
+    results.getDuplicateRowsList().forEach(row -> blind.getResultsBuilder().addDuplicateRows(row));
     ErrorReason below = ErrorReason.ERROR_REASON_BELOW_MINIMUM;
     if (response.getInvalidRowReasonsList().contains(below)) {
       blind.setError(

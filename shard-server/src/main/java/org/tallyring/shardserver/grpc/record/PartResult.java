@@ -5,16 +5,18 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
 import com.google.rpc.BadRequest.FieldViolation;
 import com.google.rpc.Status;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.RequestContext;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.proto.v1.RowOutcome;
+import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
 
 /**
@@ -60,15 +62,32 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
             || response.getOutcome() == Outcome.OUTCOME_DUPLICATE);
   }
 
+  /**
+   * Whether an earlier attempt used this sequence for the range's other part. Their order depends
+   * on which increments add nothing.
+   */
+  boolean countedOtherThan(RangeBatch part) {
+    RequestContext context = RequestContexts.of(response);
+    return counts() && context.hasTimed() && context.getTimed() != part.part().timed();
+  }
+
+  /** For a batch without rows, whether the range has no outcome of an earlier attempt. */
+  boolean foundNothing() {
+    return response.hasError()
+        && response.getInvalidRowsCount() == 0
+        && Errors.reasonOf(response.getError()) == ErrorReason.ERROR_REASON_BAD_SIZE;
+  }
+
   /** The result of the range's next part, which is skipped because this one did not count. */
   PartResult skipNext() {
     return new PartResult(response, wasInDoubt, false);
   }
 
   /** Records the outcome of each of the part's increments. */
-  void writeTo(
-      RangeBatch part, RecordRequest request, NamespaceDefinition namespace, RowOutcomes outcomes) {
-    List<Integer> rows = part.rows();
+  void writeTo(RangeBatch part, RecordCall call) {
+    RecordRequest request = call.request();
+    RowOutcomes outcomes = call.outcomes();
+    List<Integer> rows = part.increments();
     if (!sent) {
       if (response.getInvalidRowsCount() > 0) {
         skip(rows, request, outcomes);
@@ -80,37 +99,9 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       }
       return;
     }
-    // The results of an earlier attempt are those of other rows if a metric was deleted since.
-    if (response.getResults().getCountsCount() == rows.size()) {
-      boolean applied = response.getOutcome() == Outcome.OUTCOME_APPLIED || wasInDoubt;
-      rows.forEach(row -> outcomes.count(row, !applied));
-      new RowCounts(request, namespace, outcomes).write(rows, response.getResults());
-      return;
-    }
-    if (counts() && rows.stream().anyMatch(row -> request.getIncrements(row).hasLimited())) {
-      unknown(
-              Errors.of(
-                  io.grpc.Status.Code.ABORTED,
-                  ErrorReason.ERROR_REASON_IN_DOUBT,
-                  "the range no longer has the outcome of this request's quotas"))
-          .writeTo(part, request, namespace, outcomes);
-      return;
-    }
     switch (response.getOutcome()) {
-      case OUTCOME_APPLIED -> {
-        rows.forEach(row -> outcomes.count(row, false));
-        response.getDuplicateRowsList().forEach(row -> outcomes.count(rows.get(row), true));
-      }
-      case OUTCOME_DUPLICATE -> {
-        for (int row : rows) {
-          // After an attempt in doubt, that attempt is the one that was applied. For a row with an
-          // event id, it is no longer known whether the id had been counted before.
-          boolean appliedByThisCall =
-              wasInDoubt && request.getIncrements(row).getEventId().isEmpty();
-          outcomes.count(row, !appliedByThisCall);
-        }
-      }
-      case OUTCOME_REFUSED -> writeRejection(part, request, outcomes);
+      case OUTCOME_APPLIED, OUTCOME_DUPLICATE -> writeCounted(part, call);
+      case OUTCOME_REFUSED -> writeRejection(part, call);
       default -> {
         outcomes.fail(response.getError());
         outcomes.settle(rows, RowOutcome.ROW_OUTCOME_IN_DOUBT, response.getError());
@@ -118,11 +109,58 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
     }
   }
 
-  private void writeRejection(RangeBatch part, RecordRequest request, RowOutcomes outcomes) {
+  private void writeCounted(RangeBatch part, RecordCall call) {
+    RowOutcomes outcomes = call.outcomes();
+    RowResults results = response.getResults();
+    boolean duplicate = response.getOutcome() == Outcome.OUTCOME_DUPLICATE;
+    Conversion conversion = call.conversion();
+    RecordRequest received = conversion.received();
+    List<Integer> rows = part.rows();
+    if (duplicate && results.getCountsCount() > 0) {
+      conversion = RequestContexts.original(call, part.increments(), RequestContexts.of(response));
+      rows = conversion.rows(part.increments());
+    }
+    List<Integer> limited =
+        rows.stream().filter(row -> received.getIncrements(row).hasLimited()).toList();
+    // Before format 6, the results may be those of other rows, or of a quota in an unknown scale.
+    boolean hasCounts =
+        !rows.isEmpty()
+            && results.getCountsCount() == rows.size()
+            && Collections.disjoint(conversion.failures().keySet(), limited);
+    if (!hasCounts && !limited.isEmpty()) {
+      unknown(
+              Errors.of(
+                  io.grpc.Status.Code.ABORTED,
+                  ErrorReason.ERROR_REASON_IN_DOUBT,
+                  "the range no longer has the outcome of this request's quotas"))
+          .writeTo(part, call);
+      return;
+    }
+    // After an attempt in doubt, that attempt is the one that was applied. Only retained results
+    // show whether an event id had been counted before it.
+    boolean listsDuplicates = hasCounts || call.format6();
+    for (int index : part.increments()) {
+      boolean byThisCall =
+          wasInDoubt && (listsDuplicates || received.getIncrements(index).getEventId().isEmpty());
+      outcomes.count(index, duplicate && !byThisCall);
+    }
+    for (int row : duplicate ? results.getDuplicateRowsList() : response.getDuplicateRowsList()) {
+      if (row < rows.size()) {
+        outcomes.count(rows.get(row), true);
+      }
+    }
+    if (hasCounts) {
+      new RowCounts(conversion.request(), conversion.namespace(), outcomes).write(rows, results);
+    }
+  }
+
+  private void writeRejection(RangeBatch part, RecordCall call) {
+    RecordRequest request = call.request();
+    RowOutcomes outcomes = call.outcomes();
     Status error = response.getError();
     if (response.getInvalidRowsCount() == 0) {
       outcomes.fail(error);
-      outcomes.settle(part.rows(), outcomeOfRejection(error, request), error);
+      outcomes.settle(part.increments(), outcomeOfRejection(error, request), error);
       return;
     }
     if (!request.getPartial()) {
@@ -134,20 +172,29 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
                   error.getMessage())));
     }
     Map<Integer, String> messages = messages(error);
+    RequestContext context = RequestContexts.of(response);
     for (int i = 0; i < response.getInvalidRowsCount(); i++) {
       int row = response.getInvalidRows(i);
       ErrorReason reason =
           i < response.getInvalidRowReasonsCount()
               ? response.getInvalidRowReasons(i)
               : Errors.reasonOf(error);
-      String message =
-          messages.getOrDefault(
-              row,
-              "rows[" + row + "]: rejected with " + reason.name().replace("ERROR_REASON_", ""));
       int increment = part.invalidIncrement(response, i);
+      String message = messages.get(row);
+      // The range saw only a placeholder for an increment that could not be converted.
+      Status failure = call.conversion().failures().get(increment);
+      ErrorReason original = context.getFailuresOrDefault(increment, reason);
+      if (failure != null
+          && (!response.getResults().hasRequestContext() || Errors.reasonOf(failure) == original)) {
+        reason = Errors.reasonOf(failure);
+        message = failure.getMessage();
+      } else if (message == null || original != reason) {
+        reason = original;
+        message = "rows[" + row + "]: rejected with " + reason.name().replace("ERROR_REASON_", "");
+      }
       outcomes.reject(increment, reason, RangeBatch.inRequest(message, row, increment));
     }
-    skip(part.rows(), request, outcomes);
+    skip(part.increments(), request, outcomes);
   }
 
   /**

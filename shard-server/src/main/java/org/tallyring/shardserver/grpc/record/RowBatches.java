@@ -4,10 +4,12 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import org.tallyring.proto.internal.v1.RequestContext;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.recording.EventLabels;
@@ -37,11 +39,25 @@ final class RowBatches {
   /**
    * The increments for one range.
    *
-   * @param batch has the first or the second sequence of the request
+   * @param batch has no rows if none of the increments adds anything
+   * @param increments their indexes in the request, ascending. Unlike the rows, they do not depend
+   *     on definitions
    * @param rows for each row of the batch, the index of its increment in the request. An increment
    *     with several amounts has several rows
    */
-  record RangeBatch(ReceivedBatch batch, List<Integer> rows) {
+  record RangeBatch(Part part, ReceivedBatch batch, List<Integer> increments, List<Integer> rows) {
+
+    /** The batch without its rows, which a range deduplicates, or else rejects with BAD_SIZE. */
+    ReceivedBatch lookup() {
+      return ReceivedBatch.of(
+          RecordBatch.newBuilder()
+              .setNamespace(batch.namespace())
+              .setRangeId(batch.rangeId())
+              .setBlind(batch.blind())
+              .setRequestFingerprint(batch.requestFingerprint())
+              .setOtherRequestFingerprint(batch.otherRequestFingerprint())
+              .build());
+    }
 
     /** Rewrites a message about a row of the batch to name the request's increment instead. */
     String inRequest(String text, int row) {
@@ -65,37 +81,34 @@ final class RowBatches {
   private final KeyHash hash;
   private final long nowMillis;
   private final RecordRequest request;
-  private final long fingerprint;
+  private final RecordCall call;
   private final Map<Part, Columns> parts = new LinkedHashMap<>();
 
-  private record Part(int rangeId, boolean timed) {}
+  /** Identifies a batch within a round. */
+  record Part(int rangeId, boolean timed) {
+    Part other() {
+      return new Part(rangeId, !timed);
+    }
+  }
 
-  private RowBatches(
-      NamespaceDefinition namespace,
-      RecordRequest request,
-      long fingerprint,
-      RangeTable table,
-      long nowMillis) {
-    this.request = request;
-    this.fingerprint = fingerprint;
-    this.namespace = namespace;
+  private RowBatches(RecordCall call, RangeTable table, long nowMillis) {
+    this.call = call;
+    this.request = call.request();
+    this.namespace = call.conversion().namespace();
     this.table = table;
     this.hash = new KeyHash(namespace.getName());
     this.nowMillis = nowMillis;
   }
 
   /** Converts the increments that have no outcome yet. */
-  static List<RangeBatch> of(
-      NamespaceDefinition namespace,
-      RecordRequest request,
-      long fingerprint,
-      RowOutcomes outcomes,
-      RangeTable table,
-      long nowMillis) {
-    RowBatches batches = new RowBatches(namespace, request, fingerprint, table, nowMillis);
-    for (int row = 0; row < request.getIncrementsCount(); row++) {
-      if (!outcomes.isKnown(row)) {
-        batches.add(row, request.getIncrements(row));
+  static List<RangeBatch> of(RecordCall call, RangeTable table, long nowMillis) {
+    RowBatches batches = new RowBatches(call, table, nowMillis);
+    // A batch without rows uses no sequence, so it must be the last of its range.
+    for (boolean empty : List.of(false, true)) {
+      for (int row = 0; row < call.request().getIncrementsCount(); row++) {
+        if (!call.outcomes().isKnown(row) && call.conversion().empty().contains(row) == empty) {
+          batches.add(row, call.request().getIncrements(row), empty);
+        }
       }
     }
     List<RangeBatch> result = new ArrayList<>();
@@ -103,16 +116,20 @@ final class RowBatches {
     return result;
   }
 
-  private void add(int row, Increment increment) {
+  private void add(int row, Increment increment, boolean empty) {
     byte[] key = increment.getKey().toByteArray();
     Part part = new Part(table.rangeOf(hash.hash(key)), increment.hasEventTimeMillis());
     Columns columns = parts.get(part);
     if (columns == null) {
-      boolean second = parts.containsKey(new Part(part.rangeId, !part.timed));
+      boolean second = parts.containsKey(part.other());
       columns =
           new Columns(
               part, RequestIdentity.firstSequence(request.getSequence()) + (second ? 1 : 0));
       parts.put(part, columns);
+    }
+    columns.increments.add(row);
+    if (empty) {
+      return;
     }
     if (increment.getAmountsCount() == 0) {
       columns.add(row, key, increment, false);
@@ -129,7 +146,7 @@ final class RowBatches {
               .setMetric(metric.getName())
               .clearLabels()
               .putAllLabels(EventLabels.of(metric, metrics, increment.getLabelsMap()));
-      if (Values.areKeptBy(metric) || amount.getInteger() != 0) {
+      if (Conversion.hasRow(metric, amount)) {
         single =
             Values.areKeptBy(metric)
                 ? single.setValue(amount)
@@ -151,6 +168,8 @@ final class RowBatches {
   }
 
   private final class Columns {
+    private final Part part;
+    private final List<Integer> increments = new ArrayList<>();
     private final RecordBatch.Builder batch;
     private final Map<String, Integer> metrics = new LinkedHashMap<>();
     private final ByteArrayOutputStream keys = new ByteArrayOutputStream();
@@ -167,6 +186,7 @@ final class RowBatches {
     private boolean hasValues;
 
     Columns(Part part, long sequence) {
+      this.part = part;
       batch =
           RecordBatch.newBuilder()
               .setNamespace(namespace.getName())
@@ -174,7 +194,8 @@ final class RowBatches {
               .setBlind(request.getBlind())
               .setRangeId(part.rangeId)
               .setSequence(sequence)
-              .setRequestFingerprint(fingerprint)
+              .setRequestFingerprint(call.fingerprint())
+              .setOtherRequestFingerprint(call.otherFingerprint())
               .setRejectionIsFinal(request.getPartial());
       if (part.timed) {
         batch.setBaseTimeMillis(nowMillis);
@@ -225,7 +246,17 @@ final class RowBatches {
     }
 
     RangeBatch build() {
-      if (request.getPartial() && fingerprint != 0) {
+      Collections.sort(increments);
+      if (call.fingerprint() != 0) {
+        RequestContext.Builder context =
+            RequestContexts.describe(
+                call.conversion(), increments, request.getReturnCounts() || !quotas.isEmpty());
+        if (parts.containsKey(part.other())) {
+          context.setTimed(part.timed);
+        }
+        batch.setRequestContext(context.build().toByteString());
+      }
+      if (request.getPartial() && call.fingerprint() != 0) {
         batch.addAllIncrementIndexes(rows);
       }
       batch.addAllQuotas(quotas.keySet());
@@ -255,7 +286,7 @@ final class RowBatches {
         batch.addAllLabelSetIndexes(labelSetIndexes);
       }
       batch.addAllMetrics(metrics.keySet()).setKeys(ByteString.copyFrom(keys.toByteArray()));
-      return new RangeBatch(ReceivedBatch.of(batch.build()), rows);
+      return new RangeBatch(part, ReceivedBatch.of(batch.build()), increments, rows);
     }
   }
 }

@@ -30,7 +30,6 @@ record RowCounts(RecordRequest request, NamespaceDefinition namespace, RowOutcom
    * @param rows for each row of the batch, the index of its increment
    */
   void write(List<Integer> rows, RowResults results) {
-    results.getDuplicateRowsList().forEach(row -> outcomes.count(rows.get(row), true));
     Set<Integer> rejected = Set.copyOf(results.getRejectedRowsList());
     boolean warned = false;
     for (int row = 0; row < rows.size(); row++) {

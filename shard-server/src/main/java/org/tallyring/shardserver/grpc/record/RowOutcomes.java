@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -46,13 +47,15 @@ final class RowOutcomes {
   private final RowOutcome[] outcomes;
   private final ErrorReason[] reasons;
   private final Map<Integer, String> messages = new HashMap<>();
-  private final Map<Integer, Status> suspected = new HashMap<>();
+  private final Set<Integer> empty;
   private @Nullable Status error;
 
   /** Empty unless the request has quotas or returns counts. */
   private final List<RowCount> counts;
 
-  RowOutcomes(RecordRequest request) {
+  /** The {@code empty} increments add nothing, so they are never left out. */
+  RowOutcomes(RecordRequest request, Set<Integer> empty) {
+    this.empty = empty;
     int rows = request.getIncrementsCount();
     boolean hasCounts =
         request.getReturnCounts()
@@ -76,29 +79,23 @@ final class RowOutcomes {
     }
   }
 
-  /** Sets the reason to report if an increment is rejected. It stays without an outcome. */
-  void suspect(int row, Status cause) {
-    suspected.putIfAbsent(row, cause);
-  }
-
-  /** The cause set by {@link #suspect}, if any. */
-  @Nullable Status suspicion(int row) {
-    return suspected.get(row);
-  }
-
   /** Marks an increment as rejected for a reason of its own. */
   void reject(int row, ErrorReason reason, String message) {
-    Status cause = suspected.get(row);
     outcomes[row] = RowOutcome.ROW_OUTCOME_REJECTED;
-    reasons[row] = cause == null ? reason : Errors.reasonOf(cause);
-    messages.put(row, cause == null ? message : cause.getMessage());
+    reasons[row] = reason;
+    messages.put(row, message);
   }
 
   /** Sets the outcome of those given rows that have none yet. */
   void settle(Collection<Integer> rows, RowOutcome outcome, Status cause) {
     ErrorReason reason = Errors.reasonOf(cause);
     for (int row : rows) {
-      if (outcomes[row] == RowOutcome.ROW_OUTCOME_UNSPECIFIED) {
+      if (isKnown(row)) {
+        continue;
+      }
+      if (outcome == RowOutcome.ROW_OUTCOME_LEFT_OUT && empty.contains(row)) {
+        count(row, false);
+      } else {
         outcomes[row] = outcome;
         reasons[row] = reason;
         messages.put(row, cause.getMessage());

@@ -1,12 +1,11 @@
 package org.tallyring.shardserver.grpc.record;
 
-import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.InstantSource;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,25 +13,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
-import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.RowViolation;
+import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -40,13 +37,15 @@ import org.tallyring.topology.range.RangeTable;
  *
  * <p>The request id serves as a producer session whose only batches are the request's parts, sent
  * sequentially per range. Retries of a request are therefore exactly-once, by the same mechanism as
- * on streams. Until the deadline, this class retries parts that were definitely not applied, and
- * parts in doubt only if there is a request id.
+ * on streams.
  *
  * <p>All parts are validated before the first is sent, so an invalid increment changes nothing. If
  * a range rejects an increment, the whole part is skipped, and so is the range's next part. Sending
  * the remaining rows would consume the part's sequence number, and a retry of the request would
  * then treat the whole part as a duplicate.
+ *
+ * <p>An invalid request may have been valid under earlier definitions. So with a request id, the
+ * ranges are asked first what they counted, and only the other parts must be valid.
  *
  * <p>A <em>partial</em> request proceeds in rounds instead. The ranges do all the validation, and
  * journal their rejections. Each further round sends the skipped rows under a session derived from
@@ -58,26 +57,20 @@ public final class RowRecorder {
   private static final int MAX_INCREMENTS = 10_000;
   private static final int REQUEST_ID_BYTES = 16;
   private static final long MAX_SEQUENCE = 1L << 53;
-  private static final long DEFAULT_DEADLINE_SECONDS = 10;
-  private static final long RETRY_MILLIS = 50;
 
-  /** The maximum time reserved before the client's deadline for sending the response. */
-  private static final long MAX_RESPONSE_MARGIN_MILLIS = 250;
-
-  /** A deadline at least this far away means that the client has set none. */
-  private static final long NO_DEADLINE_MILLIS = TimeUnit.HOURS.toMillis(1);
-
-  /** Transient rejections, which are retried. */
-  private static final Set<ErrorReason> RETRYABLE =
+  /** Violations of authorization, and of rules that no definition changes. */
+  private static final Set<ErrorReason> NEVER_VALID =
       EnumSet.of(
-          ErrorReason.ERROR_REASON_NOT_OWNER,
-          ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
-          ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE);
+          ErrorReason.ERROR_REASON_NOT_PERMITTED,
+          ErrorReason.ERROR_REASON_BAD_KEY,
+          ErrorReason.ERROR_REASON_BAD_USER,
+          ErrorReason.ERROR_REASON_BAD_EVENT_ID);
 
   private final String clusterId;
   private final RangeTable table;
   private final BatchRouter router;
   private final NamespaceDirectory namespaces;
+  private final FormatGate formats;
   private final InstantSource clock;
   private final ScheduledExecutorService scheduler;
 
@@ -86,12 +79,14 @@ public final class RowRecorder {
       RangeTable table,
       BatchRouter router,
       NamespaceDirectory namespaces,
+      FormatGate formats,
       InstantSource clock,
       ScheduledExecutorService scheduler) {
     this.clusterId = clusterId;
     this.table = table;
     this.router = router;
     this.namespaces = namespaces;
+    this.formats = formats;
     this.clock = clock;
     this.scheduler = scheduler;
   }
@@ -129,131 +124,85 @@ public final class RowRecorder {
               ErrorReason.ERROR_REASON_SESSION_EXPIRED,
               "the cluster was replaced, and cannot deduplicate this retry. Resend only events with ids"));
     }
-    Set<String> metrics = new HashSet<>();
-    for (Increment increment : request.getIncrementsList()) {
-      metrics.addAll(
-          increment.getAmountsCount() == 0
-              ? Set.of(increment.getMetric())
-              : increment.getAmountsMap().keySet());
-    }
     return namespaces
-        .find(request.getNamespace(), metrics)
+        .find(request.getNamespace(), metrics(request))
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(notSent(request, failure)))
         .thenCompose(namespace -> record(request, namespace, callDeadline));
   }
 
   private CompletableFuture<RecordResponse> record(
-      RecordRequest received, NamespaceDefinition namespace, Deadline callDeadline) {
-    RowOutcomes outcomes = new RowOutcomes(received);
-    RecordRequest request = RowUnits.convert(received, namespace, outcomes);
-    // The conversion of a partial request changes if a missing metric is created between attempts.
-    long fingerprint =
-        request.getRequestId().isEmpty()
-            ? 0
-            : RequestFingerprint.of(
-                (request.getPartial() ? received : request).getIncrementsList());
-    return sendRound(0, new Call(request, fingerprint, namespace, callDeadline, outcomes))
-        .thenApply(done -> outcomes.response(request.getOutcomesByRow() || request.getPartial()));
+      RecordRequest request, NamespaceDefinition namespace, Deadline callDeadline) {
+    RecordCall call =
+        RecordCall.of(request, namespace, formats.allows(StorageFormat.V6), callDeadline);
+    if (request.getRequestId().isEmpty()) {
+      // No earlier attempt can have given them another outcome.
+      call.conversion().empty().forEach(index -> call.outcomes().count(index, false));
+    }
+    return (request.getPartial() ? sendRounds(0, call) : sendIfValid(call))
+        .thenApply(
+            done -> call.outcomes().response(request.getOutcomesByRow() || request.getPartial()));
   }
-
-  private record Call(
-      RecordRequest request,
-      long fingerprint,
-      NamespaceDefinition namespace,
-      Deadline deadline,
-      RowOutcomes outcomes) {}
 
   /** Sends the increments that have no outcome. Completes when all have one. */
-  private CompletableFuture<Void> sendRound(int round, Call call) {
-    RecordRequest request = call.request;
-    RowOutcomes outcomes = call.outcomes;
-    long now = clock.millis();
-    List<RangeBatch> parts =
-        RowBatches.of(call.namespace, request, call.fingerprint, outcomes, table, now);
-    if (!request.getPartial() && rejectInvalid(parts, call.namespace, now, outcomes)) {
-      return CompletableFuture.completedFuture(null);
-    }
-    ByteString session = session(request.getRequestId(), round);
-    Deadline callDeadline = call.deadline;
-    long marginMillis = responseMarginMillis(callDeadline);
-    Deadline retryDeadline =
-        callDeadline
-            .offset(-marginMillis, TimeUnit.MILLISECONDS)
-            .minimum(Deadline.after(DEFAULT_DEADLINE_SECONDS, TimeUnit.SECONDS));
-    Map<Integer, CompletableFuture<PartResult>> latest = new HashMap<>();
-    List<CompletableFuture<PartResult>> results = new ArrayList<>();
-    for (RangeBatch part : parts) {
-      int rangeId = part.batch().rangeId();
-      CompletableFuture<PartResult> before = latest.get(rangeId);
-      CompletableFuture<PartResult> response =
-          before == null
-              ? send(session, part, retryDeadline, false)
-              : before.thenCompose(
-                  done ->
-                      done.counts()
-                          ? send(session, part, retryDeadline, false)
-                          : CompletableFuture.completedFuture(done.skipNext()));
-      latest.put(rangeId, response);
-      results.add(response);
-    }
-    CompletableFuture<Void> all =
-        CompletableFuture.allOf(results.toArray(CompletableFuture[]::new)).exceptionally(e -> null);
-    if (marginMillis > 0 && !all.isDone()) {
-      long remaining = callDeadline.timeRemaining(TimeUnit.MILLISECONDS) - marginMillis;
-      all.completeOnTimeout(null, Math.max(0, remaining), TimeUnit.MILLISECONDS);
-    }
-    return all.thenCompose(
-        done -> {
-          for (int i = 0; i < parts.size(); i++) {
-            resultOf(results.get(i)).writeTo(parts.get(i), request, call.namespace, outcomes);
-          }
-          // Only a rejection leaves rows without an outcome, so each round has fewer.
-          return outcomes.areAllKnown()
-              ? CompletableFuture.completedFuture(null)
-              : sendRound(round + 1, call);
-        });
+  private CompletableFuture<Void> sendRounds(int round, RecordCall call) {
+    // Only a rejection leaves rows without an outcome, so each round has fewer.
+    return call.outcomes().areAllKnown()
+        ? CompletableFuture.completedFuture(null)
+        : new RecordRound(router, scheduler, call, round)
+            .send(RowBatches.of(call, table, clock.millis()))
+            .thenCompose(done -> sendRounds(round + 1, call));
   }
 
-  /** Ranges store the sessions, so their derivation must not change. */
-  private static ByteString session(ByteString requestId, int round) {
-    return round == 0 || requestId.isEmpty()
-        ? requestId
-        : ByteString.copyFrom(
-            Hashing.murmur3_128()
-                .newHasher()
-                .putInt(round)
-                .putBytes(requestId.toByteArray())
-                .hash()
-                .asBytes());
+  private CompletableFuture<Void> sendIfValid(RecordCall call) {
+    long now = clock.millis();
+    List<RangeBatch> parts = RowBatches.of(call, table, now);
+    BatchValidator validator = new BatchValidator(table);
+    BatchColumns columns = new BatchColumns();
+    Map<RowBatches.Part, BatchViolation> violations = new HashMap<>();
+    for (RangeBatch part : parts) {
+      BatchViolation violation =
+          validator.validate(part.batch().bytes(), columns, call.conversion().namespace(), now);
+      if (violation != null && !part.rows().isEmpty()) {
+        violations.put(part.part(), violation);
+      }
+    }
+    RecordRound round = new RecordRound(router, scheduler, call, 0);
+    CompletableFuture<List<RangeBatch>> uncounted =
+        !violations.isEmpty() && mayHaveCounted(call, violations.values())
+            ? round.lookUp(parts)
+            : CompletableFuture.completedFuture(parts);
+    return uncounted.thenCompose(
+        rest ->
+            rejectInvalid(rest, violations, call)
+                ? CompletableFuture.completedFuture(null)
+                : round.send(rest));
   }
 
   /**
-   * How long before the deadline the response must be sent, so that the client learns the outcomes
-   * known by then; 0 if there is no deadline.
+   * Whether an earlier attempt of an invalid request may have been valid. Otherwise it fails at
+   * once, even while a range is unavailable.
    */
-  private static long responseMarginMillis(Deadline deadline) {
-    long remaining = deadline.timeRemaining(TimeUnit.MILLISECONDS);
-    return remaining >= NO_DEADLINE_MILLIS
-        ? 0
-        : Math.max(1, Math.min(remaining / 10, MAX_RESPONSE_MARGIN_MILLIS));
+  private static boolean mayHaveCounted(RecordCall call, Collection<BatchViolation> violations) {
+    NamespaceDefinition namespace = call.conversion().namespace();
+    return call.fingerprint() != 0
+        && violations.stream().noneMatch(violation -> NEVER_VALID.contains(violation.reason()))
+        && metrics(call.conversion().received()).stream()
+            .allMatch(
+                name ->
+                    namespace.containsDeletedMetrics(name)
+                        || Namespaces.metric(namespace, name).isPresent());
   }
 
-  /** A part's result so far: in doubt if it is still pending. */
-  private static PartResult resultOf(CompletableFuture<PartResult> part) {
-    if (!part.isDone()) {
-      return PartResult.unknown(
-          Errors.of(
-              io.grpc.Status.Code.DEADLINE_EXCEEDED,
-              ErrorReason.ERROR_REASON_DEADLINE,
-              "the range did not respond before the deadline"));
-    }
-    return part.exceptionally(e -> PartResult.unknown(Calls.toStatus(e))).join();
+  private static Set<String> metrics(RecordRequest request) {
+    Set<String> metrics = new HashSet<>();
+    request.getIncrementsList().forEach(increment -> metrics.addAll(Conversion.metrics(increment)));
+    return metrics;
   }
 
   /** The error for a call that failed before any increment was sent. */
   private static StatusRuntimeException notSent(RecordRequest request, Throwable failure) {
     com.google.rpc.Status error = Errors.toProto(Calls.toStatus(failure));
-    RowOutcomes outcomes = new RowOutcomes(request);
+    RowOutcomes outcomes = new RowOutcomes(request, Set.of());
     outcomes.fail(error);
     outcomes.settleOthers(PartResult.outcomeOfRejection(error, request), error);
     return outcomes.failure(error);
@@ -262,33 +211,37 @@ public final class RowRecorder {
   /**
    * Rejects every invalid increment, and returns whether there is one. All others are then skipped.
    */
-  private boolean rejectInvalid(
-      List<RangeBatch> parts, NamespaceDefinition namespace, long now, RowOutcomes outcomes) {
-    BatchValidator validator = new BatchValidator(table);
-    BatchColumns columns = new BatchColumns();
+  private static boolean rejectInvalid(
+      List<RangeBatch> parts, Map<RowBatches.Part, BatchViolation> violations, RecordCall call) {
+    RowOutcomes outcomes = call.outcomes();
+    Map<Integer, com.google.rpc.Status> failures = call.conversion().failures();
+    com.google.rpc.Status error = null;
     for (RangeBatch part : parts) {
-      BatchViolation violation = validator.validate(part.batch().bytes(), columns, namespace, now);
+      BatchViolation violation = violations.get(part.part());
       if (violation == null) {
         continue;
       }
-      com.google.rpc.Status suspicion =
-          violation.rows().isEmpty()
-              ? null
-              : outcomes.suspicion(part.rows().get(violation.rows().get(0).row()));
-      com.google.rpc.Status error =
-          suspicion == null ? Errors.toProto(toError(part, violation)) : suspicion;
-      outcomes.fail(error);
-      for (RowViolation row : violation.rows()) {
-        outcomes.reject(
-            part.rows().get(row.row()), row.reason(), part.inRequest(row.message(), row.row()));
-      }
+      com.google.rpc.Status cause = Errors.toProto(toError(part, violation));
       if (violation.rows().isEmpty()) {
-        outcomes.settle(part.rows(), RowOutcome.ROW_OUTCOME_REJECTED, error);
+        outcomes.settle(part.rows(), RowOutcome.ROW_OUTCOME_REJECTED, cause);
+      } else {
+        cause = failures.getOrDefault(part.rows().get(violation.rows().get(0).row()), cause);
+      }
+      error = error == null ? cause : error;
+      for (RowViolation row : violation.rows()) {
+        int index = part.rows().get(row.row());
+        com.google.rpc.Status failure = failures.get(index);
+        // After a failed lookup, the increment stays in doubt.
+        if (!outcomes.isKnown(index)) {
+          outcomes.reject(
+              index,
+              failure == null ? row.reason() : Errors.reasonOf(failure),
+              failure == null ? part.inRequest(row.message(), row.row()) : failure.getMessage());
+        }
       }
     }
-
-    com.google.rpc.Status error = outcomes.error();
     if (error != null) {
+      outcomes.fail(error);
       outcomes.settleOthers(
           RowOutcome.ROW_OUTCOME_LEFT_OUT,
           error.toBuilder()
@@ -296,34 +249,6 @@ public final class RowRecorder {
               .build());
     }
     return error != null;
-  }
-
-  private CompletableFuture<PartResult> send(
-      ByteString requestId, RangeBatch part, Deadline deadline, boolean wasInDoubt) {
-    return router
-        .route(requestId, part.batch())
-        .thenCompose(response -> settle(requestId, part, deadline, response, wasInDoubt));
-  }
-
-  private CompletableFuture<PartResult> settle(
-      ByteString requestId,
-      RangeBatch part,
-      Deadline deadline,
-      RecordStreamResponse response,
-      boolean wasInDoubt) {
-    boolean inDoubt = response.getOutcome() == Outcome.OUTCOME_IN_DOUBT;
-    boolean retryable =
-        inDoubt
-            ? !requestId.isEmpty()
-            : response.getOutcome() == Outcome.OUTCOME_REFUSED
-                && RETRYABLE.contains(Errors.reasonOf(response.getError()));
-    if (retryable && deadline.timeRemaining(TimeUnit.MILLISECONDS) > RETRY_MILLIS) {
-      Executor delayed = task -> scheduler.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-      return CompletableFuture.supplyAsync(
-              () -> send(requestId, part, deadline, wasInDoubt || inDoubt), delayed)
-          .thenCompose(sent -> sent);
-    }
-    return CompletableFuture.completedFuture(PartResult.of(part, response, wasInDoubt));
   }
 
   private static StatusRuntimeException toError(RangeBatch part, BatchViolation violation) {

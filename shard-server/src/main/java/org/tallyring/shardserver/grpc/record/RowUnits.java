@@ -4,9 +4,12 @@ import com.google.common.collect.Maps;
 import com.google.common.primitives.Booleans;
 import com.google.rpc.Status;
 import java.math.BigDecimal;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -32,6 +35,7 @@ final class RowUnits {
 
   private final RecordRequest request;
   private final Map<String, MetricDefinition> metrics;
+  private final Set<Integer> empty = new HashSet<>();
 
   /** Ends the conversion of an increment. */
   private static final class InvalidIncrement extends Exception {
@@ -48,22 +52,19 @@ final class RowUnits {
     metrics = Maps.uniqueIndex(namespace.getMetricsList(), MetricDefinition::getName);
   }
 
-  /**
-   * Returns the request in minor units. An increment that cannot be converted gets the invalid
-   * delta 0, so that it is rejected where all others are, and {@code outcomes} gets the actual
-   * reason. An increment that has nothing left to add is marked as counted.
-   */
-  static RecordRequest convert(
-      RecordRequest request, NamespaceDefinition namespace, RowOutcomes outcomes) {
+  /** Converts the increments at some indexes of a request. */
+  static Conversion convert(
+      RecordRequest request, NamespaceDefinition namespace, Iterable<Integer> indexes) {
     RowUnits units = new RowUnits(request, namespace);
+    Map<Integer, Status> failures = new HashMap<>();
     RecordRequest.Builder converted = null;
-    for (int row = 0; row < request.getIncrementsCount(); row++) {
+    for (int row : indexes) {
       Increment given = request.getIncrements(row);
       Increment.Builder changed;
       try {
-        changed = units.convert(row, given, outcomes);
+        changed = units.convert(row, given);
       } catch (InvalidIncrement invalid) {
-        outcomes.suspect(row, invalid.status);
+        failures.put(row, invalid.status);
         changed = units.invalid(given);
       }
       if (changed != null) {
@@ -71,7 +72,8 @@ final class RowUnits {
         converted.setIncrements(row, changed);
       }
     }
-    return converted == null ? request : converted.build();
+    return new Conversion(
+        namespace, request, converted == null ? request : converted.build(), failures, units.empty);
   }
 
   private Increment.Builder invalid(Increment increment) {
@@ -90,7 +92,7 @@ final class RowUnits {
   }
 
   /** Returns null if the increment needs no change. */
-  private Increment.@Nullable Builder convert(int row, Increment increment, RowOutcomes outcomes)
+  private Increment.@Nullable Builder convert(int row, Increment increment)
       throws InvalidIncrement {
     MetricDefinition metric = metrics.get(increment.getMetric());
     if (metric == null && increment.getAmountsCount() == 0) {
@@ -108,7 +110,7 @@ final class RowUnits {
     }
     checkOneAmount(row, increment);
     if (metric == null) {
-      return amounts(row, increment, outcomes);
+      return amounts(row, increment);
     }
     if (increment.hasValue()) {
       return increment.toBuilder()
@@ -135,7 +137,7 @@ final class RowUnits {
             : Amount.newBuilder().setDecimal(increment.getDecimalDelta()).build();
     long delta = minorUnits(row, "delta", given, metric);
     if (delta == 0 && !Values.areKeptBy(metric) && signOfDecimal(given) != 0) {
-      outcomes.count(row, false);
+      empty.add(row);
     }
     return increment.toBuilder().clearDecimalDelta().setDelta(delta);
   }
@@ -181,8 +183,7 @@ final class RowUnits {
     }
   }
 
-  private Increment.Builder amounts(int row, Increment increment, RowOutcomes outcomes)
-      throws InvalidIncrement {
+  private Increment.Builder amounts(int row, Increment increment) throws InvalidIncrement {
     Increment.Builder converted = increment.toBuilder();
     boolean adds = false;
     for (Map.Entry<String, Amount> amount : new TreeMap<>(increment.getAmountsMap()).entrySet()) {
@@ -201,7 +202,7 @@ final class RowUnits {
       converted.putAmounts(metric.getName(), integer(units));
     }
     if (!adds) {
-      outcomes.count(row, false);
+      empty.add(row);
     }
     return converted;
   }

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.grpc.snapshot;
 import io.grpc.Status.Code;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.range.RangeTable;
 
@@ -51,6 +53,8 @@ import org.tallyring.topology.range.RangeTable;
 public final class SnapshotRestoration {
 
   private static final Logger log = LoggerFactory.getLogger(SnapshotRestoration.class);
+
+  private static final int MAX_FORMER_UIDS = 64;
 
   private final RangeTable table;
   private final NamedSnapshots snapshots;
@@ -121,6 +125,7 @@ public final class SnapshotRestoration {
           .setUid(uid)
           .setRevision(1)
           .setReplacesUid(0)
+          .clearFormerUids()
           .clearWebhooks()
           .addAllWebhooks(WebhookVersions.restoredAs(name, ofSnapshot, clock.millis()))
           .build();
@@ -162,9 +167,23 @@ public final class SnapshotRestoration {
         .setUid(uid)
         .setRevision(present.getRevision() + 1)
         .setReplacesUid(present.getUid())
+        .clearFormerUids()
+        .addAllFormerUids(formerUids(present))
         .clearWebhooks()
         .addAllWebhooks(WebhookVersions.restoredInPlace(present))
         .build();
+  }
+
+  private List<Long> formerUids(NamespaceDefinition replaced) {
+    List<Long> uids = new ArrayList<>(replaced.getFormerUidsList());
+    if (formats.allows(StorageFormat.V6)) {
+      uids.add(replaced.getUid());
+    }
+    if (uids.size() > MAX_FORMER_UIDS) {
+      // The first one stays, because session ids are derived from it.
+      uids.remove(1);
+    }
+    return uids;
   }
 
   private static Map<String, Strategy> strategies(NamespaceDefinition namespace) {

@@ -110,6 +110,7 @@ public final class BatchColumns {
   private int rangeId;
   private long sequence;
   private long requestFingerprint;
+  private ByteString requestContext = ByteString.EMPTY;
   private boolean hasBaseTime;
   private long baseTimeMillis;
 
@@ -200,6 +201,7 @@ public final class BatchColumns {
     rangeId = 0;
     sequence = 0;
     requestFingerprint = 0;
+    requestContext = ByteString.EMPTY;
     metrics.clear();
     hasBaseTime = false;
     baseTimeMillis = 0;
@@ -297,6 +299,8 @@ public final class BatchColumns {
           compactLabels.readSetValues(input, tag, bytes);
       case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
           requestFingerprint = input.readFixed64();
+      case RecordBatch.REQUEST_CONTEXT_FIELD_NUMBER << 3 | BYTES ->
+          requestContext = input.readBytes();
       case RecordBatch.VALUES_FIELD_NUMBER << 3 | BYTES,
           RecordBatch.VALUES_FIELD_NUMBER << 3 | VARINT ->
           values.read(input, tag);
@@ -388,6 +392,10 @@ public final class BatchColumns {
   /** See {@code RecordBatch.request_fingerprint}. */
   public long requestFingerprint() {
     return requestFingerprint;
+  }
+
+  public ByteString requestContext() {
+    return requestContext;
   }
 
   public int metricCount() {

@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.RecordBatch;
  *     are invalid
  * @param ageMillis unsigned; see {@code RecordBatch.age_millis}
  * @param requestFingerprint 0 unless the session id is a request id
+ * @param otherRequestFingerprint also identifies the request, unless it is 0
  * @param rejectionIsFinal whether a rejection of rows also applies to delayed attempts
  * @param blind whether the response must reveal no count
  */
@@ -31,6 +32,7 @@ public record ReceivedBatch(
     long increments,
     int ageMillis,
     long requestFingerprint,
+    long otherRequestFingerprint,
     boolean rejectionIsFinal,
     boolean blind) {
 
@@ -45,6 +47,14 @@ public record ReceivedBatch(
   /** The same batch as a blind one. The last occurrence of a field overrides the producer's. */
   public ReceivedBatch asBlind() {
     return wellFormed(bytes.concat(RecordBatch.newBuilder().setBlind(true).build().toByteString()));
+  }
+
+  /** The same batch with a positive sequence, which overrides its own. */
+  public ReceivedBatch withSequence(long other) {
+    return other == sequence
+        ? this
+        : wellFormed(
+            bytes.concat(RecordBatch.newBuilder().setSequence(other).build().toByteString()));
   }
 
   private static ReceivedBatch wellFormed(ByteString bytes) {
@@ -78,6 +88,7 @@ public record ReceivedBatch(
     long increments = 0;
     int ageMillis = 0;
     long requestFingerprint = 0;
+    long otherRequestFingerprint = 0;
     boolean rejectionIsFinal = false;
     boolean blind = false;
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
@@ -100,6 +111,9 @@ public record ReceivedBatch(
         case RecordBatch.AGE_MILLIS_FIELD_NUMBER << 3 | VARINT -> ageMillis = input.readUInt32();
         case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
             requestFingerprint = input.readFixed64();
+        case RecordBatch.OTHER_REQUEST_FINGERPRINT_FIELD_NUMBER << 3
+                | WireFormat.WIRETYPE_FIXED64 ->
+            otherRequestFingerprint = input.readFixed64();
         case RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER << 3 | VARINT ->
             rejectionIsFinal = input.readBool();
         case RecordBatch.BLIND_FIELD_NUMBER << 3 | VARINT -> blind = input.readBool();
@@ -115,6 +129,7 @@ public record ReceivedBatch(
         increments,
         ageMillis,
         requestFingerprint,
+        otherRequestFingerprint,
         rejectionIsFinal,
         blind);
   }
