@@ -38,11 +38,14 @@ final class FinalRejections {
     }
 
     /** Whether the rejection is that of a later request, or of another with the same number. */
-    boolean conflictsWith(BatchRejected rejection) {
+    boolean conflictsWith(BatchRejected rejection, long otherFingerprint) {
       long ahead =
           RequestIdentity.requestNumber(rejection.getSequence())
               - RequestIdentity.requestNumber(sequence);
-      return ahead > 0 || (ahead == 0 && rejection.getRequestFingerprint() != fingerprint);
+      return ahead > 0
+          || (ahead == 0
+              && rejection.getRequestFingerprint() != fingerprint
+              && rejection.getRequestFingerprint() != otherFingerprint);
     }
   }
 
@@ -69,7 +72,8 @@ final class FinalRejections {
     }
     BatchRejected stored =
         dryRun.finalRejection(attempt.session, attempt.sequence, attempt.fingerprint);
-    if (stored != null && attempt.conflictsWith(stored)) {
+    if (stored != null
+        && attempt.conflictsWith(stored, submission.batch().otherRequestFingerprint())) {
       submission.respond(BatchResponses.requestIdConflict());
       return true;
     }

@@ -304,6 +304,14 @@ final class RequestRetryTest {
     assertThat(count("revenue", 0)).isEqualTo(500);
   }
 
+  @Test
+  void anAmountThatConvertsToThatOfAnotherRequestIsAConflict() {
+    startWithRevenue();
+    record(plain(increment("revenue", 0, 100)));
+
+    assertThat(record(plain(increment("revenue", 0, 1)))).containsExactly("REQUEST_ID_CONFLICT");
+  }
+
   private static Increment.Builder click(String eventId) {
     return increment("clicks", 0, 1).setEventId(ByteString.copyFromUtf8(eventId));
   }

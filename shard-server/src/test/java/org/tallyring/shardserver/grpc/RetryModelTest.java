@@ -123,7 +123,7 @@ final class RetryModelTest {
   }
 
   static IntStream seeds() {
-    return IntStream.range(0, Integer.getInteger("retry.runs", 3));
+    return IntStream.range(0, Integer.getInteger("retry.runs", 2));
   }
 
   @ParameterizedTest

@@ -9,7 +9,7 @@ import org.tallyring.proto.v1.RecordRequest;
  * One attempt of a unary request.
  *
  * @param fingerprint the one that ranges store; 0 without a request id
- * @param otherFingerprint the one that an attempt under another storage format has; 0 if the same
+ * @param otherFingerprint the one that another attempt may have stored; 0 if the same
  * @param format6 whether ranges retain the contexts and duplicate rows of a request's batches
  */
 record RecordCall(
@@ -25,21 +25,24 @@ record RecordCall(
     Conversion conversion =
         RowUnits.convert(
             received, namespace, ContiguousSet.closedOpen(0, received.getIncrementsCount()));
-    long asReceived = 0;
-    long asConverted = 0;
+    long current = 0;
+    long legacy = 0;
     if (!received.getRequestId().isEmpty()) {
-      asReceived = RequestFingerprint.of(received.getIncrementsList());
+      long asReceived = RequestFingerprint.of(received.getIncrementsList());
+      // 100 major units must differ from another request's conversion to 100 minor units.
+      current = received.getMajorUnits() ? asReceived ^ 2 : asReceived;
       // Before format 6, a plain request is identified by its conversion, as 0.5.0 expects.
-      asConverted =
+      legacy =
           received.getPartial() || conversion.request().equals(received)
               ? asReceived
               : RequestFingerprint.of(conversion.request().getIncrementsList());
     }
-    long other = format6 ? asConverted : asReceived;
+    boolean storesCurrent = format6 && !received.getPartial();
+    long other = storesCurrent ? legacy : current;
     return new RecordCall(
         conversion,
-        format6 ? asReceived : asConverted,
-        asReceived == asConverted ? 0 : other,
+        storesCurrent ? current : legacy,
+        current == legacy ? 0 : other,
         format6,
         deadline,
         new RowOutcomes(received, conversion.empty()));
