@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.tallyring.proto.credential.Credentials;
@@ -85,6 +86,15 @@ public final class ClusterApi implements AutoCloseable {
     return send(
         request(path)
             .header("content-type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofString(document))
+            .build());
+  }
+
+  public RestResponse post(String path, String document, UUID requestId) {
+    return send(
+        request(path)
+            .header("content-type", "application/json")
+            .header("tallyring-request-id", requestId.toString())
             .POST(HttpRequest.BodyPublishers.ofString(document))
             .build());
   }
