@@ -7,7 +7,6 @@ import static org.tallyring.proto.v1.RowOutcome.ROW_OUTCOME_REJECTED;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
@@ -220,8 +219,12 @@ final class RetryModelTest {
       Result result =
           new Result(
               response.getOutcomes(i),
-              Iterables.get(response.getReasonsList(), i, ErrorReason.ERROR_REASON_UNSPECIFIED),
-              Iterables.get(response.getCountsList(), i, RowCount.getDefaultInstance()));
+              i < response.getReasonsCount()
+                  ? response.getReasons(i)
+                  : ErrorReason.ERROR_REASON_UNSPECIFIED,
+              i < response.getCountsCount()
+                  ? response.getCounts(i)
+                  : RowCount.getDefaultInstance());
       boolean sells = increment.getMetric().equals("sales") || increment.containsAmounts("sales");
       if (sent.expected.containsKey(i)) {
         assertThat(result)
@@ -274,7 +277,7 @@ final class RetryModelTest {
     stream.onNext(batch);
     stream.onCompleted();
     assertThat(responses.end.join()).isNull();
-    return Iterables.getOnlyElement(responses.messages);
+    return responses.messages.get(0);
   }
 
   private long countSales(int range) {

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -159,10 +158,11 @@ final class RecordRound {
             : response.getOutcome() == Outcome.OUTCOME_REFUSED
                 && RETRYABLE.contains(Errors.reasonOf(response.getError()));
     if (retryable && retryDeadline.timeRemaining(TimeUnit.MILLISECONDS) > RETRY_MILLIS) {
-      Executor delayed = task -> scheduler.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-      return CompletableFuture.supplyAsync(
-              () -> attempt(part, batch, wasInDoubt || inDoubt), delayed)
-          .thenCompose(sent -> sent);
+      CompletableFuture<Void> delay = new CompletableFuture<>();
+      // Completing a future cannot throw.
+      var unused =
+          scheduler.schedule(() -> delay.complete(null), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      return delay.thenCompose(elapsed -> attempt(part, batch, wasInDoubt || inDoubt));
     }
     return CompletableFuture.completedFuture(PartResult.of(part, response, wasInDoubt));
   }
