@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig.ConfigException;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.apache.zookeeper.util.ServiceUtils;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * Runs one server of a ZooKeeper ensemble in this JVM. It serves clients while it is part of a
@@ -216,7 +218,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private static void claim(Path dataDir, int id) throws IOException {
     Path file = dataDir.resolve(ID_FILE);
     if (!Files.exists(file)) {
-      Files.writeString(file, id + "\n");
+      DurableFiles.write(file, (id + "\n").getBytes(StandardCharsets.UTF_8));
       return;
     }
     String owner = Files.readString(file).strip();

@@ -1,12 +1,11 @@
 package org.tallyring.standalone;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.stream.Stream;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * Copies the data of a stopped ZooKeeper server, so that an ensemble can continue from it. Every
@@ -52,17 +51,9 @@ public final class ZooKeeperSeed {
       Files.delete(leftover);
     }
     for (Path file : files(seed.resolve(DATA))) {
-      force(Files.copy(file, partial.resolve(file.getFileName())));
+      Files.copy(file, partial.resolve(file.getFileName()));
     }
-    force(partial);
     Files.deleteIfExists(target.resolve(DATA));
-    Files.move(partial, target.resolve(DATA), StandardCopyOption.ATOMIC_MOVE);
-    force(target);
-  }
-
-  private static void force(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path)) {
-      channel.force(true);
-    }
+    DurableFiles.replace(partial, target.resolve(DATA));
   }
 }

@@ -20,9 +20,9 @@ import java.util.stream.Stream;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.cli.snapshot.SnapshotFile;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.file.DurableFiles;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
 import org.tallyring.storage.DirectoryStore;
-import org.tallyring.storage.DurableFiles;
 import org.tallyring.topology.name.NameRules;
 
 /**

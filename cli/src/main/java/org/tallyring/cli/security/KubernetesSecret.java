@@ -13,13 +13,13 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * Stores the files of a directory in a Kubernetes secret, using the pod's service account. It makes
@@ -101,10 +101,8 @@ public final class KubernetesSecret {
     stored = (ObjectNode) JSON.readTree(require(response, OK).body());
     Files.createDirectories(directory);
     for (Map.Entry<String, JsonNode> file : stored.path("data").properties()) {
-      // A temporary file is created with the mode 0600, whatever the umask is.
-      Path temporary = Files.createTempFile(directory, ".tallyring-", ".tmp");
-      Files.write(temporary, file.getValue().binaryValue());
-      Files.move(temporary, directory.resolve(file.getKey()), StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.write(
+          directory.resolve(file.getKey()), file.getValue().binaryValue(), "rw-------");
     }
   }
 

@@ -1,9 +1,9 @@
 package org.tallyring.cli.security;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -18,6 +18,7 @@ import org.tallyring.access.Grant;
 import org.tallyring.access.certificate.CertificateAuthority;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * The directory with a cluster's security files: a CA, one certificate for all servers, the callers
@@ -261,11 +262,7 @@ public record SecurityDirectory(Path path) {
   }
 
   private static void writeSecret(Path file, String secret, String permissions) throws IOException {
-    Files.deleteIfExists(file);
-    Files.createFile(file);
-    if (Files.getFileStore(file).supportsFileAttributeView("posix")) {
-      Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
-    }
-    Files.writeString(file, secret + System.lineSeparator());
+    DurableFiles.write(
+        file, (secret + System.lineSeparator()).getBytes(StandardCharsets.UTF_8), permissions);
   }
 }

@@ -14,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.file.DurableFiles;
 
 /** Stores files in a local directory. Its own files start with a dot, and are not listed. */
 public final class DirectoryStore implements ObjectStore {

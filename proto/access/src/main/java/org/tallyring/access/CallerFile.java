@@ -2,10 +2,9 @@ package org.tallyring.access;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
@@ -19,7 +18,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.file.DurableFiles;
 
 /** Reads and edits the callers file: one caller per line, and {@code #} starts a comment line. */
 public final class CallerFile {
@@ -182,31 +183,16 @@ public final class CallerFile {
 
   /** Replaces the file atomically, because servers may read it at any time. */
   private void write(List<String> lines) {
-    Path temporary = path.resolveSibling(path.getFileName() + ".new");
+    String text =
+        lines.stream().map(line -> line + System.lineSeparator()).collect(Collectors.joining());
     try {
-      Path parent = path.toAbsolutePath().getParent();
-      if (parent != null) {
-        Files.createDirectories(parent);
-      }
-      Files.write(temporary, lines);
-      if (Files.getFileStore(temporary).supportsFileAttributeView("posix")) {
-        Files.setPosixFilePermissions(
-            temporary,
-            Files.exists(path)
-                ? Files.getPosixFilePermissions(path)
-                : PosixFilePermissions.fromString("rw-r-----"));
-      }
-      move(temporary);
+      String permissions =
+          Files.exists(path) && Files.getFileStore(path).supportsFileAttributeView("posix")
+              ? PosixFilePermissions.toString(Files.getPosixFilePermissions(path))
+              : "rw-r-----";
+      DurableFiles.write(path, text.getBytes(StandardCharsets.UTF_8), permissions);
     } catch (IOException e) {
       throw new IllegalArgumentException("callers: " + path + " (expected: a writable file)", e);
-    }
-  }
-
-  private void move(Path temporary) throws IOException {
-    try {
-      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
-    } catch (AtomicMoveNotSupportedException e) {
-      Files.move(temporary, path, StandardCopyOption.REPLACE_EXISTING);
     }
   }
 }

@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
@@ -16,6 +14,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import org.bouncycastle.cert.X509CertificateHolder;
+import org.tallyring.proto.file.DurableFiles;
 
 /** Reads certificates and keys in PEM, and writes them atomically. */
 final class PemFile {
@@ -72,13 +71,7 @@ final class PemFile {
 
   private static void write(Path file, String label, byte[] content, String permissions)
       throws IOException {
-    // A fixed name such as server.pem.new could be a file that the operator has staged.
-    Path temporary = Files.createTempFile(file.toAbsolutePath().getParent(), ".tallyring-", ".tmp");
-    if (Files.getFileStore(temporary).supportsFileAttributeView("posix")) {
-      Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString(permissions));
-    }
-    Files.writeString(
-        temporary,
+    String text =
         "-----BEGIN "
             + label
             + "-----\n"
@@ -86,7 +79,7 @@ final class PemFile {
                 .encodeToString(content)
             + "\n-----END "
             + label
-            + "-----\n");
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+            + "-----\n";
+    DurableFiles.write(file, text.getBytes(StandardCharsets.US_ASCII), permissions);
   }
 }
