@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -87,8 +88,8 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
       Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
 
   private volatile int allowedFormat = StorageFormat.OLDEST_WRITTEN;
-  private @Nullable ReroutedBookKeeper client;
-  private boolean closed;
+  private final AtomicReference<@Nullable ReroutedBookKeeper> client = new AtomicReference<>();
+  private volatile boolean closed;
 
   LedgerHistory(JournalSettings settings, ZonePlacement journalPlacement) {
     this.settings = settings;
@@ -236,15 +237,18 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
   }
 
   private synchronized ReroutedBookKeeper client() {
-    if (closed) {
+    ReroutedBookKeeper connected = client.get();
+    if (connected == null && !closed) {
+      connected = BookKeeperClient.connect(settings);
+      // Only the client that writes detects unresponsive bookies.
+      ((ZonePlacement) connected.placement()).avoid(journalPlacement::avoids);
+      client.set(connected);
+    }
+    if (connected == null || closed) {
+      closeClient();
       throw new IllegalStateException("the shard is stopping");
     }
-    if (client == null) {
-      client = BookKeeperClient.connect(settings);
-      // Only the client that writes detects unresponsive bookies.
-      ((ZonePlacement) client.placement()).avoid(journalPlacement::avoids);
-    }
-    return client;
+    return connected;
   }
 
   /** Writes a new ledger as a history file, and caches its blocks. */
@@ -273,15 +277,23 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
         .register(registry);
   }
 
+  /**
+   * Does not wait for a thread that is connecting. That thread closes the client if it gets one.
+   */
   @Override
-  public synchronized void close() {
+  public void close() {
     closed = true;
     queries.shutdownNow();
     lookups.shutdownNow();
     cache.close();
+    closeClient();
+  }
+
+  private void closeClient() {
+    ReroutedBookKeeper connected = client.getAndSet(null);
     try {
-      if (client != null) {
-        client.close();
+      if (connected != null) {
+        connected.close();
       }
     } catch (BKException e) {
       log.info("The client that reads history files did not close cleanly: {}", e.toString());

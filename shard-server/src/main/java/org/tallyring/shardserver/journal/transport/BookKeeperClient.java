@@ -54,6 +54,10 @@ public final class BookKeeperClient {
         client.reroute(reroute);
         return client;
       } catch (IOException | BKException e) {
+        // The metadata driver reports an interrupt as a failure to connect.
+        if (Thread.currentThread().isInterrupted()) {
+          throw new IllegalStateException("Interrupted while connecting to ZooKeeper", e);
+        }
         if (System.nanoTime() - deadline >= 0) {
           throw new IllegalStateException(
               "The journal cannot reach its metadata in ZooKeeper at " + settings.zooKeeper(), e);
