@@ -445,13 +445,12 @@ final class Lane {
     abandonSessionIfStale(now);
     ShardStream open = stream;
     if (open != null) {
-      boolean overdue =
+      long longestWait =
           batches.sent().stream()
-              .anyMatch(
-                  batch -> batch.pendingOn == open && open.isOverdue(batch.pendingSince, now));
-      if (overdue || (blocked && open.isOverdue(blockedSince, now))) {
-        open.abort("no response for over " + RecordingSettings.RESPONSE_TIMEOUT.toSeconds() + " s");
-      }
+              .filter(batch -> batch.pendingOn == open)
+              .mapToLong(batch -> now - batch.pendingSince)
+              .reduce(blocked ? now - blockedSince : 0, Math::max);
+      open.abortIfOverdue(longestWait, settings.batchTimeout());
     }
     if (idle) {
       retries.markProgress();

@@ -1,6 +1,8 @@
 package org.tallyring.client.recording;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.ObjIntConsumer;
 import org.tallyring.client.RecordFailure;
 
@@ -57,7 +59,7 @@ public record RecordingSettings(
    * The longest wait of a batch on a stream that delivers other responses. Replacing that stream
    * discards the responses in flight for all ranges, and adds their retries to a slow shard's load.
    */
-  static final Duration SLOW_RESPONSE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration SLOW_RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
   /** How long a session's first batch may stay in doubt. Ranges expire sessions after 1 hour. */
   static final Duration MAX_SESSION_DOUBT = Duration.ofMinutes(30);
@@ -68,6 +70,16 @@ public record RecordingSettings(
   /** The settings for a source. An importer must not drop rows, so it blocks until the deadline. */
   public RecordingSettings forSource() {
     return new RecordingSettings(namespace, deadline, maxBytesInFlight, deadline, onFailure);
+  }
+
+  /**
+   * How long a batch waits for its response, so that half of the deadline is left for a retry. A
+   * deadline below {@link #RESPONSE_TIMEOUT} is too short to tell a lost response from a slow one.
+   */
+  Duration batchTimeout() {
+    return deadline.compareTo(RESPONSE_TIMEOUT) < 0
+        ? SLOW_RESPONSE_TIMEOUT
+        : Collections.min(List.of(deadline.dividedBy(2), SLOW_RESPONSE_TIMEOUT));
   }
 
   /** The interval of timeout checks: 10% of the deadline, between 5 ms and 1 s. */

@@ -3,6 +3,7 @@ package org.tallyring.client.recording;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -83,10 +84,14 @@ final class ShardStream
     return verified && !ended && open != null && open.isReady();
   }
 
-  /** Whether a batch that has waited since the given time needs a new stream. */
-  boolean isOverdue(long since, long now) {
-    return Math.min(now - since, now - respondedAt) > RecordingSettings.RESPONSE_TIMEOUT.toNanos()
-        || now - since > RecordingSettings.SLOW_RESPONSE_TIMEOUT.toNanos();
+  /** Aborts the stream if a batch that has waited this long needs a new one. */
+  void abortIfOverdue(long waitedNanos, Duration batchTimeout) {
+    long silentNanos = Math.min(waitedNanos, loop.nanoTime() - respondedAt);
+    if (silentNanos > RecordingSettings.RESPONSE_TIMEOUT.toNanos()) {
+      abort("no response for over " + RecordingSettings.RESPONSE_TIMEOUT.toSeconds() + " s");
+    } else if (waitedNanos > batchTimeout.toNanos()) {
+      abort("a batch has waited for over " + batchTimeout.toSeconds() + " s");
+    }
   }
 
   /** Whether no batch is in flight. */

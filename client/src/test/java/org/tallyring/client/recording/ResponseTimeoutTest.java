@@ -7,12 +7,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.fake.Fault;
 
 /** Two ranges share a stream, and a batch of the first gets no response. */
 final class ResponseTimeoutTest {
-  private final RecorderHarness harness = new RecorderHarness(2, 1);
+  private RecorderHarness harness = new RecorderHarness(2, 1);
 
   @AfterEach
   void close() {
@@ -42,6 +44,21 @@ final class ResponseTimeoutTest {
 
     assertThat(pending).isCompletedWithValue(RecordResult.APPLIED);
     assertThat(harness.cluster.rows()).hasSize(33);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 15, 30})
+  void retriesAtHalfOfAShorterDeadline(int seconds) {
+    harness.close();
+    harness = new RecorderHarness(2, 1, Duration.ofSeconds(seconds), 1 << 20, 7);
+    CompletableFuture<RecordResult> pending = recordWithoutResponse();
+
+    writeToTheOtherRange(seconds / 2 - 1);
+    assertThat(pending).isNotDone();
+    writeToTheOtherRange(3);
+
+    assertThat(pending).isCompletedWithValue(RecordResult.APPLIED);
+    assertThat(harness.cluster.rows()).hasSize(seconds / 2 + 3);
   }
 
   private CompletableFuture<RecordResult> recordWithoutResponse() {
