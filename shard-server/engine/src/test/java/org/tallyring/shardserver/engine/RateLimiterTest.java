@@ -185,6 +185,29 @@ class RateLimiterTest {
     assertThat(passes(20, limit)).isTrue();
   }
 
+  @ParameterizedTest
+  @CsvSource({"6, 1, 0", "6, 5, 0", "5, 1, 100"})
+  void eventsAheadOfTheClockDoNotReviveExpiredHits(int format, int bucketMinutes, long usage) {
+    cluster = new ModelCluster(1, format, Seed.get());
+    calls.getFixedWindowBuilder().setHorizonMillis(MINUTE).setBucketMillis(bucketMinutes * MINUTE);
+    cluster.applyEverywhere(Rows.defined(definition.setRevision(1)), now);
+    now = (now / DAY + 1) * DAY;
+    assertThat(passes(100, last(100, MINUTE))).isTrue();
+
+    // The span starts in the last millisecond of the hit's bucket.
+    now += bucketMinutes * MINUTE + MINUTE - 2;
+    for (int i = 0; i < 20; i++) {
+      cluster.record(
+          0, Batches.batch().acceptedAt(now).row("calls", "other", 1, now + 5 * MINUTE).accepted());
+      cluster.owner(0).step();
+    }
+
+    assertThat(acquire(0, last(100, MINUTE)).getCount()).isEqualTo(usage);
+    cluster.assertOwnersEqualReplicas();
+    cluster = cluster.restored(2, definition, now);
+    assertThat(acquire(0, last(100, MINUTE)).getCount()).isEqualTo(usage);
+  }
+
   @Test
   void aSwapLiftsAQuotaInFormat4() {
     cluster = new ModelCluster(1, V4, 0);

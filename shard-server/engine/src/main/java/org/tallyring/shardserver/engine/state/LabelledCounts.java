@@ -75,7 +75,8 @@ public final class LabelledCounts {
     this.sets = new LabelSets(keys, labels.size());
 
     // The key table is unused, because these slots are those of label sets.
-    this.counts = new MetricCounts("", metric.name(), new KeyTable(""), buckets, metric.strategy());
+    this.counts =
+        new MetricCounts("", metric.name(), new KeyTable(""), buckets, metric.strategy(), history);
     counts.setPrimary(metric, sets);
   }
 

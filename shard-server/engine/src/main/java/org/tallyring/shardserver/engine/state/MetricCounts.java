@@ -5,6 +5,7 @@ import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSI
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntSupplier;
 import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,7 @@ public final class MetricCounts {
   private final KeyTable keys;
   private final MetricBuckets buckets;
   private final MetricReads reads;
+  private final IntSupplier storageFormat;
   private Strategy strategy;
 
   // Cached from the strategy, so that exact increments and their rules make no megamorphic call.
@@ -95,7 +97,13 @@ public final class MetricCounts {
   private IntToLongFunction cellOf = slot -> CellCursor.cellOf(slot, 0);
 
   MetricCounts(
-      String namespace, String name, KeyTable keys, MetricBuckets buckets, Strategy strategy) {
+      String namespace,
+      String name,
+      KeyTable keys,
+      MetricBuckets buckets,
+      Strategy strategy,
+      History history) {
+    this.storageFormat = history::format;
     this.namespace = namespace;
     this.name = name;
     this.keys = keys;
@@ -109,7 +117,7 @@ public final class MetricCounts {
     strategy = newStrategy;
     exact = newStrategy.isExact();
     bucketWidth = newStrategy.bucketWidth().in(buckets.width().calendar());
-    log = primary == this ? newStrategy.newLog() : null;
+    log = primary == this ? newStrategy.newLog(storageFormat) : null;
     slides = log != null && !(newStrategy instanceof FixedWindowStrategy);
   }
 
@@ -477,7 +485,8 @@ public final class MetricCounts {
    */
   public MetricCounts frozen(List<Interval> bounds, int @Nullable [] only, History reader) {
     MetricCounts copy =
-        new MetricCounts(namespace, name, keys, buckets.frozen(bounds, only, reader), strategy);
+        new MetricCounts(
+            namespace, name, keys, buckets.frozen(bounds, only, reader), strategy, reader);
     copy.log = log == null || !slides ? null : log.frozen();
     copy.since = since;
     copy.hasGaps = hasGaps();

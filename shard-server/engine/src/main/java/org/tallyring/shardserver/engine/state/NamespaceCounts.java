@@ -393,7 +393,7 @@ public final class NamespaceCounts {
     MetricCounts counts = metricsByName.get(metric);
     if (counts == null) {
       Strategy strategy = strategyOf(metric);
-      counts = new MetricCounts(name, metric, keys, newBuckets(strategy), strategy);
+      counts = new MetricCounts(name, metric, keys, newBuckets(strategy), strategy, history);
       metricsByName.put(metric, counts);
       metrics.add(counts);
       if (!definitionOf(metric).getLabelsList().isEmpty()) {

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.engine.strategy;
 
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
 
 /**
@@ -26,8 +28,13 @@ public record FixedWindowStrategy(BucketWidth bucketWidth, long horizonMillis) i
   }
 
   @Override
-  public @Nullable HitLog newLog() {
-    return horizonMillis == 0 ? null : new HitLog(horizonMillis);
+  public @Nullable HitLog newLog(IntSupplier storageFormat) {
+    // Events ahead of the clock can use up the slack, so a quota's first bucket needs a margin.
+    return horizonMillis == 0
+        ? null
+        : new HitLog(
+            horizonMillis,
+            () -> storageFormat.getAsInt() >= StorageFormat.V6 ? bucketWidth.millis() : 0);
   }
 
   @Override

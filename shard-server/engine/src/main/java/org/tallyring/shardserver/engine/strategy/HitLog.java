@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.strategy;
 
+import java.util.function.LongSupplier;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.FreezableTree;
 
@@ -27,6 +28,7 @@ public final class HitLog {
   private static final int MIN_SWEEP_LENGTH = 16;
 
   private final long horizonMillis;
+  private final LongSupplier marginMillis;
   private FreezableTree<HitRun> runs = new FreezableTree<>(HitRun::copy);
   private long highestMillis = Long.MIN_VALUE;
   private long entries;
@@ -55,11 +57,17 @@ public final class HitLog {
    * @param horizonMillis 1 to {@value #MAX_HORIZON_MILLIS}
    */
   HitLog(long horizonMillis) {
+    this(horizonMillis, () -> 0);
+  }
+
+  /** Creates a log that retains hits longer by a margin, which may grow with the storage format. */
+  HitLog(long horizonMillis, LongSupplier marginMillis) {
     if (horizonMillis < 1 || horizonMillis > MAX_HORIZON_MILLIS) {
       throw new IllegalArgumentException(
           "horizonMillis: " + horizonMillis + " (expected: 1.." + MAX_HORIZON_MILLIS + ")");
     }
     this.horizonMillis = horizonMillis;
+    this.marginMillis = marginMillis;
   }
 
   public long horizonMillis() {
@@ -75,7 +83,7 @@ public final class HitLog {
   public long floorMillis() {
     return highestMillis == Long.MIN_VALUE
         ? Long.MIN_VALUE
-        : highestMillis - horizonMillis - SLACK_MILLIS;
+        : highestMillis - horizonMillis - SLACK_MILLIS - marginMillis.getAsLong();
   }
 
   /** The number of stored entries. A key's hits in the same millisecond share one. */
@@ -169,7 +177,8 @@ public final class HitLog {
 
   /** A view that later changes do not affect. Any thread may read it. */
   public HitLog frozen() {
-    HitLog view = new HitLog(horizonMillis);
+    long margin = marginMillis.getAsLong();
+    HitLog view = new HitLog(horizonMillis, () -> margin);
     view.runs = runs.frozen();
     view.highestMillis = highestMillis;
     view.entries = entries;

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.strategy;
 
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.window.BucketWidth;
 
@@ -35,7 +36,7 @@ record SlidingWindowStrategy(long horizonMillis) implements Strategy {
   }
 
   @Override
-  public HitLog newLog() {
+  public HitLog newLog(IntSupplier storageFormat) {
     return new HitLog(horizonMillis);
   }
 }

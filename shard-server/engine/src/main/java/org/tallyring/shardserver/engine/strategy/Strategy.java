@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.strategy;
 
 import java.util.List;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.proto.namespace.Namespaces;
@@ -98,7 +99,7 @@ public interface Strategy {
   }
 
   /** An empty log, if the strategy retains hits. */
-  default @Nullable HitLog newLog() {
+  default @Nullable HitLog newLog(IntSupplier storageFormat) {
     return null;
   }
 
