@@ -4,11 +4,13 @@ import com.google.common.collect.Comparators;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.memory.Restriction;
 import org.tallyring.shardserver.memory.StateMemory;
@@ -75,7 +77,7 @@ final class MemoryCheck implements Check {
         return new Verdict.AwaitIdle();
       }
     }
-    Restriction ofQuota = quotaRestriction(batch);
+    Restriction ofQuota = quotaRestriction(batch, MemoryCheck::growsOnlyForQuotas);
     Restriction restriction = Comparators.max(ofQuota, memory.restriction(uid));
     mayAddKeys = true;
     if (restriction == Restriction.NONE) {
@@ -86,15 +88,17 @@ final class MemoryCheck implements Check {
         || (restriction == Restriction.GROWTH
             && (rowBytes(batch) == SKETCH_ROW_BYTES
                 || dryRun.addsSourcePart(uid, batch.columns)))) {
-      rejections.advanceEventTime(batch);
-      return rejections.reject(batch, byQuota);
+      // The rejection can keep only the keys alive that are applied.
+      return batch.inEffect.hasKeyTtlMillis() && hasKeysInFlight(uid)
+          ? new Verdict.AwaitIdle()
+          : rejections.rejectValid(batch, byQuota);
     }
     int[] rows = dryRun.rowsOfNewCounters(batch.inEffect, batch.columns);
     if (rows.length == 0) {
       mayAddKeys = false;
       return null;
     }
-    if (inFlight.stream().anyMatch(each -> each.namespaceUid == uid && each.mayAddKeys)) {
+    if (hasKeysInFlight(uid)) {
       return new Verdict.AwaitIdle();
     }
     return restriction == Restriction.NEW_KEYS
@@ -103,9 +107,13 @@ final class MemoryCheck implements Check {
         : rejections.rejectRows(batch, rows, byQuota);
   }
 
+  private boolean hasKeysInFlight(long uid) {
+    return inFlight.stream().anyMatch(each -> each.namespaceUid == uid && each.mayAddKeys);
+  }
+
   /** Checks an invalid batch, because a final rejection takes memory too. */
   @Nullable Verdict checkRejection(Candidate batch) {
-    Restriction ofQuota = quotaRestriction(batch);
+    Restriction ofQuota = quotaRestriction(batch, invalid -> invalid.columns.hasQuotas());
     Restriction restriction =
         Comparators.max(ofQuota, memory.restriction(batch.namespace.getUid()));
     return batch.submission().batch().rejectionIsFinal() && rejectsSession(batch, restriction)
@@ -121,11 +129,48 @@ final class MemoryCheck implements Check {
             && dryRun.lastSequence(submission.sessionId()) < 0);
   }
 
-  private Restriction quotaRestriction(Candidate batch) {
+  /**
+   * A rate limiter skips the second step, where it would fail open or closed for all of its
+   * callers. It does not skip that of the shard, whose reserve is for the other namespaces.
+   */
+  private Restriction quotaRestriction(Candidate batch, Predicate<Candidate> isLimiter) {
     NamespaceLimits limits = batch.inEffect.getLimits();
-    return limits.hasMaxMemory()
-        ? Restriction.ofQuota((double) quotas.of(batch.namespace).memory() / limits.getMaxMemory())
-        : Restriction.NONE;
+    Restriction restriction =
+        limits.hasMaxMemory()
+            ? Restriction.ofQuota(
+                (double) quotas.of(batch.namespace).memory() / limits.getMaxMemory())
+            : Restriction.NONE;
+    return restriction == Restriction.GROWTH && isLimiter.test(batch)
+        ? Restriction.NEW_KEYS
+        : restriction;
+  }
+
+  /**
+   * Whether a valid batch has quotas, refunds or hits that only quotas read, and no other row that
+   * grows. In a producer session, a rejected refund would hold up the quotas behind it.
+   */
+  private static boolean growsOnlyForQuotas(Candidate batch) {
+    BatchColumns columns = batch.columns;
+    boolean any = false;
+    for (int row = 0; row < columns.rows(); row++) {
+      MetricDefinition metric =
+          Namespaces.metric(batch.inEffect, columns.metric(columns.metricIndex(row))).orElseThrow();
+      if (columns.quota(row) != null
+          || metric.getFixedWindow().getHorizonMillis() > 0
+          || (metric.hasSlidingWindow() && columns.amount(row) < 0)) {
+        any = true;
+      } else if (grows(metric)) {
+        return false;
+      }
+    }
+    return any;
+  }
+
+  private static boolean grows(MetricDefinition metric) {
+    return Namespaces.horizonMillis(metric) > 0
+        || metric.hasDistinct()
+        || metric.hasMorris()
+        || metric.hasHeavyHitters();
   }
 
   private boolean isOverdrawn(Candidate batch) {
@@ -140,11 +185,7 @@ final class MemoryCheck implements Check {
   /** The estimate for the batch's most expensive metric. Hits count as sketches. */
   private static int rowBytes(Candidate batch) {
     for (MetricDefinition metric : batch.inEffect.getMetricsList()) {
-      boolean grows =
-          Namespaces.horizonMillis(metric) > 0
-              || metric.hasDistinct()
-              || metric.hasMorris()
-              || metric.hasHeavyHitters();
+      boolean grows = grows(metric);
       for (int i = 0; grows && i < batch.columns.metricCount(); i++) {
         if (batch.columns.metric(i).equals(metric.getName())) {
           return SKETCH_ROW_BYTES;

@@ -1,11 +1,14 @@
 package org.tallyring.shardserver.admission;
 
+import com.google.common.collect.Lists;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
@@ -15,13 +18,20 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.StateKind;
 import org.tallyring.shardserver.engine.StateUsage;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.window.Elapsed;
 
 /** Rejects writes for lack of memory, explains why, and starts the expiry that can end it. */
 final class MemoryRejections {
 
   private static final long INTERVAL_MILLIS = 1_000;
+
+  /** The most bytes that a key and its day take in an entry. */
+  private static final int ACTIVITY_BYTES = KeyRules.MAX_LENGTH + 16;
+
+  private record Activity(long namespaceUid, String key, int day) {}
 
   private final RangeEngine engine;
   private final WritePipeline pipeline;
@@ -31,6 +41,9 @@ final class MemoryRejections {
   private final Map<Long, String> consumers = new HashMap<>();
   private final Set<Long> advanced = new HashSet<>();
   private long intervalStartMillis = Elapsed.LONG_AGO;
+
+  /** Keeps retries from filling the queue of a stalled journal. */
+  private final Set<Activity> inFlight = new HashSet<>();
 
   MemoryRejections(RangeEngine engine, WritePipeline pipeline, StateMemory memory) {
     this.engine = engine;
@@ -44,7 +57,14 @@ final class MemoryRejections {
     return rejected;
   }
 
+  Verdict rejectValid(Candidate batch, boolean byQuota) {
+    keepKeysAlive(batch);
+    advanceEventTime(batch);
+    return reject(batch, byQuota);
+  }
+
   Verdict rejectRows(Candidate batch, int[] rows, boolean byQuota) {
+    keepKeysAlive(batch);
     if (rows.length == batch.columns.rows()) {
       advanceEventTime(batch);
     }
@@ -55,11 +75,35 @@ final class MemoryRejections {
   }
 
   /**
+   * Journals the activity of a valid batch's keys, once per key and day. Event time advances while
+   * their increments are rejected, so the key TTL would take them for idle.
+   */
+  private void keepKeysAlive(Candidate batch) {
+    if (pipeline.format() < StorageFormat.V6) {
+      return;
+    }
+    List<Activity> due = new ArrayList<>();
+    engine
+        .dryRun()
+        .activeDays(batch.accepted(), batch.columns)
+        .forEach((key, day) -> due.add(new Activity(batch.namespace.getUid(), key, day)));
+    due.removeAll(inFlight);
+    inFlight.addAll(due);
+    int perEntry = Math.max(1, pipeline.maxBatchBytes() / ACTIVITY_BYTES);
+    for (List<Activity> part : Lists.partition(due, perEntry)) {
+      AcceptedBatch.Builder empty = withoutRows(batch, Long.MIN_VALUE, List.of());
+      part.forEach(each -> empty.putActiveDays(each.key, each.day));
+      // A failure ends the ownership term, and this object with it.
+      var unused = enqueue(empty).thenRun(() -> part.forEach(inFlight::remove));
+    }
+  }
+
+  /**
    * Journals the earliest event time of a valid batch, without its rows. Buckets, hits and idle
    * keys expire by event time, which would stand still while all writes are rejected. The clock is
    * no substitute: it would expire the data of an import or a lagging producer early.
    */
-  void advanceEventTime(Candidate batch) {
+  private void advanceEventTime(Candidate batch) {
     long uid = batch.namespace.getUid();
     startIntervalIfDue(batch);
     // A definition that is not applied yet may retain more.
@@ -74,22 +118,30 @@ final class MemoryRejections {
                 .mapToLong(columns::timeOffsetMillis)
                 .min()
                 .orElse(0);
+    List<String> metrics =
+        IntStream.range(0, columns.rows())
+            .map(columns::metricIndex)
+            .distinct()
+            .mapToObj(columns::metric)
+            .toList();
+    var unused = enqueue(withoutRows(batch, Math.min(earliest, batch.nowMillis), metrics));
+  }
+
+  private static AcceptedBatch.Builder withoutRows(
+      Candidate batch, long timeMillis, List<String> metrics) {
     RecordBatch.Builder empty =
         RecordBatch.newBuilder()
-            .setNamespace(columns.namespace())
-            .setBaseTimeMillis(Math.min(earliest, batch.nowMillis));
-    IntStream.range(0, columns.rows())
-        .map(columns::metricIndex)
-        .distinct()
-        .mapToObj(columns::metric)
-        .forEach(empty::addMetrics);
-    AcceptedBatch.Builder accepted =
-        batch.accepted().toBuilder().clearSessionId().setBatch(empty.build().toByteString());
-    var unused =
-        pipeline.enqueue(
-            JournalEntry.newBuilder()
-                .setBatches(AcceptedBatches.newBuilder().addBatches(accepted))
-                .build());
+            .setNamespace(batch.columns.namespace())
+            .setBaseTimeMillis(timeMillis)
+            .addAllMetrics(metrics);
+    return batch.accepted().toBuilder().clearSessionId().setBatch(empty.build().toByteString());
+  }
+
+  private CompletableFuture<Void> enqueue(AcceptedBatch.Builder empty) {
+    return pipeline.enqueue(
+        JournalEntry.newBuilder()
+            .setBatches(AcceptedBatches.newBuilder().addBatches(empty))
+            .build());
   }
 
   private void startIntervalIfDue(Candidate batch) {

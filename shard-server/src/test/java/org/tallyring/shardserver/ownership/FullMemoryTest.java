@@ -13,11 +13,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -343,6 +347,96 @@ final class FullMemoryTest {
     assertThat(send(expiring, keys("new", 1_000))).isEqualTo("APPLIED");
     assertThat(send(expiring, keys("newer", 1))).startsWith("TOO_MANY_KEYS");
     assertThat(harness.count(range, "k0")).isZero();
+  }
+
+  private static RecordBatch.Builder onDay(int day, String... keys) {
+    return batch(0, keys).toBuilder()
+        .setBaseTimeMillis(RangeHarness.NOON + Duration.ofDays(day - 10L).toMillis());
+  }
+
+  /** Format 5 cannot store the activity. */
+  @ParameterizedTest
+  @CsvSource({"6, 102", "5, 2"})
+  void theKeysOfRejectedBatchesDoNotExpire(int format, long count) {
+    harness.journals.allowFormat(format);
+    NamespaceDefinition.Builder expiring = shop().setKeyTtlMillis(Duration.ofDays(1).toMillis());
+    expiring.getLimitsBuilder().setMaxMemory(1_000);
+    send(expiring, onDay(0, "live", "idle").addDeltas(100).addDeltas(1));
+    for (int day = 1; day <= 2; day++) {
+      maintainAfter(Duration.ofSeconds(10));
+      // Only the first rejection of a second advances the watermark.
+      assertThat(send(expiring, onDay(day, "new"))).startsWith("NAMESPACE_BUSY");
+      assertThat(send(expiring, onDay(day, "live"))).startsWith("NAMESPACE_BUSY");
+    }
+
+    expiring.setRevision(2).clearLimits();
+    send(expiring, onDay(1, "live"));
+    send(expiring, onDay(2, "live"));
+
+    assertThat(harness.count(range, "live")).isEqualTo(count);
+    assertThat(harness.count(range, "idle")).isZero();
+    var unused = range.term().release();
+    harness.settle();
+    assertThat(harness.count(harness.open(), "live")).isEqualTo(count);
+  }
+
+  @Test
+  void aKeyNextToARejectedRowIsJournaledOnceADay() {
+    harness.journals.allowFormat(StorageFormat.LATEST);
+    NamespaceDefinition.Builder expiring = shop().setKeyTtlMillis(Duration.ofDays(1).toMillis());
+    send(expiring, onDay(0, "live", "other"));
+    fillReserve(0.1);
+    long entries = harness.entries();
+
+    for (int attempt = 0; attempt < 4; attempt++) {
+      harness.submit(range, 0, onDay(1, "live", "new").build(), expiring.build());
+      if (attempt % 2 == 1) {
+        harness.settle();
+      }
+    }
+
+    assertThat(harness.takeAnswers()).containsOnly("0:TOO_MANY_KEYS");
+    assertThat(harness.entries() - entries).isEqualTo(1);
+    assertThat(send(expiring, onDay(2, "other"))).isEqualTo("APPLIED");
+    assertThat(harness.count(range, "live")).isEqualTo(1);
+  }
+
+  private static RecordBatch.Builder acquire(String key) {
+    return batch(1, key).toBuilder()
+        .clearBaseTimeMillis()
+        .setRequestFingerprint(5)
+        .addDeltas(0)
+        .addValues(1)
+        .addQuotas(Quota.newBuilder().setMaximum(2).setLastMillis(60_000))
+        .addQuotaIndexes(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLimiterDecidesForItsKeysUpToTwiceMaxMemory(boolean sliding) {
+    harness.journals.allowFormat(StorageFormat.LATEST);
+    NamespaceDefinition.Builder limiter = shop();
+    if (sliding) {
+      limiter.getMetricsBuilder(0).getSlidingWindowBuilder().setHorizonMillis(60_000);
+    } else {
+      limiter.getMetricsBuilder(0).getFixedWindowBuilder().setHorizonMillis(60_000);
+    }
+    limiter.getLimitsBuilder().setMaxMemory(HEAP);
+    send(limiter, keys("k", 1_000));
+    maintainAfter(Duration.ofSeconds(10));
+    long used = harness.quotas.of(RangeHarness.UID).memory();
+
+    limiter.setRevision(2).getLimitsBuilder().setMaxMemory(used * 2 / 3);
+    assertThat(send(limiter, 1, acquire("k0"))).isEqualTo("APPLIED");
+    assertThat(send(limiter, 2, acquire("k0"))).isEqualTo("APPLIED");
+    assertThat(harness.count(range, "k0")).as("the second call is denied").isEqualTo(2);
+    assertThat(send(limiter, keys("k", 1).addDeltas(-1))).isEqualTo("APPLIED");
+    assertThat(send(limiter, keys("k", 1))).startsWith(sliding ? "NAMESPACE_BUSY" : "APPLIED");
+    assertThat(send(limiter, 3, acquire("new"))).startsWith("NAMESPACE_FULL");
+    assertThat(send(limiter, 4, acquire("\n").setRejectionIsFinal(true))).startsWith("BAD_KEY");
+
+    limiter.setRevision(3).getLimitsBuilder().setMaxMemory(used / 3);
+    assertThat(send(limiter, 5, acquire("k0"))).startsWith("NAMESPACE_BUSY");
   }
 
   @Test

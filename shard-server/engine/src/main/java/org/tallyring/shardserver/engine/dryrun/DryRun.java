@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.dryrun;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
@@ -19,6 +20,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.KeyActivity;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 
 /**
@@ -173,6 +175,15 @@ public final class DryRun {
     return namespace != null
         && rows.length <= namespace.keys().reusableSlots()
         && rows.length == rowsOfNewKeys(definition, columns).length;
+  }
+
+  /** See {@link KeyActivity#laterDays}; empty without a key TTL. */
+  public Map<String, Integer> activeDays(AcceptedBatch batch, BatchColumns columns) {
+    NamespaceCounts namespace = state.namespaces.get(batch.getNamespaceUid());
+    KeyActivity activity = namespace == null ? null : namespace.activity();
+    return namespace == null || activity == null
+        ? Map.of()
+        : activity.laterDays(batch, columns, namespace.keys());
   }
 
   /** Whether a batch has a source part that its namespace has not counted from. */

@@ -50,6 +50,11 @@ public final class BatchApplier {
       BitSet skipped,
       RowResults.@Nullable Builder results,
       @Nullable EventIdLookup lookup) {
+    KeyActivity activity = namespace.activity();
+    if (activity != null && accepted.getActiveDaysCount() > 0) {
+      activity.note(accepted.getActiveDaysMap(), namespace.keys());
+      return 0;
+    }
     namespace.advanceWatermark(columns.highestTimeMillis(accepted));
     expireEventIds(namespace, columns);
     if (columns.rows() == 0 && state.history.isAtLeast(StorageFormat.V5)) {
@@ -63,7 +68,6 @@ public final class BatchApplier {
         Deduplicator.isNeeded(columns)
             ? new Deduplicator(namespace, columns, slotless, state.journalTimeMillis, lookup)
             : null;
-    KeyActivity activity = namespace.activity();
     int userOffset = 0;
     int loaded;
     long counted = state.increments;

@@ -1,8 +1,13 @@
 package org.tallyring.shardserver.engine.state;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.IntUnaryOperator;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
@@ -60,6 +65,30 @@ public final class KeyActivity {
         note(slot, Math.max(dayOf(rows.timesMillis[row]), isUntracked(slot) ? firstDay : NEVER));
       }
     }
+  }
+
+  /** Records the result of {@link #laterDays}, except for keys that were deleted since. */
+  void note(Map<String, Integer> activeDays, KeyTable keys) {
+    activeDays.forEach(
+        (key, day) -> {
+          int slot = keys.slotOf(key.getBytes(StandardCharsets.UTF_8));
+          if (slot != KeyTable.NO_SLOT) {
+            note(slot, day);
+          }
+        });
+  }
+
+  /** The existing keys whose day a valid batch would advance, with their new days. */
+  public Map<String, Integer> laterDays(AcceptedBatch batch, BatchColumns columns, KeyTable keys) {
+    Map<String, Integer> later = new HashMap<>();
+    for (int row = 0; row < columns.rows(); row++) {
+      int slot = keys.slotOf(columns.bytes, columns.keyStart(row), columns.keyLength(row));
+      int day = dayOf(columns.baseTimeMillis(batch, row) + columns.timeOffsetMillis(row));
+      if (slot != KeyTable.NO_SLOT && (isUntracked(slot) || days[slot] < day)) {
+        later.merge(columns.key(row).toStringUtf8(), day, Math::max);
+      }
+    }
+    return later;
   }
 
   /** The live keys whose last activity is before {@code day}. */
