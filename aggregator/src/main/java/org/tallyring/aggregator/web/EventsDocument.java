@@ -282,7 +282,7 @@ final class EventsDocument {
     if (value.isTextual()) {
       try {
         return OffsetDateTime.parse(value.textValue(), TIME).toInstant().toEpochMilli();
-      } catch (DateTimeException notATime) {
+      } catch (DateTimeException | ArithmeticException notATime) {
         throw badTime(field, value.toString());
       }
     }

@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonStreamContext;
@@ -11,6 +12,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.BigIntegerNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.databind.node.ValueNode;
@@ -86,7 +88,9 @@ final class Json {
    * @throws IOException if it is malformed
    */
   static JsonNode read(byte[] document) throws IOException {
-    return READER.readTree(PercentDecoder.text(document));
+    try (JsonParser parser = parser(document)) {
+      return parser.nextToken() == null ? MissingNode.getInstance() : tree(READER, parser);
+    }
   }
 
   /**
@@ -114,8 +118,16 @@ final class Json {
     return switch (parser.currentToken()) {
       case VALUE_STRING -> text(parser.getText());
       case VALUE_NUMBER_INT -> BigIntegerNode.valueOf(parser.getBigIntegerValue());
-      default -> VALUE_READER.readTree(parser);
+      default -> tree(VALUE_READER, parser);
     };
+  }
+
+  private static JsonNode tree(ObjectReader reader, JsonParser parser) throws IOException {
+    try {
+      return reader.readTree(parser);
+    } catch (NumberFormatException e) {
+      throw new JsonParseException(parser, "the exponent of a number is out of range", e);
+    }
   }
 
   static HttpResponse response(HttpStatus status, JsonNode document) {

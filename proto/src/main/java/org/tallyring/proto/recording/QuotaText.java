@@ -77,7 +77,7 @@ public final class QuotaText {
     }
     try {
       return limited.setLastMillis(DurationText.parse(last).toMillis()).build();
-    } catch (IllegalArgumentException | ArithmeticException malformed) {
+    } catch (IllegalArgumentException malformed) {
       throw invalid("last", last, DurationText.RULE);
     }
   }

@@ -12,12 +12,14 @@ public final class DurationText {
 
   private static final Pattern PATTERN = Pattern.compile("(\\d{1,12})(ms|s|m|h|d)");
 
+  private static final long MAX_DAYS = Duration.ofMillis(Long.MAX_VALUE).toDays();
+
   private DurationText() {}
 
   /**
    * Parses a duration.
    *
-   * @throws IllegalArgumentException if it is malformed
+   * @throws IllegalArgumentException if it is malformed, or its milliseconds exceed 64 bits
    */
   public static Duration parse(String text) {
     Matcher matcher = PATTERN.matcher(text);
@@ -25,6 +27,9 @@ public final class DurationText {
       throw new IllegalArgumentException(text + " (expected: " + RULE + ")");
     }
     long amount = Long.parseLong(matcher.group(1));
+    if (matcher.group(2).equals("d") && amount > MAX_DAYS) {
+      throw new IllegalArgumentException(text + " (expected: at most " + MAX_DAYS + "d)");
+    }
     return switch (matcher.group(2)) {
       case "ms" -> Duration.ofMillis(amount);
       case "s" -> Duration.ofSeconds(amount);

@@ -28,7 +28,8 @@ final class TimePattern {
     String letters = PatternSpelling.lettersOf(pattern);
     try {
       builder.appendPattern(pattern);
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException | ClassCastException e) {
+      // The JDK throws the latter for a padded number next to another one, as in "pdmy".
       String rule = letters.contains("T") ? QUOTES_RULE : TimeFormat.RULE;
       throw new MappingException("--time-format", pattern, rule);
     }
