@@ -105,6 +105,9 @@ export class Client {
   async recordAndCount(metric: string, key: string, options: IncrementOptions & CallOptions = {}): Promise<Count> {
     const { signal, timeout = this.#settings.deadline, ...fields } = options;
     const entry: Entry = { json: serialize(metric, key, fields), increment: { metric, key }, field: "counts" };
+    if (Object.keys(fields.amounts ?? {}).length > 1) {
+      throw new TallyringError("BAD_PARAMETER", "amounts: several (expected: one, to return a count)");
+    }
     let remaining = timeout;
     if (this.#recorder.needsOrder({ ...fields, metric, key })) {
       const start = performance.now();

@@ -2,6 +2,9 @@ import { TallyringError } from "./error.js";
 import { type Amount, amountField } from "./increment.js";
 import type { Count } from "./queries.js";
 
+/** The largest integer of an HTTP structured field. */
+const MAX_HEADER_INTEGER = 999_999_999_999_999;
+
 /** A limit on a key's count, in major units. It needs one of `per` and `last`. */
 export interface Limit {
   maximum: Amount;
@@ -73,7 +76,8 @@ export function decodeQuota(allowed: boolean, usage: Usage): QuotaDecision {
   const retryAfter = allowed || delay === null ? undefined : Math.max(1, Number(delay));
   const wait = retryAfter ?? untilReset;
   const seconds = wait === null ? "" : String(Math.ceil(wait / 1_000));
-  const limit = `"default";r=${remaining.replace(/\..*/, "")}${seconds && ";t="}${seconds}`;
+  const units = Math.min(Number.parseInt(remaining, 10), MAX_HEADER_INTEGER);
+  const limit = `"default";r=${String(units)}${seconds && ";t="}${seconds}`;
   const headers: QuotaDecision["headers"] = retryAfter
     ? { RateLimit: limit, "Retry-After": seconds }
     : { RateLimit: limit };

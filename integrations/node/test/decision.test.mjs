@@ -90,6 +90,26 @@ test("a call that is aborted before its first attempt is not sent, and close wai
   assert.deepEqual([await counts, keysOf(server)], [["1", "2"], [["b", "c"]]]);
 });
 
+test("an amount that rounds to 0 is not in doubt", async (t) => {
+  const server = await fakeServer(t, [respond(200, { applied: "1", duplicate: "0", counts: [null] })]);
+  const { client } = connect(t, server);
+  await assert.rejects(client.recordAndCount("m", "a", { delta: "0.001" }), { reason: "BAD_DELTA", inDoubt: false });
+});
+
+test("several amounts have no count, and are not sent", async (t) => {
+  const server = await fakeServer(t, []);
+  const { client } = connect(t, server);
+  await assert.rejects(client.recordAndCount(null, "a", { amounts: { m: 1, n: 2 } }), { reason: "BAD_PARAMETER" });
+  assert.deepEqual(keysOf(server), []);
+});
+
+test("the header fits a structured field integer", async (t) => {
+  const large = [{ count: "1", remaining: "1000000000000000", reset: null }];
+  const server = await fakeServer(t, [respond(200, { applied: "1", duplicate: "0", quotas: large })]);
+  const { headers } = await connect(t, server).client.tryAcquire("m", "a", daily);
+  assert.deepEqual(headers, { RateLimit: '"default";r=999999999999999' });
+});
+
 test("a full quota is a result with headers, and no failure", async (t) => {
   const reset = new Date(quotas[0].reset);
   t.mock.method(Date, "now", () => reset - 29_500);

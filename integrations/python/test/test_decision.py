@@ -105,6 +105,21 @@ class DecisionTest(ClientTestCase):
             asyncio.run(self.client().aio.record_and_count("m", "a", -1))
         self.assertEqual(raised.exception.reason, "BELOW_MINIMUM")
 
+    def test_an_amount_that_rounds_to_zero_is_not_in_doubt(self):
+        self.server.default = applied(counts=[None])
+        with self.assertRaises(TallyringError) as raised:
+            self.client().record_and_count("m", "a", Decimal("0.001"))
+        self.assertEqual((raised.exception.reason, raised.exception.in_doubt), ("BAD_DELTA", False))
+
+    def test_several_amounts_have_no_count_and_are_not_sent(self):
+        with self.assertRaises(TallyringError) as raised:
+            self.client().record_and_count(None, "a", amounts={"m": 1, "n": 2})
+        self.assertEqual((raised.exception.reason, self.server.keys()), ("BAD_PARAMETER", []))
+
+    def test_the_header_fits_a_structured_field_integer(self):
+        headers = QuotaResult(True, 1, 10**15).headers
+        self.assertEqual(headers, {"RateLimit": '"default";r=999999999999999'})
+
     @mock.patch("time.time", lambda: RESET.timestamp() - 29.5)
     def test_a_full_quota_is_a_result_with_headers_and_no_failure(self):
         self.server.script.append(applied(quotas=QUOTAS))

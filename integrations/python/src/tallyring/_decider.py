@@ -84,6 +84,9 @@ class Decider(Recorder):
         self, increment: Increment, quota: bytes, timeout: float
     ) -> tuple[Batch, int, Decision]:
         event = encode_increment(increment, quota)
+        if not quota and len(increment.amounts or ()) > 1:
+            message = "amounts: several (expected: one, to return a count)"
+            raise TallyringError("BAD_PARAMETER", message)
         decision = Decision("quotas" if quota else "counts")
         if not self._started:
             self._start()

@@ -14,6 +14,7 @@ from ._model import TallyringError
 from ._queries import Number
 
 Period = Literal["minute", "hour", "day", "week", "month", "all"]
+_MAX_HEADER_INTEGER = 10**15 - 1  # The limit of an HTTP structured field.
 _encode = json.JSONEncoder(allow_nan=False, default=str, separators=(",", ":")).encode
 
 
@@ -51,7 +52,7 @@ class QuotaResult:
         """The HTTP response headers `RateLimit` and `Retry-After`; none after a failure."""
         if self.failure:
             return {}
-        limit = f'"default";r={int(self.remaining)}'
+        limit = f'"default";r={min(int(self.remaining), _MAX_HEADER_INTEGER)}'
         if self.retry_after is not None:
             seconds = max(1, math.ceil(self.retry_after))
             return {"RateLimit": f"{limit};t={seconds}", "Retry-After": str(seconds)}

@@ -14,6 +14,9 @@ import org.tallyring.proto.v1.ErrorReason;
  */
 public final class Decision {
 
+  /** The largest integer of an HTTP structured field. */
+  private static final long MAX_HEADER_INTEGER = 999_999_999_999_999L;
+
   private final QuotaResult result;
   private final Optional<Duration> retryAfter;
   private final Optional<Duration> resetAfter;
@@ -71,7 +74,8 @@ public final class Decision {
     Map<String, String> headers = new LinkedHashMap<>();
     if (failure().isEmpty() && scale >= 0) {
       String reset = retryAfter.or(() -> resetAfter).map(wait -> ";t=" + seconds(wait)).orElse("");
-      headers.put("RateLimit", "\"default\";r=" + decimalRemaining().toBigInteger() + reset);
+      long remaining = Math.min(decimalRemaining().longValue(), MAX_HEADER_INTEGER);
+      headers.put("RateLimit", "\"default\";r=" + remaining + reset);
     }
     retryAfter.ifPresent(wait -> headers.put("Retry-After", Long.toString(seconds(wait))));
     return headers;

@@ -100,6 +100,14 @@ final class QuotaCallTest {
   }
 
   @Test
+  void theHeaderFitsAStructuredFieldInteger() {
+    connect();
+
+    assertThat(acquire("clicks", "a", Quota.per(Long.MAX_VALUE, WindowLevel.ALL)).headers())
+        .isEqualTo(Map.of("RateLimit", "\"default\";r=999999999999999"));
+  }
+
+  @Test
   void tryAcquireReturnsMinorUnits() {
     connect();
     var call = client.tryAcquireAsync(Increment.of("revenue", "a"), PATIENT.timeout(NEVER));
