@@ -192,7 +192,7 @@ final class RestFuzzIT {
       case 2 -> random.nextBoolean() ? head : tail;
       case 3 -> head + tail.replaceFirst("[0-9]+", any(NUMBERS));
       case 4 -> head + character + tail;
-      case 5 -> head + character + tail.replaceFirst(".", "");
+      case 5 -> head + character + tail.replaceFirst("^.", "");
       default -> mutate(mutate(value));
     };
   }

@@ -18,7 +18,7 @@ final class LedgerHistoryCloseTest {
 
   @Test
   void closeEndsTheWaitForZooKeeper() throws IOException {
-    try (ServerSocket zooKeeper = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket zooKeeper = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       LedgerHistory history =
           new LedgerHistory(
               JournalSettings.defaults("test", "127.0.0.1:" + zooKeeper.getLocalPort()),
