@@ -178,11 +178,11 @@ final class PreviewTest {
     assertThat(outcome.err())
         .contains(
             "f: line 2 has the key 1.23457E+15, a number that a spreadsheet has shortened",
-            "f:4 has the sum of all rows above it and is skipped; --exact-keys counts it\n",
+            "f: line 4 is a total row (total:), and is skipped; --total-rows count counts it\n",
             "recorded 2, duplicate 0, rejected 0, left out 1\n");
     assertThat(preview(file, "--key id --delta n --exact-keys").outLines()).hasSize(3);
-    Files.writeString(file, "total,3\n", StandardOpenOption.APPEND);
-    assertThat(preview(file, "--key id --delta n").outLines()).hasSize(4);
+    Files.writeString(file, "total,5\n", StandardOpenOption.APPEND);
+    assertThat(preview(file, "--key id --delta n").outLines()).hasSize(3);
   }
 
   @Test

@@ -64,7 +64,7 @@ final class ReplayRowsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"n", "=1", "n>=1", "n==1", "n<2"})
+  @ValueSource(strings = {"n", "=1", "n>=x", "n==1", "n<1,000", "n<>1", "n>", ">1"})
   void anInvalidConditionIsAUsageError(String condition) throws IOException {
     Result result = preview(ORDERS, "--key item", "--where", condition);
 
@@ -73,7 +73,7 @@ final class ReplayRowsTest {
         .isEqualTo(
             "--where: "
                 + condition
-                + " (expected: COL=VALUE, COL!=VALUE, COL^=PREFIX, COL!^=PREFIX or 'COL in (A,B)')");
+                + " (expected: COL=VALUE, COL!=VALUE, COL^=PREFIX, COL!^=PREFIX, 'COL in (A,B)', or <, <=, > or >= and a number such as 1250.5)");
   }
 
   @Test
@@ -188,8 +188,8 @@ final class ReplayRowsTest {
         "``        | k,n~a,1~~e,count~x,9~                      | a 1;e 1;x 1 | f: line 4 may start another table (e, count), but the rows below it are read as part of the first; if it does, split the file there",
         "--delta n | k,n~a,1~~b,2~                              | a 1;b 2     |",
         "--delta n | k,n~~a,1~~b,many~~c,2~                     | a 1;c 2     | f:5: rejected: delta: many (expected: a 64-bit integer)",
-        "--delta n | k,n~Total,3~a,1~b,2~                       | a 1;b 2     | f:2 has the sum of all rows below it and is skipped; --exact-keys counts it",
-        "--delta n | k,n~Total,4~a,1~b,2~                       | a 1;b 2;Total 4 | f:2 may be a summary row, but is counted as the key Total; to skip it, add --where 'COL!=Total' with the column of --key",
+        "--delta n | k,n~Total,3~a,1~b,2~                       | a 1;b 2     | f: line 2 is a total row (Total), and is skipped; --total-rows count counts it",
+        "--delta n | k,n~Total,4~a,1~b,2~                       | a 1;b 2;Total 4 | f: line 2 may be a total row (Total), but is counted as the key Total; --total-rows skip skips such rows",
         "--time t  | t,k~2024-03-01,a~Grand total,~             | a 1         | f: line 3 is a summary row without a key or a time, and is skipped",
         "--time t  | k,t~a,2024-03-01~Total,~                   | a 1         | f: line 3 is a summary row without a key or a time, and is skipped",
         "--fill-down n           | k,n~a,1~                     | a 1 | f: --fill-down n has no effect: no other option reads this column",
@@ -204,6 +204,106 @@ final class ReplayRowsTest {
 
     assertThat(result.events()).containsExactly(events.split(";"));
     assertThat(result.notes()).isEqualTo(note == null ? List.of() : List.of(note));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          k>q>n~a>'x>1~b>y>2~c>27'>3 # `` # a 1;b 2;c 3 # ordinary characters, like that in line 2
+          k>q>n~a>'x>1~b>27'>2 # --delimiter \\t # a 1;b 2 # ordinary characters
+          k>n>'q~a>1>x~b>2>27' # `` # a 1;b 2 #
+          k>q>n~'a>27'>1 # `` # 'a 1 # ordinary characters
+          k>n~'H'>1~H>2~'H'_(x)>3 # `` # 'H' 1;H 2;'H'_(x) 3 # like that in line 4
+          k>n~'H'>1~27'>2 # `` # 'H' 1;27' 2 # like that in line 3
+          k>n~'H'>1~H>2 # --quote none # 'H' 1;H 2 #
+          k>n~'a, b'>1~'15'' c'>2 # `` # a, b 1;15' c 2 #
+          k>q>n~a>'x~y'>1~b>'x>y'>2 # `` # a 1;b 2 #
+          'k'>q>n~a>'x>1~b>y'>2 # `` # `` # Set --quote to none or double
+          'k'>q>n~a>'x>1~b>y'>2 # --quote double # a 2 #
+          k>n>q~a>1>'x~b>2~c>3>y' # `` # `` # the quote in line 2 starts a field of several lines
+          k,q,n~a,'x,1~b,y',2 # `` # a 2 # joins lines 2 to 3
+          k,q,n~a,'x,1~b,y',2 # --quote none # a 1;b 2 #
+          """)
+  void quotingFollowsTheEvidenceOfTheFile(
+      String text, String options, String events, @Nullable String note) throws IOException {
+    assertPreview(text.replace('>', '\t'), "--key k --delta n " + options, events, note);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          s,k,n~on,a,310~on,b,90~Total: Campaigns, --,400~Total: Account,,900 # `` # a 310;b 90 # line 5 is a total row
+          k,s,n~a,on,3~b,on,4~a,Total: Search,3~,Total: All,7~b,Total: Video,9 # `` # a 3;b 4 # line 4 is a total row
+          k,s,n~a,on,3~a,Total: All,3 # `` # a 3 # line 3 is a total row
+          k,n~Total,1003~a,600~b,400 # `` # a 600;b 400 # line 2 is a total row
+          k,n~Total,1003~a,600~b,400~Grand total,1003 # --source s # a 600;b 400 # line 2 is a total row
+          k,n~a,600~b,400~Total,999 # --where k!=a # b 400 # line 4 is a total row
+          k,n~a,1~b,2~Subtotal,3~c,4~Subtotal,4~Total,7 # `` # a 1;b 2;c 4 # line 7 is a total row
+          k,n~a,60~b,70~East Total,130 # `` # a 60;b 70 # line 4 is a total row
+          k,n~a,1~b,2~\u0418\u0442\u043E\u0433\u043E,3~\u5408\u8A08,3 # `` # a 1;b 2 # line 5 is a total row
+          k,n~,3,Grand total~a,1~b,2 # `` # a 1;b 2 # line 2 is a total row
+          k,n~a,1~b,2~Total Recall,3~Totally,6 # `` # a 1;b 2;Total Recall 3;Totally 6 #
+          k,s,n~a,Campaign Total,3~b,x,1~c,x,2 # `` # a 3;b 1;c 2 #
+          k,s,n~a,f,1~a,m,2~a,Total,3 # --where s=Total # a 3 # may be a total row
+          k,n~a,1~Total: x,9~b,2 # `` # a 1;Total: x 9;b 2 # may be a total row
+          k,n~Total,3~a,1~Total,2 # `` # a 1;Total 3;Total 2 # may be a total row
+          k,n~a,1~b,2~Total,3 # --total-rows count # a 1;b 2;Total 3 #
+          k,n~a,1~b,2~Total,9 # --total-rows skip # a 1;b 2 # line 4 is a total row
+          """)
+  void aTotalNeedsANameAndASum(String text, String options, String events, @Nullable String note)
+      throws IOException {
+    assertPreview(text, "--key k --delta n " + options, events, note);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          k,n~a ,1~,2~b, # --key n # a|1 1;|2 1;b| 1 #
+          {'k':'a','i':[{'n':1},{'n':2}]}~{'k':'b'} # --key i.n # a|1 1;a|2 1 # i.n: missing
+          k,n~/a?x,1 # --key n --drop-query # /a|1 1 #
+          k,n~a,9~b,10.0~c,$11~d, -- # --where n>=10 # b 1;c 1 # skipped 2 rows
+          k,n~a,-1~b,0~c,1~d, # --where n>-1 --where n<1 # b 1 # skipped 2 rows
+          k,n~a,1~b,many # --where n<=1 # a 1 # n: many (expected: a number, for --where n<=1)
+          k;n~a;1.250~b;0,5 # --where n>2 # a 1 # decimal comma
+          k;n~a;1.250~b;0 # --where n>1 # a 1 # skipped 1 row
+          k;n~a;1.250~b;3 # --where n>2 # `` # Set --decimal-mark
+          k;n~a;1.250~b;3 # --where n>2 --decimal-mark point # b 1 # skipped 1 row
+          {'k':'a','n':1.250}~{'k':'b','n':3} # --where n>2 # b 1 # skipped 1 row
+          """)
+  void keysJoinAndConditionsCompareNumbers(
+      String text, String options, String events, @Nullable String note) throws IOException {
+    assertPreview(text, "--key k " + options, events, note);
+  }
+
+  @Test
+  void anAccessLogJoinsKeysAndComparesNumbers() throws IOException {
+    String log =
+        request("10.0.0.1 -", "/a", 200, BROWSER) + request("10.0.0.1 -", "/b", 404, BROWSER);
+
+    assertPreview(log, "--key path --key status --where status>=400", "/b|404 1", "skipped 1 row");
+  }
+
+  /** A tilde stands for a line break, and an apostrophe for a double quote. */
+  private void assertPreview(String text, String options, String events, @Nullable String note)
+      throws IOException {
+    Result result = preview(text.replace('~', '\n').replace('\'', '"') + "\n", options);
+
+    assertThat(String.join(";", result.events())).isEqualTo(events.replace('\'', '"'));
+    assertThat(result.exitCode() == ExitCode.WRONG_USAGE).isEqualTo(events.isEmpty());
+    if (note == null) {
+      assertThat(result.notes()).isSubsetOf("f: fields separated by tabs");
+    } else {
+      assertThat(result.notes()).anyMatch(each -> each.contains(note));
+    }
   }
 
   @Test

@@ -347,6 +347,8 @@ final class ReplayTest {
             null,
             null,
             false,
+            null,
+            null,
             NewMetrics.DEFAULT);
     ReplayTarget target =
         new ReplayTarget(

@@ -72,6 +72,15 @@ class ForeignEventsTest {
   }
 
   @Test
+  void aMappingJoinsKeysAndComparesNumbers() {
+    String body = "[{'a':'Ada','t':'Home','ms':30000},{'a':'Bob','t':'Home','ms':900.125}]";
+
+    assertThat(increments(sent("?metric=m&key=a&key=t&where=ms%3E=30000", body.replace('\'', '"'))))
+        .extracting(increment -> increment.getKey().toStringUtf8())
+        .containsExactly("Ada|Home");
+  }
+
+  @Test
   void aCloudEventCountsItsSubject() {
     String event =
         """

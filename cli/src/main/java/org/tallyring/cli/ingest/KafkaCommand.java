@@ -158,6 +158,8 @@ public final class KafkaCommand implements Callable<Integer> {
             null,
             null,
             false,
+            null,
+            null,
             created.parse(mapping, metric));
     ColumnRef metricColumn = plan.columns().metric();
     String counted =

@@ -19,8 +19,9 @@ final class ReplayColumns {
       paramLabel = "COL",
       description =
           "The column of the key. Optional for an access log, where the default is the"
-              + " request target, prefixed with the host if the log has one.")
-  private @Nullable String key;
+              + " request target, prefixed with the host if the log has one."
+              + " Repeat it to join several columns with |.")
+  private List<String> keys = new ArrayList<>();
 
   @Option(
       names = "--time",
@@ -86,7 +87,7 @@ final class ReplayColumns {
       paramLabel = "CONDITION",
       description =
           "Count only rows that meet a condition: COL=VALUE, COL!=VALUE, COL^=PREFIX, COL!^=PREFIX"
-              + " or 'COL in (A,B)'. Repeat it to require several.")
+              + ", 'COL in (A,B)', or a numeric comparison such as 'COL>=30' with <, <=, > or >=. Repeat it to require several.")
   private List<String> where = new ArrayList<>();
 
   @Option(
@@ -121,7 +122,7 @@ final class ReplayColumns {
         new HashMap<>(Map.of("time", times, "label", labels, "amount", amounts, "where", where));
     BiConsumer<String, @Nullable String> single =
         (name, value) -> values.put(name, Stream.ofNullable(value).toList());
-    single.accept("key", key);
+    values.put("key", keys);
     single.accept("metric", metric);
     single.accept("metric_column", metricColumn);
     single.accept("delta", delta);

@@ -6,8 +6,10 @@ import java.time.ZoneOffset;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EncodingOption;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.files.Quoting;
 import org.tallyring.files.ReplayFormat;
 import org.tallyring.files.ReplayPlan;
+import org.tallyring.files.TotalRowPolicy;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.RowOptions;
@@ -47,6 +49,20 @@ final class ReplayOptions {
           "The field separator of csv and tsv, one character; \\t is a tab."
               + " Default: detected.")
   private @Nullable String delimiter;
+
+  @Option(
+      names = "--quote",
+      paramLabel = "STYLE",
+      description =
+          "none or double: whether double quotes enclose the fields of csv and tsv. Default: detected if tabs separate the fields, otherwise double.")
+  private @Nullable Quoting quoting;
+
+  @Option(
+      names = "--total-rows",
+      paramLabel = "ACTION",
+      description =
+          "skip or count the rows of a table that are named like a total. Default: skip those that have the sum of other rows.")
+  private @Nullable TotalRowPolicy totalRows;
 
   @Option(names = "--no-header", description = "Read the first line as data, not as a header.")
   private boolean noHeader;
@@ -118,6 +134,7 @@ final class ReplayOptions {
     }
     if (format != null && !format.isDelimited()) {
       rejectForFormat(delimiter == null ? null : "--delimiter");
+      rejectForFormat(quoting == null ? null : "--quote");
       rejectForFormat(noHeader && format != ReplayFormat.XLSX ? "--no-header" : null);
     }
     if (format != null && !format.isLog()) {
@@ -135,6 +152,8 @@ final class ReplayOptions {
         sheet,
         logFormat,
         exactKeys,
+        quoting,
+        totalRows,
         created.parse(mapping, metric));
   }
 

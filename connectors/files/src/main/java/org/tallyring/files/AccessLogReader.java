@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -13,7 +14,6 @@ import org.tallyring.files.accesslog.LogField;
 import org.tallyring.files.accesslog.LogForm;
 import org.tallyring.files.accesslog.StaticFiles;
 import org.tallyring.mapping.RawRow;
-import org.tallyring.mapping.RowCondition;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowOptions;
 import org.tallyring.mapping.TextNormalizer;
@@ -71,6 +71,9 @@ final class AccessLogReader implements RowReader {
     }
     // A line with a malformed request still has a status, by which a condition can skip it.
     boolean parsed = violation == null || entry.get(LogField.STATUS) != null;
+    if (parsed && !columns.rows().admits(line.number(), this::comparedValue, handler)) {
+      return true;
+    }
     String filter = parsed ? excludingOption() : null;
     if (filter != null) {
       handler.skipped(line.number(), filter);
@@ -82,17 +85,15 @@ final class AccessLogReader implements RowReader {
     return true;
   }
 
-  /** The first option that skips the current request; null if it counts. */
+  private String comparedValue(int condition) {
+    LogColumns.Field field = columns.conditionFields().get(condition);
+    return field.common() == LogField.HOST ? orEmpty(entry.site()) : field.in(entry);
+  }
+
+  /** The first option besides the conditions that skips the current request; null if it counts. */
   private @Nullable String excludingOption() {
     RowOptions options = columns.rows();
-    for (int i = 0; i < options.where().size(); i++) {
-      RowCondition condition = options.where().get(i);
-      LogColumns.Field field = columns.conditionFields().get(i);
-      String value = field.common() == LogField.HOST ? orEmpty(entry.site()) : field.in(entry);
-      if (!condition.accepts(value)) {
-        return condition.option();
-      }
-    }
+
     if (options.skipBots() && bots.isBot(orEmpty(entry.get(LogField.AGENT)))) {
       return RowOptions.SKIP_BOTS;
     }
@@ -102,14 +103,17 @@ final class AccessLogReader implements RowReader {
   }
 
   private void emitRow(long line, RowHandler handler) {
-    LogColumns.Field keyField = columns.key();
-    String key = keyField == null ? orEmpty(entry.page()) : keyField.in(entry);
-    if (key.isEmpty()) {
+    LogColumns.Field keyField = columns.keys().isEmpty() ? null : columns.keys().get(0);
+    List<String> key =
+        keyField == null
+            ? List.of(orEmpty(entry.page()))
+            : columns.keys().stream().map(field -> field.in(entry)).toList();
+    if (RawRow.join(key).isEmpty()) {
       handler.rejected(line, (keyField == null ? "target" : keyField.name()) + ": missing");
       return;
     }
     if (keyField != null && checksHosts) {
-      warnOfMergedHosts(keyField, key, handler);
+      warnOfMergedHosts(keyField, RawRow.join(key), handler);
     }
     Map<String, String> labels = new TreeMap<>();
     columns.labels().forEach((label, field) -> labels.put(label, field.in(entry)));

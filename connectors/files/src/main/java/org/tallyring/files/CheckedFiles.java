@@ -22,6 +22,7 @@ import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
+import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.DecimalMark;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
@@ -50,6 +51,8 @@ final class CheckedFiles {
 
   /** The decimal marks of ambiguous numbers, by the index of their column. */
   private final Map<InputFile, Map<Integer, DecimalMark>> marks = new HashMap<>();
+
+  private final Map<InputFile, Dialect> dialects = new HashMap<>();
 
   CheckedFiles(ReplayPlan plan, Instant now, Consumer<String> notes) {
     this.plan = plan;
@@ -115,7 +118,7 @@ final class CheckedFiles {
   }
 
   private FileForm detectForm(InputFile file, Content content) throws IOException {
-    FileForm form = FileFormatDetector.of(plan, file.name(), content);
+    FileForm form = FileFormatDetector.of(plan, file.name(), content, dialect(file));
     TimeInspector inspector =
         new TimeInspector(
             file.name(),
@@ -157,8 +160,8 @@ final class CheckedFiles {
    * Reads rows until the input ends or {@code enough} holds. Unless the input is the whole file, it
    * may end inside a row, so read errors are ignored.
    */
-  private static void readAll(
-      RowSource rows, RowHandler handler, boolean whole, LongPredicate enough) throws IOException {
+  static void readAll(RowSource rows, RowHandler handler, boolean whole, LongPredicate enough)
+      throws IOException {
     try {
       rows.begin(handler);
       for (long read = 0; !enough.test(read) && rows.readNext(handler); read++) {
@@ -171,6 +174,63 @@ final class CheckedFiles {
     }
   }
 
+  Dialect dialect(InputFile file) {
+    return dialects.getOrDefault(file, Dialect.of(plan.quoting()));
+  }
+
+  /**
+   * Makes the decisions that depend on whole files, or on their earlier imports.
+   *
+   * @param positions those of the source, which receive the dialects; null if there is none
+   * @param detectsMarks false to read numbers as in a stream
+   * @throws ConnectorException if a file is ambiguous
+   */
+  void settle(NamespaceMetrics metrics, @Nullable LogPositions positions, boolean detectsMarks) {
+    Set<InputFile> added = new HashSet<>();
+    forEachFile(
+        (file, form, content) -> {
+          if (form.format().isLog() || (positions != null && positions.skips(file))) {
+            return;
+          }
+          CountedLines counted = positions == null ? null : positions.resumed(file, content.head());
+          Dialect dialect = counted == null ? null : counted.dialect();
+          FileScanner scanner = new FileScanner(plan, file, content, note -> noteOnce(file, note));
+          if (dialect == null) {
+            dialect = Dialect.of(scanner.quoting(form));
+            added.add(file);
+          } else if (plan.quoting() != null && plan.quoting() != dialect.quoting()) {
+            noteOnce(
+                file,
+                file.name()
+                    + ": --quote has no effect: the file keeps the quoting of its first import. To change it, run this command with --undo first");
+          }
+          Columns columns =
+              detectsMarks ? scanner.withConditionMarks(dialect, counted) : plan.columns();
+          if (!dialect.equals(dialect(file)) || !columns.equals(plan.columns())) {
+            dialects.put(file, dialect);
+            forms.put(
+                file,
+                FileFormatDetector.of(plan.with(columns), file.name(), content, dialect)
+                    .withTimes(form.order(), form.dateHours()));
+          }
+        });
+    if (detectsMarks) {
+      detectMarks(metrics, positions);
+    }
+    if (positions != null) {
+      forEachFile(
+          (file, form, content) -> {
+            if (added.contains(file)) {
+              if (new FileScanner(plan, file, content, notes)
+                  .startsWithTotal(form, newNumberReader(file))) {
+                dialects.put(file, dialect(file).withLeadingTotal());
+              }
+              positions.setDialect(file, dialect(file));
+            }
+          });
+    }
+  }
+
   /**
    * Decides the decimal marks of each file from all its rows. This also finds the lists that the
    * mapping would count wrongly.
@@ -178,7 +238,7 @@ final class CheckedFiles {
    * @param positions those of the source; null if there is none
    * @throws ConnectorException if a number stays ambiguous
    */
-  void detectMarks(NamespaceMetrics metrics, @Nullable LogPositions positions) {
+  private void detectMarks(NamespaceMetrics metrics, @Nullable LogPositions positions) {
     boolean isGiven = plan.columns().decimalMark() != null;
     if (plan.columns().numbers().isEmpty()) {
       return;
@@ -202,6 +262,7 @@ final class CheckedFiles {
                 new DecimalMarkDetector(
                     plan,
                     file.name(),
+                    newNumberReader(file),
                     scales,
                     () -> counted != null && !counted.isNew(rows.span()));
             readAll(rows, detector, /* whole= */ false, read -> false);
@@ -224,6 +285,7 @@ final class CheckedFiles {
     return new NumberReader(
         plan.columns(),
         marks.getOrDefault(file, Map.of()),
+        dialect(file).isOld(),
         note -> noteOnce(file, file.name() + ": " + note));
   }
 

@@ -10,7 +10,6 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.mapping.LineSpan;
@@ -31,7 +30,7 @@ final class CountedLines {
 
   static final int CHECKSUM_BITS = 19;
 
-  private static final String CONTINUATION = "+";
+  static final String CONTINUATION = "+";
   private static final long FLAG = 1L << CHECKSUM_BITS;
   private static final int OFFSET_SHIFT = CHECKSUM_BITS + 1;
 
@@ -51,7 +50,8 @@ final class CountedLines {
   record Extended(long line, String counted) implements Difference {}
 
   private final String part;
-  private final String checksummedPart;
+  private String checksummedPart;
+  private @Nullable Dialect dialect;
   private final NavigableSet<Long> stored = new TreeSet<>();
 
   /** The end of the last line with a legacy position; 0 if there is none. */
@@ -67,9 +67,12 @@ final class CountedLines {
    */
   CountedLines(String part, Map<String, ? extends Collection<Long>> positions) {
     String continuation = part + CONTINUATION;
-    Stream.of(part, continuation)
-        .flatMap(name -> Stream.ofNullable(positions.get(name)))
-        .forEach(stored::addAll);
+    for (Dialect each : Dialect.ALL) {
+      Collection<Long> found = positions.get(part + each.suffix());
+      if (found != null && stored.addAll(found) && dialect == null) {
+        dialect = each;
+      }
+    }
     this.part = part;
     legacyEnd =
         stored.stream()
@@ -77,12 +80,31 @@ final class CountedLines {
             .mapToLong(CountedLines::offset)
             .max()
             .orElse(0);
-    checksummedPart = legacyEnd > 0 || positions.containsKey(continuation) ? continuation : part;
+    boolean isContinued = legacyEnd > 0 || positions.containsKey(continuation);
+    checksummedPart =
+        dialect != null && !dialect.isOld()
+            ? part + dialect.suffix()
+            : isContinued ? continuation : part;
+  }
+
+  /** The dialect that the file's rows are counted in; null if none is counted. */
+  @Nullable Dialect dialect() {
+    return dialect;
+  }
+
+  /** Sets the dialect, unless the file has one. */
+  void begin(Dialect detected) {
+    if (dialect == null) {
+      dialect = detected;
+      checksummedPart = part + detected.suffix();
+    }
   }
 
   /** The names of the files in a source, given the names of its parts. */
   static Set<String> files(Set<String> parts) {
-    return parts.stream().map(name -> name.replace(CONTINUATION, "")).collect(Collectors.toSet());
+    return parts.stream()
+        .map(name -> name.split("\\" + CONTINUATION, 2)[0])
+        .collect(Collectors.toSet());
   }
 
   private static boolean isLegacy(long position) {

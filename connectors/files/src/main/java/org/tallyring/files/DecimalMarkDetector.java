@@ -46,6 +46,7 @@ final class DecimalMarkDetector implements RowHandler {
 
   private final ReplayPlan plan;
   private final String file;
+  private final NumberReader numbers;
   private final ToIntFunction<String> scales;
   private final BooleanSupplier isCounted;
   private final List<Evidence> columns;
@@ -60,9 +61,14 @@ final class DecimalMarkDetector implements RowHandler {
    * @param isCounted whether an earlier import has passed the current row
    */
   DecimalMarkDetector(
-      ReplayPlan plan, String file, ToIntFunction<String> scales, BooleanSupplier isCounted) {
+      ReplayPlan plan,
+      String file,
+      NumberReader numbers,
+      ToIntFunction<String> scales,
+      BooleanSupplier isCounted) {
     this.plan = plan;
     this.file = file;
+    this.numbers = numbers;
     this.scales = scales;
     this.isCounted = isCounted;
     columns = plan.columns().numbers().stream().map(column -> new Evidence()).toList();
@@ -78,7 +84,7 @@ final class DecimalMarkDetector implements RowHandler {
     String delta = row.amounts().delta();
     for (int i = 0; i < columns.size(); i++) {
       String text = delta == null ? row.amounts().operands().get(i) : delta;
-      Quantity number = Quantity.parse(text);
+      Quantity number = numbers.parse(text);
       if (number == null || number.mark() == null) {
         continue;
       }

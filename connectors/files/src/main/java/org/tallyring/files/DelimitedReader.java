@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.LineSource.Line;
+import org.tallyring.files.QuoteDetector.Evidence;
 import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
@@ -36,6 +37,10 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   private final boolean quoted;
   private final boolean header;
   private final QuotedRows quotedRows;
+  private final Dialect dialect;
+  private final QuoteDetector detector;
+  private final boolean detectsQuoting;
+  private boolean warnedOfMerge;
 
   private @Nullable TableRows table;
   private @Nullable TableBoundary boundary;
@@ -61,10 +66,15 @@ final class DelimitedReader implements RowReader, Positions.Fields {
    *     where that yields a valid row, and is a literal elsewhere
    * @param header whether the file has a header, which is the first line with the given columns
    */
-  DelimitedReader(Columns columns, char delimiter, boolean quoted, boolean header) {
+  DelimitedReader(
+      Columns columns, char delimiter, boolean quoted, boolean header, Dialect dialect) {
     this.columns = columns;
     this.delimiter = delimiter;
-    this.quoted = quoted;
+    this.quoted = quoted || dialect.quoting() == Quoting.DOUBLE;
+    this.dialect = dialect;
+    this.detector = new QuoteDetector(delimiter);
+    this.detectsQuoting =
+        !dialect.isOld() && dialect.quoting() == null && (delimiter == '\t' || !quoted);
     this.header = header;
     this.quotedRows = new QuotedRows(delimiter);
   }
@@ -89,6 +99,10 @@ final class DelimitedReader implements RowReader, Positions.Fields {
             findColumns(columnNames, handler).positions(),
             headerLines.get(headerLines.size() - 1).number());
     expectedFields = columnNames.size();
+    if (headerLines.get(0).text().contains("\"")
+        && columnNames.stream().noneMatch(name -> name.contains("\""))) {
+      detector.add(Evidence.QUOTED, headerLines.get(0).number());
+    }
     expectedFieldsReason = "one for each column name";
     headerLine = columnNames.size() > 1 ? rows.lines.get(found).get(0).text() : "";
     rows.putBackAfter(found, handler);
@@ -142,31 +156,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
       handler.leftOut(line.number());
       return true;
     }
-    if (text.indexOf('"') >= 0) {
-      QuotedRows.Result result = quotedRows.read(line, lines, handler);
-      List<String> fields = result.fields();
-      long last = line.number() + result.following().size();
-      if (fields != null
-          && HeaderFinder.values(fields) > 0
-          && boundary != null
-          && boundary.excludes(line.number(), last, () -> fields, handler)) {
-        return true;
-      }
-      String violation =
-          fields == null ? QuotedRows.VIOLATION : countViolation(fields, line.number());
-      if (violation == null && fields != null) {
-        if (HeaderFinder.values(fields) > 0) {
-          rows.emit(line.number(), fields::get, handler);
-        }
-        return true;
-      }
-      lines.putBack(result.following());
-      if (quoted) {
-        handler.rejected(line.number(), String.valueOf(violation));
-        return true;
-      }
-    }
-    if (isBlankRow()) {
+    if ((mayBeQuoted() && readQuoted(line, lines, rows, handler)) || isBlankRow()) {
       return true;
     }
     int fields = split(text);
@@ -182,8 +172,78 @@ final class DelimitedReader implements RowReader, Positions.Fields {
         return true;
       }
     }
-    rows.emit(line.number(), this, handler);
+    rows.emit(line.number(), this, fields, handler);
     return true;
+  }
+
+  @Override
+  public @Nullable QuoteDetector quotes() {
+    return detectsQuoting ? detector : null;
+  }
+
+  private boolean mayBeQuoted() {
+    return dialect.quoting() != Quoting.NONE && text.indexOf('"') >= 0;
+  }
+
+  /** Reads a row with quoted fields. Returns false if its quotes are ordinary characters. */
+  private boolean readQuoted(Line line, LineSource lines, TableRows rows, RowHandler handler)
+      throws IOException {
+    QuotedRows.Result result = quotedRows.read(line, lines, handler);
+    List<String> fields = result.fields();
+    long last = line.number() + result.following().size();
+    if (detectsQuoting) {
+      Evidence evidence = detector.classify(line, result, expectedFields);
+      detector.add(evidence, line.number());
+      if (detector.isAmbiguous(evidence)) {
+        lines.putBack(result.following());
+        handler.rejected(
+            line.number(),
+            "quotes: may enclose a field, or be ordinary characters (expected: --quote none or --quote double)");
+        return true;
+      }
+      if (evidence == Evidence.MERGES) {
+        lines.putBack(result.following());
+        return false;
+      }
+    }
+    if (fields != null
+        && HeaderFinder.values(fields) > 0
+        && boundary != null
+        && boundary.excludes(line.number(), last, () -> fields, handler)) {
+      return true;
+    }
+    String violation =
+        fields == null ? QuotedRows.VIOLATION : countViolation(fields, line.number());
+    if (violation == null && fields != null) {
+      warnOfMergedRows(line, result, handler);
+      if (HeaderFinder.values(fields) > 0) {
+        rows.emit(line.number(), fields::get, fields.size(), handler);
+      }
+      return true;
+    }
+    lines.putBack(result.following());
+    if (quoted) {
+      handler.rejected(line.number(), String.valueOf(violation));
+    }
+    return quoted;
+  }
+
+  /** Commas are common in quoted text, so lines that look like rows do not overrule RFC 4180. */
+  private void warnOfMergedRows(Line line, QuotedRows.Result row, RowHandler handler) {
+    if (!warnedOfMerge
+        && dialect.quoting() == null
+        && !row.following().isEmpty()
+        && detector.classify(line, row, expectedFields) == Evidence.MERGES) {
+      warnedOfMerge = true;
+      handler.note(
+          "a quoted field joins lines %d to %d, although each looks like a row; if they are rows, %s"
+              .formatted(
+                  line.number(),
+                  line.number() + row.following().size(),
+                  dialect.isOld()
+                      ? "undo this import of an earlier release, and repeat it with --quote none"
+                      : "add --quote none"));
+    }
   }
 
   private boolean isBlankRow() {
@@ -211,7 +271,8 @@ final class DelimitedReader implements RowReader, Positions.Fields {
     boolean complete =
         fields >= needed
             && (fields <= expectedFields
-                || HeaderFinder.values(row.subList(expectedFields, fields)) == 0);
+                || HeaderFinder.values(row.subList(expectedFields, fields)) == 0
+                || isTotalWithExtraField(row));
     return complete
         ? null
         : "columns: "
@@ -221,6 +282,14 @@ final class DelimitedReader implements RowReader, Positions.Fields {
             + ", "
             + expectedFieldsReason
             + ")";
+  }
+
+  /** Google Analytics names its total row, which has no key, in a field after the last column. */
+  private boolean isTotalWithExtraField(List<String> row) {
+    return !dialect.isOld()
+        && row.size() == expectedFields + 1
+        && TextNormalizer.isBlank(row.get(0))
+        && TotalName.isBasic(row.get(expectedFields));
   }
 
   /** Splits a line without quotes into {@link #ends}, and returns the field count. */
@@ -290,9 +359,12 @@ final class DelimitedReader implements RowReader, Positions.Fields {
       text = line.text();
       List<Line> read = new ArrayList<>(List.of(line));
       List<String> row = null;
-      if (text.indexOf('"') >= 0) {
+      if (mayBeQuoted()) {
         QuotedRows.Result result = quotedRows.read(line, source, this);
-        row = result.fields();
+        row =
+            detectsQuoting && detector.classify(line, result, 0) == Evidence.MERGES
+                ? null
+                : result.fields();
         if (row == null) {
           source.putBack(result.following());
         } else {

@@ -33,14 +33,16 @@ final class FileFormatDetector {
   private final ReplayPlan plan;
   private final String file;
   private final Content content;
+  private final Dialect dialect;
 
   /** Describes the detected non-default settings, for the user. */
   private final List<String> findings = new ArrayList<>();
 
-  private FileFormatDetector(ReplayPlan plan, String file, Content content) {
+  private FileFormatDetector(ReplayPlan plan, String file, Content content, Dialect dialect) {
     this.plan = plan;
     this.file = file;
     this.content = content;
+    this.dialect = dialect;
   }
 
   /**
@@ -48,8 +50,9 @@ final class FileFormatDetector {
    *
    * @throws ConnectorException if detection fails; the message names the option to set
    */
-  static FileForm of(ReplayPlan plan, String file, Content content) throws IOException {
-    FileForm form = new FileFormatDetector(plan, file, content).form();
+  static FileForm of(ReplayPlan plan, String file, Content content, Dialect dialect)
+      throws IOException {
+    FileForm form = new FileFormatDetector(plan, file, content, dialect).form();
     requireApplicable(plan.columns().rows(), form.format(), file);
     if (plan.columns().changes() && !form.format().isJson()) {
       throw ConnectorException.invalid(
@@ -193,13 +196,13 @@ final class FileFormatDetector {
       throws IOException {
     Character given = plan.delimiter();
     if (plan.format() == null && given == null && SyntaxDetector.isItems(lines)) {
-      if (plan.columns().key() == null) {
+      if (plan.columns().keys().isEmpty()) {
         throw ConnectorException.invalid(
             "--format", "not given", "items, since " + file + " has several ids on a line");
       }
       findings.add("several ids on a line; --format items counts each");
     }
-    if (plan.columns().key() == null && !lines.isEmpty() && lines.get(0).contains(" HTTP/")) {
+    if (plan.columns().keys().isEmpty() && !lines.isEmpty() && lines.get(0).contains(" HTTP/")) {
       throw ConnectorException.invalid(
           file
               + " looks like an access log in an unknown format; describe its lines with --log-format, or name columns by number with --no-header --delimiter ' ' --key N");
@@ -222,7 +225,7 @@ final class FileFormatDetector {
         format,
         plan.columns().metric() != null,
         charset,
-        () -> new DelimitedReader(plan.columns(), delimiter, quoted, plan.header()));
+        () -> new DelimitedReader(plan.columns(), delimiter, quoted, plan.header(), dialect));
   }
 
   private interface ReaderFactory {

@@ -49,11 +49,11 @@ final class FileRows implements RowHandler {
     if (row.time() != null) {
       times.accept(row.time());
     }
-    int query = dropQuery ? row.key().indexOf('?') : -1;
-    if (query >= 0) {
+    boolean hasQuery = dropQuery && row.key().indexOf('?') >= 0;
+    if (hasQuery) {
       effects.droppedQuery();
     }
-    parser.row(query < 0 ? row : row.withKey(row.key().substring(0, query)));
+    parser.row(hasQuery ? row.withKey(part -> part.split("\\?", 2)[0]) : row);
   }
 
   @Override

@@ -42,13 +42,16 @@ final class JsonNames {
       found.collect(parser);
     }
     List<String> names = new ArrayList<>(found.names);
-    ColumnRef key = columns.key();
-    if (!names.isEmpty() && (key == null || !key.isNamedIn(names))) {
+    if (!names.isEmpty() && columns.keys().isEmpty()) {
+      // Throws the error that lists the names.
       Positions.of(columns, names);
-      throw ConnectorException.invalid(
-          "--key",
-          String.valueOf(key == null ? null : key.text()),
-          "one of " + ColumnRef.list(names));
+    }
+    for (ColumnRef key : columns.keys()) {
+      boolean isOptional = key.fallback() != null && columns.keys().size() > 1;
+      if (!names.isEmpty() && !key.isNamedIn(names) && !isOptional) {
+        Positions.of(columns, names);
+        throw ConnectorException.invalid("--key", key.text(), "one of " + ColumnRef.list(names));
+      }
     }
     return columns.spelled(
         column ->

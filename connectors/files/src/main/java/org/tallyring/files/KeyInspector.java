@@ -22,15 +22,17 @@ final class KeyInspector implements RowHandler {
 
   @Override
   public void row(RawRow row) {
-    if (!warned && SCIENTIFIC_NOTATION.matcher(row.key().strip()).matches()) {
-      warned = true;
-      next.note(
-          "line "
-              + row.line()
-              + " has the key "
-              + row.key().strip()
-              + ", a number that a spreadsheet has shortened, so several ids may be one key; save"
-              + " the column as text");
+    for (String part : row.keyParts()) {
+      if (!warned && SCIENTIFIC_NOTATION.matcher(part.strip()).matches()) {
+        warned = true;
+        next.note(
+            "line "
+                + row.line()
+                + " has the key "
+                + part.strip()
+                + ", a number that a spreadsheet has shortened, so several ids may be one key; save"
+                + " the column as text");
+      }
     }
     next.row(row);
   }

@@ -1,5 +1,6 @@
 package org.tallyring.files;
 
+import com.google.common.collect.Streams;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -11,12 +12,13 @@ import org.tallyring.files.accesslog.LogEntry;
 import org.tallyring.files.accesslog.LogField;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.DecimalMark;
 import org.tallyring.mapping.RowOptions;
 
 /**
  * Maps the fields of an access log to the fields of an increment.
  *
- * @param key null for the page
+ * @param keys empty for the page
  * @param metric null for the HTTP method
  * @param delta null for 1
  * @param eventId null for none
@@ -27,7 +29,7 @@ import org.tallyring.mapping.RowOptions;
  * @param rows the options that skip requests
  */
 record LogColumns(
-    @Nullable Field key,
+    List<Field> keys,
     @Nullable Field metric,
     @Nullable Field delta,
     @Nullable Field eventId,
@@ -65,7 +67,7 @@ record LogColumns(
     Map<String, Field> labels = new TreeMap<>();
     columns.labels().forEach((label, column) -> labels.put(label, field(column, declared)));
     return new LogColumns(
-        optional(columns.key(), declared),
+        columns.keys().stream().map(each -> field(each, declared)).toList(),
         optional(columns.metric(), declared),
         declaredOnly(columns.delta(), declared),
         declaredOnly(columns.eventId(), declared),
@@ -73,7 +75,7 @@ record LogColumns(
         labels,
         columns.rows().where().stream().map(each -> field(each.column(), declared)).toList(),
         columns.amounts().operands().stream().map(each -> field(each, declared)).toList(),
-        columns.rows());
+        columns.rows().withConditions(each -> each.withDefaultMark(DecimalMark.POINT)));
   }
 
   /** Whether every column is a standard log field. */
@@ -84,9 +86,9 @@ record LogColumns(
         && columns.given().stream().allMatch(column -> LogField.of(column.text()) != null);
   }
 
-  /** Whether the metric or a label separates hosts, even if the key has no host. */
+  /** Whether a key column, the metric or a label separates hosts. */
   boolean separatesHosts() {
-    return Stream.concat(Stream.ofNullable(metric), labels.values().stream())
+    return Streams.concat(keys.stream(), Stream.ofNullable(metric), labels.values().stream())
         .anyMatch(
             field ->
                 field.common() == LogField.HOST

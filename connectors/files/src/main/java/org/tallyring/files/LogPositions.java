@@ -26,9 +26,11 @@ final class LogPositions {
   private final Map<String, CountedLines> files = new HashMap<>();
 
   private final Map<InputFile, String> added = new HashMap<>();
+  private final Map<InputFile, Dialect> dialects = new HashMap<>();
   private final Set<InputFile> skipped = new HashSet<>();
   private Supplier<byte[]> head = () -> new byte[0];
   private @Nullable String addedName;
+  private @Nullable Dialect dialect;
 
   /** The current file; null before its first row. */
   private @Nullable CountedLines current;
@@ -53,6 +55,11 @@ final class LogPositions {
     added.put(file, name);
   }
 
+  /** Sets the dialect that is stored for a new file. */
+  void setDialect(InputFile file, Dialect detected) {
+    dialects.put(file, detected);
+  }
+
   /** Excludes a file from the import. */
   void skip(InputFile file) {
     skipped.add(file);
@@ -73,6 +80,7 @@ final class LogPositions {
   boolean begin(InputFile file, Supplier<byte[]> start) {
     head = start;
     addedName = added.get(file);
+    dialect = dialects.get(file);
     current = null;
     line = LineSpan.NONE;
     return !skipped.contains(file);
@@ -91,8 +99,11 @@ final class LogPositions {
     if (current == null) {
       String name = addedName == null ? nameOf(head.get(), row) : addedName;
       started = true;
-      resumedEarlierPart |= stored.containsKey(name);
+      resumedEarlierPart |= CountedLines.files(stored.keySet()).contains(name);
       current = counted(name);
+      if (dialect != null) {
+        current.begin(dialect);
+      }
     }
     rowOfLine = row.span().equals(line) ? rowOfLine + 1 : 0;
     line = row.span();

@@ -47,6 +47,8 @@ final class OptionEffects {
     ignored.put("--delimiter", plan.delimiter() != null && !format.isDelimited());
     ignored.put(
         "--no-header", !plan.header() && !format.isDelimited() && format != ReplayFormat.XLSX);
+    ignored.put("--quote", plan.quoting() != null && !format.isDelimited());
+    ignored.put("--total-rows", plan.totalRows() != null && !format.isTable());
     ignored.put("--log-format", plan.logFormat() != null && !format.isLog());
     ignored.put(
         "--format", plan.format() != null && plan.format() != format && format.hasTypedCells());

@@ -124,7 +124,7 @@ final class ParquetRows implements RowSource {
               listed.get(position) && elements == 0
                   ? ""
                   : cells.get(position).get(listed.get(position) ? element : 0);
-      table.emit(number, Positions.Fields.of(row, file::isNumber), amounts, handler);
+      table.emit(number, Positions.Fields.of(row, file::isNumber), cells.size(), amounts, handler);
     }
     return true;
   }

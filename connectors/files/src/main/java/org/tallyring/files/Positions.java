@@ -23,7 +23,7 @@ import org.tallyring.mapping.RowHandler;
  * given.
  */
 record Positions(
-    int key,
+    List<Integer> keys,
     int time,
     int clock,
     int metric,
@@ -68,7 +68,7 @@ record Positions(
    * @throws org.tallyring.connection.ConnectorException if a column is missing
    */
   static Positions of(Columns columns, @Nullable List<String> names) {
-    if (columns.key() == null) {
+    if (columns.keys().isEmpty()) {
       String choice = names == null ? "" : ", one of " + ColumnRef.list(names);
       throw ConnectorException.invalid(
           "--key: missing (expected: the column of the key" + choice + ")");
@@ -76,7 +76,7 @@ record Positions(
     Map<String, Integer> labels = new TreeMap<>();
     columns.labels().forEach((label, column) -> labels.put(label, position(column, names)));
     return new Positions(
-        position(columns.key(), names),
+        columns.keys().stream().map(column -> position(column, names)).toList(),
         position(columns.time(), names),
         position(columns.clock(), names),
         position(columns.metric(), names),
@@ -100,7 +100,8 @@ record Positions(
   boolean has(int position) {
     return labels.containsValue(position)
         || operands.contains(position)
-        || IntStream.of(key, time, clock, metric, delta, eventId, user)
+        || keys.contains(position)
+        || IntStream.of(time, clock, metric, delta, eventId, user)
             .anyMatch(each -> each == position);
   }
 
@@ -117,18 +118,21 @@ record Positions(
             cells,
             list == null || !columns.hasNumbers() ? Set.of() : list.nextOmitted(line),
             /* retracts= */ false);
-    String keyText = text(fields, key, columns.key());
+    List<String> key = new ArrayList<>(keys.size());
+    for (int i = 0; i < keys.size(); i++) {
+      key.add(text(fields, keys.get(i), columns.keys().get(i)));
+    }
     String timeText = time == ABSENT ? null : text(fields, time, columns.time());
     String id = eventId == ABSENT ? null : fields.get(eventId);
     handler.row(
         new RawRow(
             line,
-            keyText,
+            key,
             timeText == null || clock == ABSENT
                 ? timeText
                 : timeText + " " + text(fields, clock, columns.clock()),
             amounts,
-            list == null ? id : list.eventId(keyText, id),
+            list == null ? id : list.eventId(RawRow.join(key), id),
             user == ABSENT ? null : text(fields, user, columns.user()),
             labels.isEmpty() ? Map.of() : labelValues(fields)));
   }
@@ -145,7 +149,8 @@ record Positions(
     return Objects.requireNonNull(column).orDefault(fields.get(position));
   }
 
-  private static String number(Fields fields, int position, @Nullable ColumnRef column) {
+  /** A cell that is read as a number. */
+  static String number(Fields fields, int position, @Nullable ColumnRef column) {
     String cell = text(fields, position, column);
     return fields.isNumber(position) ? Quantity.typed(cell) : cell;
   }

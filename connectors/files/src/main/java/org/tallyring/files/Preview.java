@@ -92,7 +92,10 @@ public final class Preview implements IncrementSink {
               }
               return scales.define(metric);
             });
-    replay.files().detectMarks(metrics, null);
+    replay
+        .files()
+        .settle(
+            metrics, source == null ? null : new LogPositions(Map.of()), /* detectsMarks= */ true);
     replay.files().inspectDeltas(scales, metrics);
     replay.requireMetric(metrics);
     return replay.run(metrics, this);

@@ -15,7 +15,9 @@ import org.tallyring.files.content.Content;
 import org.tallyring.mapping.AmountParser;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.Metrics;
+import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.Row;
+import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.mapping.TextNormalizer;
 
@@ -221,31 +223,30 @@ public final class Replay {
         if (sink.tracksPositions()) {
           rows.holdBackLastLine(line -> isIncomplete(file, line));
         }
-        TotalRow total =
-            new TotalRow(
-                recording(form, sink),
-                plan.columns().hasNumbers() && !sink.tracksPositions(),
-                notes);
-        boolean mayHaveTotal = form.format().isTable() && !plan.exactKeys();
+        NumberReader numbers = files.newNumberReader(file);
+        TotalRows totals =
+            new TotalRows(
+                plan, files.dialect(file), numbers, rows::span, sink.tracksPositions(), handler);
+        RowHandler first = TotalRows.applies(plan, form) ? totals : handler;
         RowParser parser =
             new RowParser(
                 file.name(),
-                rows::span,
+                totals::span,
                 plan.newTimeFormat(form),
                 amounts,
                 normalizer,
-                rejections.sink(file.name(), mayHaveTotal ? total : recording(form, sink)));
-        amounts.readWith(files.newNumberReader(file));
+                rejections.sink(file.name(), recording(form, sink)));
+        amounts.readWith(numbers);
         parser.resume(readerState);
         handler.passTo(parser);
         rows.begin(handler);
-        while (rows.readNext(handler)) {
+        while (rows.readNext(first)) {
           if (parser.stopped()) {
             return false;
           }
         }
+        totals.finish();
         leftOut += parser.leftOut();
-        leftOut += total.finish();
         // An empty file is normal for a log that was just rotated.
         if (handler.lastLine() == 0 && !sink.tracksPositions()) {
           emptyFiles

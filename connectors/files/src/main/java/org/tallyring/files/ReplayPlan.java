@@ -42,6 +42,8 @@ public record ReplayPlan(
     @Nullable String sheet,
     @Nullable String logFormat,
     boolean exactKeys,
+    @Nullable Quoting quoting,
+    @Nullable TotalRowPolicy totalRows,
     NewMetrics created) {
 
   private static final String DEFAULT_METRIC = "clicks";
@@ -71,6 +73,8 @@ public record ReplayPlan(
         sheet,
         logFormat,
         exactKeys,
+        quoting,
+        totalRows,
         created);
   }
 

@@ -91,10 +91,9 @@ public record ReplayTarget(
           new PendingMetrics(missing -> createMetrics(connection, template.build(), missing));
       NamespaceMetrics metrics =
           metrics(replay.plan(), existing, metric -> pending.add(scales.define(metric)));
+      LogPositions tracked = source == null ? null : positions;
       // The rotated files of a followed log must be read as they were before the rotation.
-      if (!follows) {
-        replay.files().detectMarks(metrics, source == null ? null : positions);
-      }
+      replay.files().settle(metrics, tracked, /* detectsMarks= */ !follows);
       if (create
           && !(replay.files().hasOneMetric()
               && replay.plan().fixedMetrics().stream().allMatch(metrics::existed))) {
@@ -178,7 +177,7 @@ public record ReplayTarget(
       return null;
     }
     try (ServerConnection connection = connection()) {
-      begun.addAll(positions(connection, source).keySet());
+      begun.addAll(CountedLines.files(positions(connection, source).keySet()));
     }
     for (Path path : earlier) {
       byte[] head = InputFile.of(path.toString(), InputStream.nullInputStream()).head();

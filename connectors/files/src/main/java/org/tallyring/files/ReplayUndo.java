@@ -20,6 +20,7 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.mapping.DecimalMark;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.Row;
+import org.tallyring.mapping.RowCondition;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 
@@ -77,7 +78,10 @@ public final class ReplayUndo implements AutoCloseable {
     List<RuntimeException> failures = new ArrayList<>();
     Set<String> mismatched = new HashSet<>();
     // 0.4.0 gave change events other event ids and times, even without an amount.
-    boolean readingsDiffer = plan.columns().hasNumbers() || plan.columns().changes();
+    boolean readingsDiffer =
+        plan.columns().hasNumbers()
+            || plan.columns().changes()
+            || plan.columns().rows().where().stream().anyMatch(RowCondition::isNumeric);
     for (Reading reading :
         readingsDiffer ? EnumSet.allOf(Reading.class) : Set.of(Reading.DETECTED)) {
       SourceUndo undo = withCliErrors(() -> client.undo(source));
@@ -139,11 +143,11 @@ public final class ReplayUndo implements AutoCloseable {
       }
       NamespaceMetrics metrics = target.metrics(connection, replay.plan());
       replay.requireMetric(metrics);
+      replay.files().settle(metrics, new LogPositions(stored), reading == Reading.DETECTED);
       switch (reading) {
-        case DETECTED -> replay.files().detectMarks(metrics, new LogPositions(stored));
         case POINT -> replay.files().assumeMark(DecimalMark.POINT);
         case COMMA -> replay.files().assumeMark(DecimalMark.COMMA);
-        case LEGACY, STREAM -> {}
+        case DETECTED, LEGACY, STREAM -> {}
       }
       String failure = replay.run(metrics, new Sink(step, new LogPositions(stored))).failure();
       if (failure != null) {

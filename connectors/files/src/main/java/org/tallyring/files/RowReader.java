@@ -1,6 +1,7 @@
 package org.tallyring.files;
 
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -16,6 +17,11 @@ interface RowReader {
    * @throws IOException if the file cannot be read
    */
   default void begin(LineSource lines, RowHandler handler) throws IOException {}
+
+  /** What the rows so far show about quoting; null if the format or an option settles it. */
+  default @Nullable QuoteDetector quotes() {
+    return null;
+  }
 
   /**
    * Reads the next non-empty line and reports it to {@code handler}.

@@ -3,6 +3,7 @@ package org.tallyring.files;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.RowHandler;
 
@@ -30,6 +31,11 @@ interface RowSource extends Closeable {
     return LineSpan.NONE;
   }
 
+  /** What the rows so far show about quoting; null if the format or an option settles it. */
+  default @Nullable QuoteDetector quotes() {
+    return null;
+  }
+
   /** Omits a last line without a line ending, if {@code decision} accepts its number. */
   default void holdBackLastLine(LongPredicate decision) {}
 
@@ -49,6 +55,11 @@ interface RowSource extends Closeable {
       @Override
       public LineSpan span() {
         return lines.span();
+      }
+
+      @Override
+      public @Nullable QuoteDetector quotes() {
+        return reader.quotes();
       }
 
       @Override

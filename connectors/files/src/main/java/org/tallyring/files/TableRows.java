@@ -116,13 +116,22 @@ final class TableRows {
     }
   }
 
-  /** Passes on a row that has at least {@link #needed()} fields. */
-  void emit(long line, Positions.Fields cells, RowHandler handler) {
-    emit(line, cells, null, handler);
+  /** Passes on a row of {@code width} fields, which is at least {@link #needed()}. */
+  void emit(long line, Positions.Fields cells, int width, RowHandler handler) {
+    emit(line, cells, width, null, handler);
   }
 
   /** As above, for a row that may be an element of a list. */
-  void emit(long line, Positions.Fields cells, @Nullable ListAmounts list, RowHandler handler) {
+  void emit(
+      long line,
+      Positions.Fields cells,
+      int width,
+      @Nullable ListAmounts list,
+      RowHandler handler) {
+    // The name of a total can be in a column that no event has, and its sum includes skipped rows.
+    if (handler instanceof TotalRows totals) {
+      totals.inspect(positions, cells, width);
+    }
     // Checked before filling, which would turn a summary row into an event.
     if (isSummary(cells)) {
       handler.note("line " + line + " is a summary row without a key or a time, and is skipped");
@@ -137,26 +146,32 @@ final class TableRows {
         handler.unfilled(each.column);
       }
     }
-    for (int i = 0; i < conditionPositions.length; i++) {
-      if (!conditions.get(i).accepts(fields.get(conditionPositions[i]))) {
-        handler.skipped(line, conditions.get(i).option());
-        return;
-      }
+    if (positions.columns().rows().admits(line, i -> compared(fields, i), handler)) {
+      positions.emit(line, fields, list, handler);
     }
-    positions.emit(line, fields, list, handler);
+  }
+
+  private String compared(Positions.Fields fields, int index) {
+    RowCondition condition = conditions.get(index);
+    return condition.isNumeric()
+        ? Positions.number(fields, conditionPositions[index], condition.column())
+        : fields.get(conditionPositions[index]);
   }
 
   /** Whether a row is named like a total and cannot be an event. */
   private boolean isSummary(Positions.Fields cells) {
-    String key = cells.get(positions.key());
+    String key = "";
+    for (int i = 0; i < positions.keys().size() && TextNormalizer.isBlank(key); i++) {
+      key = cells.get(positions.keys().get(i));
+    }
     boolean timed = positions.time() != Positions.ABSENT;
-    if (timed && TotalRow.isName(cells.get(positions.time()))) {
+    if (timed && TotalName.isBasic(cells.get(positions.time()))) {
       return true;
     }
     if (TextNormalizer.isBlank(key)) {
-      return TotalRow.isName(cells.get(0));
+      return TotalName.isBasic(cells.get(0));
     }
-    return timed && TotalRow.isName(key) && TextNormalizer.isBlank(cells.get(positions.time()));
+    return timed && TotalName.isBasic(key) && TextNormalizer.isBlank(cells.get(positions.time()));
   }
 
   private Positions.Fields filled(Positions.Fields cells) {

@@ -125,6 +125,7 @@ final class WorkbookRows implements RowSource {
     rows.emit(
         row.number(),
         Positions.Fields.of(at -> at < fields.size() ? fields.get(at) : "", row.numeric()::get),
+        Math.max(fields.size(), Math.max(rows.needed(), names == null ? 0 : names.size())),
         handler);
     return true;
   }

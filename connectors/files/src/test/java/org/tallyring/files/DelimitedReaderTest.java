@@ -23,7 +23,8 @@ final class DelimitedReaderTest {
 
   @Test
   void readsTheFirstLineAsDataWithoutAHeader() {
-    RowReader reader = new DelimitedReader(columns("2", "3", "4", null), ' ', true, false);
+    RowReader reader =
+        new DelimitedReader(columns("2", "3", "4", null), ' ', true, false, Dialect.DEFAULT);
 
     assertThat(ReadRows.of(reader, "223789 213163 1341100972 MT\n").rows)
         .containsExactly("1|213163|1341100972|MT|null");
@@ -114,7 +115,8 @@ final class DelimitedReaderTest {
 
   @Test
   void withoutAHeaderTheFirstCompleteRowSetsTheFieldCount() {
-    RowReader reader = new DelimitedReader(columns("2", null, null, null), '\t', false, false);
+    RowReader reader =
+        new DelimitedReader(columns("2", null, null, null), '\t', false, false, Dialect.DEFAULT);
 
     ReadRows read = ReadRows.of(reader, "short\na\tk1\nb\tk2\tx\nc\tk3\n");
 
@@ -126,7 +128,8 @@ final class DelimitedReaderTest {
 
   @Test
   void aStrayQuoteInTsvIsLiteral() {
-    RowReader reader = new DelimitedReader(columns("key", null, null, null), '\t', false, true);
+    RowReader reader =
+        new DelimitedReader(columns("key", null, null, null), '\t', false, true, Dialect.DEFAULT);
 
     assertThat(ReadRows.of(reader, "key\tn\n\"open\t1\n").rows)
         .containsExactly("2|\"open|null|null|null");
@@ -171,7 +174,9 @@ final class DelimitedReaderTest {
     assertThatThrownBy(
             () ->
                 ReadRows.of(
-                    new DelimitedReader(columns("key", null, null, null), ',', true, false), "k\n"))
+                    new DelimitedReader(
+                        columns("key", null, null, null), ',', true, false, Dialect.DEFAULT),
+                    "k\n"))
         .hasMessageContaining("a column number starting at 1");
   }
 
@@ -229,7 +234,7 @@ final class DelimitedReaderTest {
   }
 
   private static RowReader csv(Columns columns) {
-    return new DelimitedReader(columns, ',', true, true);
+    return new DelimitedReader(columns, ',', true, true, Dialect.DEFAULT);
   }
 
   static Columns columns(

@@ -95,6 +95,8 @@ final class ParquetRowsTest {
             null,
             null,
             false,
+            null,
+            null,
             NewMetrics.DEFAULT);
     Rejections rejections = new Rejections(line -> {});
     Instant now = Instant.parse("2025-01-01T00:00:00Z");

@@ -142,6 +142,6 @@ final class RowParserTest {
       @Nullable String eventId,
       @Nullable String user) {
     var amounts = new RawRow.Amounts(metric, delta, List.of(), Set.of(), false);
-    return new RawRow(line, key, time, amounts, eventId, user, Map.of());
+    return new RawRow(line, List.of(key), time, amounts, eventId, user, Map.of());
   }
 }

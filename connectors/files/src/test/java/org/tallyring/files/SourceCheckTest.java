@@ -35,7 +35,6 @@ import org.tallyring.files.content.Content;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.Columns;
-import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.Row;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -190,6 +189,15 @@ final class SourceCheckTest {
   }
 
   @Test
+  void strayQuotesBeyondTheHeadMergeNoRows() throws IOException {
+    columns = columns("k", null);
+    String text = "k\tn\n" + "a\t1\n".repeat(20_000) + "a\t\"x\nb\t2\nc\t27\"\n";
+
+    assertThat(replay(pipe(text))).isEqualTo(20_003);
+    assertThat(replay(text)).isZero();
+  }
+
+  @Test
   void aFileWithLegacyPositionsResumesAndGainsAChecksum() throws IOException {
     byte[] old = (HEADER + rows(0, 2)).getBytes(UTF_8);
     Map<Integer, Long> legacy =
@@ -292,6 +300,8 @@ final class SourceCheckTest {
             null,
             null,
             false,
+            null,
+            null,
             NewMetrics.DEFAULT);
     Replay replay = new Replay(plan, rejections, Progress.SILENT, Instant.now(), notes::add);
     replay.check(List.of(files));
@@ -299,11 +309,12 @@ final class SourceCheckTest {
     ranges.forEach((part, positions) -> stored.put(part, Set.copyOf(positions.values())));
     LogPositions positions = new SourceCheck("s", stored, notes::add).check(replay);
     long before = counted;
-    Metrics metrics =
+    NamespaceMetrics metrics =
         new NamespaceMetrics(
             NamespaceDefinition.getDefaultInstance(),
             List.of(),
             metric -> MetricDefinition.getDefaultInstance());
+    replay.files().settle(metrics, positions, /* detectsMarks= */ true);
     assertThat(replay.run(metrics, new Sink(positions)).failure()).isNull();
     assertThat(rejections.count()).isZero();
     return counted - before;

@@ -46,7 +46,7 @@ final class ChangeEvents implements JsonEvents {
     this.reader = reader;
     detector = new KeyOnlyDetector(columns);
     times = columns.legacy() ? List.of() : fields(Stream.of(columns.time(), columns.clock()));
-    keyAndAmounts = fields(Stream.concat(Stream.of(columns.key()), columns.numbers().stream()));
+    keyAndAmounts = fields(Stream.concat(columns.keys().stream(), columns.numbers().stream()));
     givenId = fields(Stream.of(columns.eventId()));
   }
 
@@ -80,7 +80,7 @@ final class ChangeEvents implements JsonEvents {
       String path = condition.column().text();
       String value = envelopeValue(path);
       // An event that is excluded need not be countable.
-      if (value != null && !condition.accepts(value)) {
+      if (value != null && condition.test(value) == RowCondition.Outcome.NOT_MET) {
         handler.skipped(line, condition.option());
         return;
       }

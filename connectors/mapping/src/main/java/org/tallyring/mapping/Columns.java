@@ -1,6 +1,7 @@
 package org.tallyring.mapping;
 
 import com.google.common.collect.Maps;
+import com.google.common.collect.Streams;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Maps the columns of a record to the fields of an increment.
  *
- * @param key null for the format's default
+ * @param keys the parts of the key; empty for the format's default
  * @param time the event time; null if the file has none
  * @param clock the time of day, if {@code time} has only the date; otherwise null
  * @param metric null if all rows have the same metric
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param legacy whether to compute amounts as release 0.4.0 did, which undoing its imports needs
  */
 public record Columns(
-    @Nullable ColumnRef key,
+    List<ColumnRef> keys,
     @Nullable ColumnRef time,
     @Nullable ColumnRef clock,
     @Nullable ColumnRef metric,
@@ -54,7 +55,7 @@ public record Columns(
       @Nullable ColumnRef user,
       Map<String, ColumnRef> labels) {
     this(
-        key,
+        key == null ? List.of() : List.of(key),
         time,
         clock,
         metric,
@@ -72,7 +73,7 @@ public record Columns(
   /** The same columns with other row options. */
   public Columns with(RowOptions options) {
     return new Columns(
-        key,
+        keys,
         time,
         clock,
         metric,
@@ -87,10 +88,29 @@ public record Columns(
         legacy);
   }
 
+  /** A mapping with the same key and string conditions, whose only other column is its delta. */
+  public Columns withOnlyDelta(ColumnRef column) {
+    List<RowCondition> where = rows.where().stream().filter(each -> !each.isNumeric()).toList();
+    return new Columns(
+        keys,
+        null,
+        null,
+        null,
+        column,
+        null,
+        null,
+        Map.of(),
+        new RowOptions(where, rows.fillDown(), rows.fillWithin(), false, false, false),
+        AmountColumns.NONE,
+        changes,
+        decimalMark,
+        legacy);
+  }
+
   /** The same mapping, read in another way. */
   public Columns with(@Nullable DecimalMark mark, boolean asLegacy) {
     return new Columns(
-        key, time, clock, metric, delta, eventId, user, labels, rows, amounts, changes, mark,
+        keys, time, clock, metric, delta, eventId, user, labels, rows, amounts, changes, mark,
         asLegacy);
   }
 
@@ -99,7 +119,7 @@ public record Columns(
     Function<@Nullable ColumnRef, @Nullable ColumnRef> optional =
         column -> column == null ? null : spelling.apply(column);
     return new Columns(
-        optional.apply(key),
+        keys.stream().map(spelling).toList(),
         optional.apply(time),
         optional.apply(clock),
         optional.apply(metric),
@@ -107,7 +127,7 @@ public record Columns(
         optional.apply(eventId),
         optional.apply(user),
         new TreeMap<>(Maps.transformValues(labels, spelling::apply)),
-        rows.withConditionColumns(spelling),
+        rows.withConditions(each -> each.with(spelling.apply(each.column()))),
         amounts.spelled(spelling),
         changes,
         decimalMark,
@@ -131,8 +151,9 @@ public record Columns(
 
   /** All columns that the options name. */
   public List<ColumnRef> given() {
-    return Stream.concat(
-            Stream.of(key, time, clock, metric, delta, eventId, user),
+    return Streams.concat(
+            keys.stream(),
+            Stream.of(time, clock, metric, delta, eventId, user),
             Stream.of(labels.values(), amounts.operands(), rows.columns())
                 .flatMap(Collection::stream))
         .filter(Objects::nonNull)

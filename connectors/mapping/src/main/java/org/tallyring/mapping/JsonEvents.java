@@ -38,7 +38,7 @@ public interface JsonEvents {
    * @param optionalColumns whether a missing or empty time, delta or event id takes its default
    */
   static JsonEvents of(Columns columns, boolean optionalColumns) {
-    if (columns.key() == null) {
+    if (columns.keys().isEmpty()) {
       throw new MappingException("--key: missing (expected: the column of the key)");
     }
     JsonObjectReader reader = new JsonObjectReader(columns, optionalColumns);

@@ -38,7 +38,8 @@ final class JsonObjectReader implements JsonEvents {
   static final int MAX_ELEMENTS = 100_000;
 
   /**
-   * The index of the first label. The columns of conditions and then of amounts follow the labels.
+   * The index of the first label. The columns of conditions, of further key parts and of amounts
+   * follow the labels.
    */
   private static final int FIRST_LABEL = 7;
 
@@ -64,6 +65,8 @@ final class JsonObjectReader implements JsonEvents {
   private final Columns columns;
   private final @Nullable ColumnRef[] refs;
 
+  private final int firstCondition;
+  private final int secondKey;
   private final int firstOperand;
   private final boolean optionalColumns;
   private final boolean expectsChanges;
@@ -78,13 +81,15 @@ final class JsonObjectReader implements JsonEvents {
     expectsChanges = columns.changes();
     labels = List.copyOf(columns.labels().keySet());
     conditions = columns.rows().where();
-    firstOperand = FIRST_LABEL + labels.size() + conditions.size();
+    firstCondition = FIRST_LABEL + labels.size();
+    secondKey = firstCondition + conditions.size();
+    firstOperand = secondKey + columns.keys().size() - 1;
 
     this.columns = columns;
     List<@Nullable ColumnRef> all =
         new ArrayList<>(
             Arrays.asList(
-                columns.key(),
+                columns.keys().get(0),
                 columns.time(),
                 columns.clock(),
                 columns.metric(),
@@ -93,6 +98,7 @@ final class JsonObjectReader implements JsonEvents {
                 columns.user()));
     all.addAll(columns.labels().values());
     conditions.forEach(condition -> all.add(condition.column()));
+    all.addAll(columns.keys().subList(1, columns.keys().size()));
     all.addAll(columns.amounts().operands());
     refs = all.toArray(new ColumnRef[0]);
     names =
@@ -146,7 +152,9 @@ final class JsonObjectReader implements JsonEvents {
       element[EVENT_ID] =
           identity != null
               ? identity + element[EVENT_ID] + "#" + ++ordinal
-              : list.eventId(element[KEY], element[EVENT_ID]);
+              : list.eventId(
+                  secondKey == firstOperand ? element[KEY] : RawRow.join(keyParts(element)),
+                  element[EVENT_ID]);
       emitRow(line, handler, element, retracts, list);
     }
   }
@@ -155,6 +163,15 @@ final class JsonObjectReader implements JsonEvents {
   private int depth(String path) {
     return (int)
         arrays.stream().filter(array -> path.equals(array) || path.startsWith(array + ".")).count();
+  }
+
+  private List<String> keyParts(@Nullable String[] row) {
+    List<String> parts = new ArrayList<>(columns.keys().size());
+    for (ColumnRef column : columns.keys()) {
+      String part = row[parts.isEmpty() ? KEY : secondKey + parts.size() - 1];
+      parts.add(column.orDefault(Objects.requireNonNullElse(part, "")));
+    }
+    return parts;
   }
 
   private static boolean isEmpty(@Nullable String value) {
@@ -168,13 +185,12 @@ final class JsonObjectReader implements JsonEvents {
       boolean retracts,
       @Nullable ListAmounts list) {
     // Conditions come first, because objects of other kinds need not have the columns.
-    for (int i = 0; i < conditions.size(); i++) {
-      String value = row[FIRST_LABEL + labels.size() + i];
-      if (!conditions.get(i).accepts(value == null ? "" : value)) {
-        handler.skipped(line, conditions.get(i).option());
-        return;
-      }
+    if (!columns
+        .rows()
+        .admits(line, i -> Objects.requireNonNullElse(row[firstCondition + i], ""), handler)) {
+      return;
     }
+    List<String> key = keyParts(row);
     if (hasRowImages && !expectsChanges && (operation.equals("u") || operation.equals("d"))) {
       throw new MappingException(
           "record "
@@ -185,7 +201,8 @@ final class JsonObjectReader implements JsonEvents {
     }
     for (int i = 0; i < names.length; i++) {
       boolean isOptional = optionalColumns && !(expectsChanges && i == DELTA);
-      boolean isRequired = (i < USER && !isOptional) || i >= firstOperand;
+      boolean isRequired =
+          (i < USER && !isOptional) || i >= secondKey || (i == KEY && key.size() > 1);
       ColumnRef column = refs[i];
       if (column != null && column.fallback() != null) {
         row[i] = column.orDefault(Objects.requireNonNullElse(row[i], ""));
@@ -193,7 +210,9 @@ final class JsonObjectReader implements JsonEvents {
       if (retracts
           && operation.equals("u")
           && "".equals(row[i])
-          && (i == KEY || i == METRIC || (i == TIME && isRequired))) {
+          && ((i == KEY && RawRow.join(key).isEmpty())
+              || i == METRIC
+              || (i == TIME && isRequired))) {
         // The old row was rejected when it was added.
         handler.leftOut(line);
         return;
@@ -226,9 +245,7 @@ final class JsonObjectReader implements JsonEvents {
     }
     String time =
         row[TIME] == null || row[CLOCK] == null ? row[TIME] : row[TIME] + " " + row[CLOCK];
-    handler.row(
-        new RawRow(
-            line, String.valueOf(row[KEY]), time, amounts, row[EVENT_ID], row[USER], rowLabels));
+    handler.row(new RawRow(line, key, time, amounts, row[EVENT_ID], row[USER], rowLabels));
   }
 
   /** Reads the remaining fields of an object. {@code prefix} is its path, with a trailing dot. */
@@ -377,6 +394,12 @@ final class JsonObjectReader implements JsonEvents {
     if (column == TIME && TIMESTAMP_WITH_EXPONENT.matcher(number).matches()) {
       return new BigDecimal(number).toPlainString();
     }
-    return column == DELTA || column >= firstOperand ? Quantity.typed(number) : number;
+    boolean isCompared =
+        column >= firstCondition
+            && column < secondKey
+            && conditions.get(column - firstCondition).isNumeric();
+    return isCompared || column == DELTA || column >= firstOperand
+        ? Quantity.typed(number)
+        : number;
   }
 }

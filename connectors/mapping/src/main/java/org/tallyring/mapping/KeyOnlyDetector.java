@@ -35,7 +35,7 @@ final class KeyOnlyDetector {
 
   KeyOnlyDetector(Columns columns) {
     mapped = ChangeEvents.fields(columns.given().stream());
-    key = ChangeEvents.fields(Stream.of(columns.key()));
+    key = ChangeEvents.fields(columns.keys().stream());
     amountsAndTime =
         ChangeEvents.fields(Stream.concat(columns.numbers().stream(), Stream.of(columns.time())));
   }

@@ -43,8 +43,9 @@ public final class ListAmounts {
     int numbers = deepest.applyAsInt(columns.numbers().stream());
     int subject =
         deepest.applyAsInt(
-            Stream.of(
-                columns.key(), columns.metric(), columns.time(), columns.clock(), columns.user()));
+            Stream.concat(
+                columns.keys().stream(),
+                Stream.of(columns.metric(), columns.time(), columns.clock(), columns.user())));
     int target = Math.max(subject, deepest.applyAsInt(columns.labels().values().stream()));
     int id = deepest.applyAsInt(Stream.ofNullable(columns.eventId()));
     int selection = Math.max(id, deepest.applyAsInt(columns.rows().columns().stream()));

@@ -69,11 +69,14 @@ public final class MappingOptions {
     }
     List<RowCondition> where =
         all("where").stream()
-            .map(text -> RowCondition.parse(spelling.apply("where"), text))
+            .map(
+                text ->
+                    RowCondition.parse(spelling.apply("where"), text)
+                        .withDefaultMark(decimalMark()))
             .toList();
     Columns columns =
         new Columns(
-            column("key", 0),
+            all("key").stream().map(text -> named(spelling.apply("key"), text)).toList(),
             column("time", 0),
             column("time", 1),
             column("metric_column", 0),

@@ -20,7 +20,11 @@ public final class NumberReader {
   private static final String BASE64_ADVICE =
       ", not Base64; set Debezium's decimal.handling.mode=string";
 
+  private static final Pattern DEBIT_OR_CREDIT =
+      Pattern.compile("(?is)[CD]R\\.? ?\\d.*|.*\\d ?[CD]R\\.?");
+
   private final Columns columns;
+  private final boolean isBasic;
   private final List<ColumnRef> numbers;
   private final Map<Integer, DecimalMark> detected;
   private final @Nullable Consumer<String> notes;
@@ -30,17 +34,23 @@ public final class NumberReader {
 
   /** Creates a reader for messages, which must not affect each other. */
   NumberReader(Columns columns) {
-    this(columns, Map.of(), null);
+    this(columns, Map.of(), /* isOldImport= */ false, null);
   }
 
   /**
    * Creates a reader.
    *
    * @param detected the marks of ambiguous cells, by the index of their column
+   * @param isOldImport whether a release before 0.6.0 began to import the input
    * @param notes receives warnings about a file; null for messages
    */
   public NumberReader(
-      Columns columns, Map<Integer, DecimalMark> detected, @Nullable Consumer<String> notes) {
+      Columns columns,
+      Map<Integer, DecimalMark> detected,
+      boolean isOldImport,
+      @Nullable Consumer<String> notes) {
+    // A change must not retract a row that an earlier release rejected, and RM50 may be Base64.
+    this.isBasic = isOldImport || columns.changes();
     this.columns = columns;
     this.numbers = columns.numbers();
     this.detected = detected;
@@ -94,9 +104,38 @@ public final class NumberReader {
         : columns.amounts().evaluate(metric, index -> read(index, cells.get(index), metric, scale));
   }
 
+  /** Parses a cell in the notations of this input; null if it is not a number. */
+  public @Nullable Quantity parse(String cell) {
+    return isBasic ? Quantity.parseBasic(cell) : Quantity.parse(cell);
+  }
+
+  /** The value of a cell, without validation or notes; 0 if it is not a number. */
+  public double estimate(int index, String cell) {
+    Quantity number = parse(cell);
+    if (number == null) {
+      return 0;
+    }
+    DecimalMark given = columns.decimalMark();
+    return number
+        .with(given == null ? detected.getOrDefault(index, DecimalMark.POINT) : given)
+        .doubleValue();
+  }
+
+  private String advice(String cell) {
+    if (BASE64.matcher(cell).matches()) {
+      return BASE64_ADVICE;
+    }
+    if (!columns.changes() && Quantity.parse(cell) != null) {
+      return "; this file keeps the notations of the release that began to import it";
+    }
+    return DEBIT_OR_CREDIT.matcher(cell.strip()).matches()
+        ? "; the sign of DR and CR depends on the account, so replace them with - and +"
+        : "";
+  }
+
   private BigDecimal read(int index, String cell, String metric, int scale) {
     ColumnRef column = numbers.get(index);
-    Quantity number = Quantity.parse(cell);
+    Quantity number = parse(cell);
     if (number == null || (columns.legacy() && number.isFormatted())) {
       String expected =
           " (expected: "
@@ -105,7 +144,7 @@ public final class NumberReader {
           column,
           TextNormalizer.isBlank(cell)
               ? "empty" + expected + defaultAdvice(column) + ")"
-              : cell + expected + (BASE64.matcher(cell).matches() ? BASE64_ADVICE : "") + ")");
+              : cell + expected + advice(cell) + ")");
     }
     noteCurrency(number.currency());
     DecimalMark given = columns.decimalMark();

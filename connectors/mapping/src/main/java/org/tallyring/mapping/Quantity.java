@@ -4,6 +4,7 @@ import com.google.common.collect.ImmutableSet;
 import java.math.BigDecimal;
 import java.text.Normalizer;
 import java.util.Currency;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +53,17 @@ public record Quantity(
           .map(Currency::getCurrencyCode)
           .collect(ImmutableSet.toImmutableSet());
 
-  /** A trailing minus needs decimals, because 5- may be a misspelling of the price 5.- */
+  /** Abbreviations that are a currency only on their usual side of the number. */
+  private static final Pattern LOCAL_CURRENCY =
+      Pattern.compile(
+          "(?:RM|RD\\$|R|S/\\.?|KSh|Ksh|Tk\\.?|TL|NIS|RMB)(?= ?[-(\\d])"
+              + "|(?<=[\\d)] ?)(?:RM|TL|NIS|RMB|Lei|kn|din\\.?|\\u0111|\\uC6D0|\\u0E1A\\u0E32\\u0E17"
+              // The ruble, hryvnia, lev, dinar and tenge in Cyrillic.
+              + "|(?iu:\\u0440\\u0443\\u0431|\\u0440|\\u0433\\u0440\\u043D|\\u043B\\u0432|\\u0434\\u0438\\u043D|\\u0442\\u0433)\\.?)");
+
+  private static final Pattern TRAILING_MINUS = Pattern.compile("(.*\\d) ?-");
+
+  /** With a currency, a trailing minus needs decimals, because Fr. 5- may mean Fr. 5.- */
   private static final Pattern NEGATIVE = Pattern.compile("\\((.*)\\)|-(.*)|(.*[.,]\\d+) ?-");
 
   private static final Pattern DIGIT = Pattern.compile("\\d");
@@ -60,6 +71,21 @@ public record Quantity(
 
   /** Parses a cell; null if it is not a number. */
   public static @Nullable Quantity parse(String cell) {
+    Quantity number = parseBasic(cell);
+    if (number != null || cell.strip().length() > MAX_LENGTH) {
+      return number;
+    }
+    String text = normalized(cell).replace('\u2013', '-');
+    Matcher currency = LOCAL_CURRENCY.matcher(text);
+    if (currency.find()) {
+      return formatted(text, currency);
+    }
+    Matcher minus = TRAILING_MINUS.matcher(text);
+    return minus.matches() ? formatted("-" + minus.group(1), null) : null;
+  }
+
+  /** Parses only the notations of release 0.5.0, which its imports and change events keep. */
+  public static @Nullable Quantity parseBasic(String cell) {
     String text = cell.strip();
     if (text.length() > MAX_LENGTH) {
       return null;
@@ -69,7 +95,17 @@ public record Quantity(
       text = normalized(text);
       number = unformatted(text);
     }
-    return number == null ? formatted(text.replace('\u2013', '-')) : number;
+    if (number != null) {
+      return number;
+    }
+    text = text.replace('\u2013', '-');
+    Matcher sign = CURRENCY.matcher(text);
+    if (!sign.find()) {
+      return formatted(text, null);
+    }
+    return sign.group("code") == null || CURRENCY_CODES.contains(sign.group())
+        ? formatted(text, sign)
+        : null;
   }
 
   /**
@@ -128,15 +164,13 @@ public record Quantity(
         "");
   }
 
-  private static @Nullable Quantity formatted(String text) {
-    Matcher sign = CURRENCY.matcher(text);
+  private static @Nullable Quantity formatted(String text, @Nullable MatchResult sign) {
     String currency = "";
     String rest = text;
-    if (sign.find()) {
+    if (sign != null) {
       String before = text.substring(0, sign.start()).strip();
       String after = text.substring(sign.end()).strip();
-      if ((sign.group("code") != null && !CURRENCY_CODES.contains(sign.group()))
-          || (DIGIT.matcher(before).find() && DIGIT.matcher(after).find())) {
+      if (DIGIT.matcher(before).find() && DIGIT.matcher(after).find()) {
         return null;
       }
       currency = sign.group();

@@ -3,6 +3,8 @@ package org.tallyring.mapping;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,11 +12,12 @@ import org.jspecify.annotations.Nullable;
  * if the input has no such column.
  *
  * @param line the 1-based number of the row's first line
+ * @param keyParts the cells of the key columns
  * @param labels the label values, by name; an empty value means none
  */
 public record RawRow(
     long line,
-    String key,
+    List<String> keyParts,
     @Nullable String time,
     Amounts amounts,
     @Nullable String eventId,
@@ -39,10 +42,32 @@ public record RawRow(
 
   /** Creates a row that has only a key. */
   public static RawRow ofKey(long line, String key) {
-    return new RawRow(line, key, null, Amounts.NONE, null, null, Map.of());
+    return new RawRow(line, List.of(key), null, Amounts.NONE, null, null, Map.of());
   }
 
-  public RawRow withKey(String newKey) {
-    return new RawRow(line, newKey, time, amounts, eventId, user, labels);
+  /** The key, whose parts are {@linkplain #join joined}. */
+  public String key() {
+    return join(keyParts);
+  }
+
+  /**
+   * Joins several parts with {@code |}, and escapes that character and the backslash, so that
+   * different parts give different keys. Stored keys depend on this.
+   *
+   * @return the empty string if all parts are empty
+   */
+  public static String join(List<String> parts) {
+    if (parts.size() == 1 || parts.stream().allMatch(String::isEmpty)) {
+      return parts.get(0);
+    }
+    return parts.stream()
+        .map(part -> part.replace("\\", "\\\\").replace("|", "\\|"))
+        .collect(Collectors.joining("|"));
+  }
+
+  /** The same row, with a function applied to each part of its key. */
+  public RawRow withKey(UnaryOperator<String> change) {
+    return new RawRow(
+        line, keyParts.stream().map(change).toList(), time, amounts, eventId, user, labels);
   }
 }

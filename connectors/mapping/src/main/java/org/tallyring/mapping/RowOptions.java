@@ -2,6 +2,7 @@ package org.tallyring.mapping;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -41,19 +42,35 @@ public record RowOptions(
     return columns;
   }
 
-  /** The same options, with the columns of the conditions as a file spells them. */
-  RowOptions withConditionColumns(UnaryOperator<ColumnRef> spelling) {
-    List<RowCondition> spelled =
-        where.stream()
-            .map(
-                each ->
-                    new RowCondition(
-                        each.option(),
-                        spelling.apply(each.column()),
-                        each.operator(),
-                        each.values()))
-            .toList();
-    return new RowOptions(spelled, fillDown, fillWithin, skipBots, skipStatic, dropQuery);
+  /** The same options, with a function applied to each condition. */
+  public RowOptions withConditions(UnaryOperator<RowCondition> change) {
+    return new RowOptions(
+        where.stream().map(change).toList(), fillDown, fillWithin, skipBots, skipStatic, dropQuery);
+  }
+
+  /**
+   * Whether a row meets all conditions. Otherwise it is reported as skipped, or as rejected if the
+   * result depends on a cell that cannot be compared.
+   *
+   * @param cells returns the cell of a condition, given the condition's index
+   */
+  public boolean admits(long line, IntFunction<String> cells, RowHandler handler) {
+    String violation = null;
+    for (int i = 0; i < where.size(); i++) {
+      RowCondition condition = where.get(i);
+      RowCondition.Outcome outcome = condition.test(cells.apply(i));
+      if (outcome == RowCondition.Outcome.NOT_MET) {
+        handler.skipped(line, condition.option());
+        return false;
+      }
+      if (outcome == RowCondition.Outcome.UNKNOWN && violation == null) {
+        violation = condition.violation(cells.apply(i));
+      }
+    }
+    if (violation != null) {
+      handler.rejected(line, violation);
+    }
+    return violation == null;
   }
 
   /** The given options that skip rows, as messages name them. */

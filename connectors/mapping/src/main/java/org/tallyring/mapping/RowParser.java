@@ -100,7 +100,7 @@ public final class RowParser implements RowHandler {
   @Override
   public void row(RawRow row) {
     try {
-      byte[] keyBytes = text(ErrorReason.ERROR_REASON_BAD_KEY, "key", normalizer.ofKey(row.key()));
+      byte[] keyBytes = text(ErrorReason.ERROR_REASON_BAD_KEY, "key", normalizer.ofKey(row));
       String userText = row.user() == null ? "" : normalizer.of(row.user());
       byte[] userBytes =
           userText.isEmpty() ? NO_USER : text(ErrorReason.ERROR_REASON_BAD_USER, "user", userText);

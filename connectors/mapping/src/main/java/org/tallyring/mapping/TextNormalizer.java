@@ -69,7 +69,17 @@ public final class TextNormalizer {
 
   /** Normalizes a key, and counts it if it changes. */
   public String ofKey(String key) {
-    String normalized = of(key);
+    return counted(key, of(key));
+  }
+
+  /** Normalizes each part of a row's key, and counts the key if it changes. */
+  String ofKey(RawRow row) {
+    return row.keyParts().size() == 1
+        ? ofKey(row.key())
+        : counted(row.key(), row.withKey(this::of).key());
+  }
+
+  private String counted(String key, String normalized) {
     if (normalized.length() != key.length() || !normalized.equals(key)) {
       changed++;
     }
@@ -86,6 +96,17 @@ public final class TextNormalizer {
     return c <= '\u00A0'
         ? c == ' ' || c == '\t' || c == '\u00A0'
         : Character.isSpaceChar(c) || c == '\u200B' || c == '\uFEFF';
+  }
+
+  /** Whether a cell has only whitespace and dashes, as reports and logs write a missing value. */
+  public static boolean isPlaceholder(String cell) {
+    for (int i = 0; i < cell.length(); i++) {
+      char c = cell.charAt(i);
+      if (!isBlank(c) && Character.getType(c) != Character.DASH_PUNCTUATION) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Whether a string is empty or has only {@linkplain #isBlank(char) whitespace}. */

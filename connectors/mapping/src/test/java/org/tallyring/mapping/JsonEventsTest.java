@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -57,6 +58,38 @@ final class JsonEventsTest {
                 "{'op':'u','before':{'sku':'a','n':2},'after':{'sku':'b','n':5}}",
                 "{'op':'d','before':{'sku':'b','n':5},'after':null}"))
         .containsExactly("a units=2 {}", "a units=-2 {}", "b units=5 {}", "b units=-5 {}");
+  }
+
+  @Test
+  void anUpdateMovesAJoinedKeyAcrossANumericCondition() throws IOException {
+    assertThat(
+            map(
+                Map.of(
+                    "key",
+                    List.of("shop", "sku"),
+                    "amount",
+                    List.of("units=n"),
+                    "where",
+                    List.of("n>=2"),
+                    "changes",
+                    List.of("debezium")),
+                "{'op':'c','after':{'shop':null,'sku':'a','n':2}}",
+                "{'op':'u','before':{'shop':null,'sku':'a','n':2},'after':{'shop':'x','sku':'a','n':1}}",
+                "{'op':'u','before':{'shop':'x','sku':'a','n':1},'after':{'shop':'x','sku':'a','n':10}}"))
+        .containsExactly("|a units=2 {}", "|a units=-2 {}", "x|a units=10 {}");
+  }
+
+  @Test
+  void differentPartsNeverJoinToOneKey() {
+    List<String> pieces = List.of("", "a", "|", "\\");
+    List<String> parts =
+        Lists.cartesianProduct(pieces, pieces).stream()
+            .map(each -> String.join("", each))
+            .distinct()
+            .toList();
+
+    assertThat(Lists.cartesianProduct(parts, parts, parts).stream().map(RawRow::join).distinct())
+        .hasSize(13 * 13 * 13);
   }
 
   @Test

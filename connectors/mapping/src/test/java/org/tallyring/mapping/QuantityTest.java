@@ -79,7 +79,14 @@ final class QuantityTest {
         "1.250",
         "12,345",
         "--3",
-        "3-",
+        "-3-",
+        "3--",
+        "\u00A53-",
+        "R 3-",
+        "3R",
+        "R2D2",
+        "FORM5",
+        "5 \u0442\u044B\u0441. \u0440\u0443\u0431.",
         "0x10"
       })
   void rejectsInvalidAndAmbiguousNumbers(String text) {
@@ -93,6 +100,7 @@ final class QuantityTest {
         "1,250 | delta: 1,250 (expected: an unambiguous number; this can be 1250 or 1.25. Set decimal_mark to point or comma)",
         "2.500 | delta: 2.500 (expected: an unambiguous number; this can be 2500 or 2.5. Set decimal_mark to point or comma)",
         "''      | delta: empty (expected: a 64-bit integer; if it is optional, set default to n=0)",
+        "5 DR  | delta: 5 DR (expected: a 64-bit integer; the sign of DR and CR depends on the account, so replace them with - and +)",
         "1.5   | delta: 1.5 (expected: a 64-bit integer; it needs a metric created with --scale 1 or --round half-even)",
       })
   void explainsWhyANumberIsRejected(String text, String reason) {
@@ -119,6 +127,16 @@ final class QuantityTest {
         "1 250,50 z\u0142 | 2 | 125050",
         "\u20B91,25,000 | 0 | 125000",
         "$ - | 2 | 0",
+        "1- | 0 | -1",
+        "1 250- | 0 | -1250",
+        "RM5 | 0 | 5",
+        "-RM1,250.50 | 2 | -125050",
+        "(R 20) | 0 | -20",
+        "S/. 5.50 | 2 | 550",
+        "12 \u0440\u0443\u0431. | 0 | 12",
+        "1 250,50\u00A0\u0433\u0440\u043D | 2 | 125050",
+        "5,50 TL | 2 | 550",
+        "RM1.250 | 3 |",
         "1.250 \u20AC | 3 |",
         "1.250,5 | 2 | 125050",
         "0.00 | 2 | 0",

@@ -3,14 +3,18 @@ package org.tallyring.systemtests.sharedcluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
+import com.google.common.hash.Hashing;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Instant;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -18,10 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.client.Increment;
+import org.tallyring.client.SourceRecorder;
+import org.tallyring.client.TallyringClient;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.topology.source.RowFingerprint;
 
 /** An import counts amounts as their file means them, or stops before it changes anything. */
 final class ImportedAmountsIT {
@@ -188,6 +196,69 @@ final class ImportedAmountsIT {
     assertThat(count("m", "a")).isEqualTo("1.0");
     replay(0, SOURCE + "--amount m=total --amount n=items.n --undo --yes");
     assertThat(count("m", "a")).isEqualTo("0.0");
+  }
+
+  @Test
+  void aGrownFileKeepsItsQuotingAndItsTotals() throws IOException {
+    writeTsv("Total;3 \"a\";1 b;2 Total;3");
+    replay(0, SOURCE + "--amount m=x");
+    writeTsv("Total;3 \"a\";1 b;2 Total;3 \"c\"d;5;x \"a\";7");
+    replay(0, SOURCE + "--amount m=x");
+    assertThat(List.of(count("m", "a"), count("m", "Total"))).containsExactly("8", "0");
+    replay(0, SOURCE + "--amount m=x --undo --yes");
+    assertThat(count("m", "a")).isEqualTo("0");
+  }
+
+  @Test
+  void anImportOfRelease050KeepsItsParsingUntilItIsUndone() throws IOException {
+    writeTsv("other;1");
+    replay(0, "--amount m=x");
+    String rows = "a;1;x a;2;\"x a;4;27\" a;RM8;x Total;15;x";
+    writeTsv(rows);
+    try (TallyringClient client =
+            TallyringClient.builder().servers(cluster.address()).namespace(namespace).build();
+        SourceRecorder source = client.source("s")) {
+      recordAsRelease050(source, 2, "a", 1);
+      recordAsRelease050(source, 4, "a", 2);
+      recordAsRelease050(source, 6, "Total", 15);
+      source.flush();
+    }
+
+    writeTsv(rows + " a;16;x");
+    assertThat(replay(3, SOURCE + "--amount m=x --quote none"))
+        .contains("--quote has no effect", "joins lines 3 to 4", "RM8", "may be a total row");
+    assertThat(count("m", "a")).isEqualTo("19");
+    replay(0, SOURCE + "--amount m=x --undo --yes");
+    replay(0, SOURCE + "--amount m=x");
+    assertThat(List.of(count("m", "a"), count("m", "Total"))).containsExactly("31", "0");
+  }
+
+  /** Records the row that ends in a line, with the part name and the position of that release. */
+  private void recordAsRelease050(SourceRecorder source, int line, String key, long delta)
+      throws IOException {
+    List<String> lines = Files.readAllLines(file);
+    String start = lines.get(0) + "\n" + lines.get(1) + "\n";
+    String hash = Hashing.sha256().hashString(start, StandardCharsets.UTF_8).toString();
+    long offset = lines.stream().limit(line - 1).mapToLong(text -> text.length() + 1).sum();
+    long checksum =
+        lines.stream()
+            .limit(line)
+            .mapToLong(
+                text ->
+                    RowFingerprint.ofKey(text.getBytes(StandardCharsets.UTF_8), 0, text.length()))
+            .sum();
+    source.record(
+        start.length() + "-" + hash.substring(0, 32),
+        (offset + 1) << 20 | 1 << 19 | (checksum & 0x7FFFF),
+        Increment.builder("m", key)
+            .delta(delta)
+            .eventTime(Instant.parse("2026-03-01T00:00:00Z"))
+            .build());
+  }
+
+  private void writeTsv(String rows) throws IOException {
+    write(rows);
+    Files.writeString(file, Files.readString(file).replace(';', '\t'));
   }
 
   @Test

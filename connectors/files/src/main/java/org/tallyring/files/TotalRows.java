@@ -1,0 +1,289 @@
+package org.tallyring.files;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.mapping.ColumnRef;
+import org.tallyring.mapping.LineSpan;
+import org.tallyring.mapping.NumberReader;
+import org.tallyring.mapping.Quantity;
+import org.tallyring.mapping.RawRow;
+import org.tallyring.mapping.RowHandler;
+import org.tallyring.mapping.TextNormalizer;
+
+/**
+ * Skips the total rows of a table, which would lead every ranking, and forwards the others. A total
+ * is {@linkplain TotalName named like one}, and has the sum of the rows above it, of those since
+ * the previous total, or, at the top, of all rows. Adjacent rows with a certain name are its
+ * breakdown.
+ *
+ * <p>Only leading totals depend on later data rows, so a file that grows keeps its other decisions.
+ * Not thread-safe.
+ */
+final class TotalRows implements RowHandler {
+
+  /** A longer run of named rows is data. */
+  private static final int MAX_HELD = 1_000;
+
+  private record Held(RawRow row, LineSpan span, String cell) {}
+
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  private record Candidate(TotalName name, double[] amounts) {}
+
+  private final RowHandler next;
+  private final Supplier<LineSpan> spans;
+  private final NumberReader numbers;
+  private final Dialect dialect;
+  private final boolean skipsAll;
+  private final boolean keepsOrder;
+
+  /**
+   * The sums of the data rows: all, those since the last total, and those that met the conditions.
+   */
+  private final ColumnSums all;
+
+  private final ColumnSums group;
+  private final ColumnSums selected;
+
+  /** The rows of the current run that a later total may still confirm. */
+  private final List<Held> run = new ArrayList<>();
+
+  private final List<Held> leading = new ArrayList<>();
+  private final List<Candidate> leadingAmounts = new ArrayList<>();
+
+  /** The columns that have had a value in every data row. */
+  private final BitSet filled = new BitSet();
+
+  private final BitSet empty = new BitSet();
+
+  // The current row.
+  private final double[] amounts;
+  private TotalName name = TotalName.NONE;
+  private String cell = "";
+  private boolean isTotal;
+  private boolean isLeading = true;
+
+  private @Nullable LineSpan releasedSpan;
+  private boolean warned;
+
+  /**
+   * Creates the filter of one file.
+   *
+   * @param spans locates the row that is being read
+   * @param keepsOrder whether leading rows cannot wait for the end, so that the dialect decides on
+   *     them
+   */
+  TotalRows(
+      ReplayPlan plan,
+      Dialect dialect,
+      NumberReader numbers,
+      Supplier<LineSpan> spans,
+      boolean keepsOrder,
+      RowHandler next) {
+    this.next = next;
+    this.spans = spans;
+    this.numbers = numbers;
+    this.dialect = dialect;
+    this.keepsOrder = keepsOrder;
+    skipsAll = plan.totalRows() == TotalRowPolicy.SKIP;
+    amounts = new double[plan.columns().numbers().size()];
+    all = new ColumnSums(amounts.length);
+    group = new ColumnSums(amounts.length);
+    selected = new ColumnSums(amounts.length);
+  }
+
+  /** Whether an import searches a file for total rows. */
+  static boolean applies(ReplayPlan plan, FileForm form) {
+    return form.format().isTable()
+        && (plan.totalRows() == null ? !plan.exactKeys() : plan.totalRows() == TotalRowPolicy.SKIP);
+  }
+
+  /** Locates the row that is being forwarded. */
+  LineSpan span() {
+    return releasedSpan == null ? spans.get() : releasedSpan;
+  }
+
+  /** Receives each row before it is filled, filtered and mapped. */
+  void inspect(Positions positions, Positions.Fields cells, int width) {
+    readName(positions, cells, width);
+    for (int i = 0; i < amounts.length; i++) {
+      int position =
+          positions.operands().isEmpty() ? positions.delta() : positions.operands().get(i);
+      String text = cells.get(position);
+      amounts[i] = numbers.estimate(i, cells.isNumber(position) ? Quantity.typed(text) : text);
+    }
+    isLeading &= isNamed() && leadingAmounts.size() < MAX_HELD;
+    if (isLeading) {
+      leadingAmounts.add(new Candidate(name, amounts.clone()));
+      return;
+    }
+
+    // If the conditions select only totals, the user wants to count them.
+    isTotal =
+        name != TotalName.NONE
+            && !dialect.isOld()
+            && !selected.isEmpty()
+            && ((isTotal && name == TotalName.CERTAIN)
+                || all.match(name, amounts)
+                || group.match(name, amounts)
+                || selected.match(name, amounts));
+    if (isTotal || name != TotalName.CERTAIN || run.size() == MAX_HELD) {
+      release(run, isTotal);
+    }
+    if (isTotal) {
+      group.clear();
+    } else if (name != TotalName.CERTAIN) {
+      if (all.isEmpty()) {
+        filled.set(0, width);
+      }
+      filled.andNot(empty);
+      all.add(amounts);
+      group.add(amounts);
+    }
+  }
+
+  private void readName(Positions positions, Positions.Fields cells, int width) {
+    name = TotalName.NONE;
+    empty.clear();
+    for (int i = 0; i < width; i++) {
+      String text = cells.get(i);
+      if (TextNormalizer.isPlaceholder(text)) {
+        empty.set(i);
+      } else if (i != positions.metric()) {
+        TotalName found = TotalName.of(text);
+        if (found.compareTo(name) > 0) {
+          name = found;
+          cell = text.strip();
+        }
+      }
+    }
+    if (name != TotalName.NONE
+        && (empty.intersects(filled) || positions.keys().stream().allMatch(empty::get))) {
+      name = name.stronger();
+    }
+  }
+
+  private boolean isNamed() {
+    return name == TotalName.WORD || name == TotalName.CERTAIN;
+  }
+
+  @Override
+  public void row(RawRow row) {
+    if (!isTotal && !isLeading && name != TotalName.CERTAIN) {
+      if (!isNamed()) {
+        selected.add(amounts);
+      }
+      // A key that recurs is data, and the values of a gauge must stay in order.
+      if (!leading.isEmpty()
+          && leading.stream()
+              .anyMatch(
+                  held ->
+                      held.row.keyParts().equals(row.keyParts())
+                          && TotalName.of(held.cell) == TotalName.WORD)) {
+        release(leading, /* areTotals= */ false);
+      }
+    }
+    if (!isTotal && !isNamed()) {
+      next.row(row);
+      return;
+    }
+    Held held = new Held(row, spans.get(), cell);
+    if (dialect.isOld()) {
+      count(held);
+    } else if (isTotal || skipsAll || (isLeading && dialect.startsWithTotal()) || lacksKey(row)) {
+      skip(held);
+    } else if (amounts.length == 0 || (isLeading ? keepsOrder : name != TotalName.CERTAIN)) {
+      count(held);
+    } else {
+      (isLeading ? leading : run).add(held);
+    }
+  }
+
+  /** A phrase is too weak to hide the error of a missing key. */
+  private boolean lacksKey(RawRow row) {
+    return TotalName.of(cell) != TotalName.PHRASE
+        && row.keyParts().stream().allMatch(TextNormalizer::isPlaceholder);
+  }
+
+  /** Whether the rest of the file may still show that it starts with a total. */
+  boolean mayStartWithTotal() {
+    return isLeading || !leading.isEmpty();
+  }
+
+  /** Decides on the rows that are held back, and returns whether the leading ones were totals. */
+  boolean finish() {
+    boolean startsWithTotal =
+        !leading.isEmpty()
+            && !selected.isEmpty()
+            && leadingAmounts.stream()
+                .anyMatch(
+                    each ->
+                        all.match(each.name, each.amounts)
+                            || selected.match(each.name, each.amounts));
+    release(leading, startsWithTotal);
+    release(run, /* areTotals= */ false);
+    return startsWithTotal;
+  }
+
+  private void release(List<Held> rows, boolean areTotals) {
+    if (!rows.isEmpty()) {
+      rows.forEach(areTotals ? this::skip : this::count);
+      rows.clear();
+    }
+  }
+
+  private void skip(Held held) {
+    next.note(
+        "line %d is a total row (%s), and is skipped%s"
+            .formatted(
+                held.row.line(), held.cell, skipsAll ? "" : "; --total-rows count counts it"));
+    next.leftOut(held.row.line());
+  }
+
+  private void count(Held held) {
+    if (!warned) {
+      warned = true;
+      next.note(
+          "line %d may be a total row (%s), but is counted as the key %s; %s"
+              .formatted(
+                  held.row.line(),
+                  held.cell,
+                  held.row.key().strip(),
+                  dialect.isOld()
+                      ? "to skip it, undo this import of an earlier release, and repeat it"
+                      : "--total-rows skip skips such rows"));
+    }
+    releasedSpan = held.span;
+    next.row(held.row);
+    releasedSpan = null;
+  }
+
+  @Override
+  public void rejected(long line, String reason) {
+    next.rejected(line, reason);
+  }
+
+  @Override
+  public void leftOut(long line) {
+    next.leftOut(line);
+  }
+
+  @Override
+  public void skipped(long line, String option) {
+    next.skipped(line, option);
+  }
+
+  @Override
+  public void unfilled(ColumnRef column) {
+    if (!isNamed()) {
+      next.unfilled(column);
+    }
+  }
+
+  @Override
+  public void note(String note) {
+    next.note(note);
+  }
+}
