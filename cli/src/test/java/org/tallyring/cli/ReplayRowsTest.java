@@ -218,6 +218,7 @@ final class ReplayRowsTest {
           k>q>n~'a>27'>1 # `` # 'a 1 # ordinary characters
           k>n~'H'>1~H>2~'H'_(x)>3 # `` # 'H' 1;H 2;'H'_(x) 3 # like that in line 4
           k>n~'H'>1~27'>2 # `` # 'H' 1;27' 2 # like that in line 3
+          k>n~'H'>1~'x>2 # `` # 'H' 1;'x 2 # like that in line 3
           k>n~'H'>1~H>2 # --quote none # 'H' 1;H 2 #
           k>n~'a, b'>1~'15'' c'>2 # `` # a, b 1;15' c 2 #
           k>q>n~a>'x~y'>1~b>'x>y'>2 # `` # a 1;b 2 #
@@ -245,6 +246,7 @@ final class ReplayRowsTest {
           k,n~Total,1003~a,600~b,400~Grand total,1003 # --source s # a 600;b 400 # line 2 is a total row
           k,n~a,600~b,400~Total,999 # --where k!=a # b 400 # line 4 is a total row
           k,n~a,1~b,2~Subtotal,3~c,4~Subtotal,4~Total,7 # `` # a 1;b 2;c 4 # line 7 is a total row
+          k,n~a,1~Sum: a,1~Sum: b,0~Sum: c,0~Sum: d,0~Sum: e,0 # `` # a 1 # 5 total rows
           k,n~a,60~b,70~East Total,130 # `` # a 60;b 70 # line 4 is a total row
           k,n~a,1~b,2~\u0418\u0442\u043E\u0433\u043E,3~\u5408\u8A08,3 # `` # a 1;b 2 # line 5 is a total row
           k,n~,3,Grand total~a,1~b,2 # `` # a 1;b 2 # line 2 is a total row

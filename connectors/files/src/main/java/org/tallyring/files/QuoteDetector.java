@@ -67,7 +67,9 @@ final class QuoteDetector {
     List<String> fields = quoted.fields();
     if (fields == null) {
       // A growing file, or the head of a stream, may end inside a quoted field.
-      boolean mayBeCutOff = widths.isEmpty() && CharMatcher.is('"').countIn(line.text()) % 2 == 1;
+      String last = literal.get(literal.size() - 1);
+      boolean mayBeCutOff =
+          widths.isEmpty() && last.startsWith("\"") && CharMatcher.is('"').countIn(last) % 2 == 1;
       return areRows && !mayBeCutOff ? Evidence.MALFORMED : Evidence.NONE;
     }
     if (!widths.isEmpty()) {

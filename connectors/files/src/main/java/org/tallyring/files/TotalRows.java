@@ -27,6 +27,9 @@ final class TotalRows implements RowHandler {
   /** A longer run of named rows is data. */
   private static final int MAX_HELD = 1_000;
 
+  /** A file has a limited number of notes, which must leave room for warnings. */
+  private static final int MAX_NOTES = 4;
+
   private record Held(RawRow row, LineSpan span, String cell) {}
 
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -67,6 +70,7 @@ final class TotalRows implements RowHandler {
 
   private @Nullable LineSpan releasedSpan;
   private boolean warned;
+  private long skipped;
 
   /**
    * Creates the filter of one file.
@@ -224,6 +228,9 @@ final class TotalRows implements RowHandler {
                             || selected.match(each.name, each.amounts));
     release(leading, startsWithTotal);
     release(run, /* areTotals= */ false);
+    if (skipped > MAX_NOTES) {
+      next.note(skipped + " total rows are skipped in all");
+    }
     return startsWithTotal;
   }
 
@@ -235,10 +242,12 @@ final class TotalRows implements RowHandler {
   }
 
   private void skip(Held held) {
-    next.note(
-        "line %d is a total row (%s), and is skipped%s"
-            .formatted(
-                held.row.line(), held.cell, skipsAll ? "" : "; --total-rows count counts it"));
+    if (++skipped <= MAX_NOTES) {
+      next.note(
+          "line %d is a total row (%s), and is skipped%s"
+              .formatted(
+                  held.row.line(), held.cell, skipsAll ? "" : "; --total-rows count counts it"));
+    }
     next.leftOut(held.row.line());
   }
 
