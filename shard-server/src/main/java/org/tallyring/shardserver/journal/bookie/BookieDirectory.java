@@ -3,11 +3,9 @@ package org.tallyring.shardserver.journal.bookie;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,6 +22,7 @@ import org.apache.bookkeeper.proto.CookieFormat;
 import org.apache.bookkeeper.versioning.Versioned;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * Verifies that a data directory is complete and belongs to this bookie and cluster.
@@ -199,7 +198,7 @@ final class BookieDirectory {
     String text = wanted.toString();
     for (Path file : files) {
       if (!Files.readString(file).equals(text)) {
-        replace(file, text);
+        DurableFiles.write(file, text.getBytes(UTF_8));
       }
     }
     String before = new String(registered.get().getValue(), UTF_8);
@@ -211,16 +210,6 @@ final class BookieDirectory {
           expected.getJournalDir());
       wanted.writeToRegistrationManager(registration, conf, registered.get().getVersion());
     }
-  }
-
-  /** Replaces a file atomically. */
-  private static void replace(Path file, String text) throws IOException {
-    Path next = file.resolveSibling(COOKIE + ".next");
-    try (FileOutputStream out = new FileOutputStream(next.toFile())) {
-      out.write(text.getBytes(UTF_8));
-      out.getFD().sync();
-    }
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   /** Parses a cookie: a line with the layout version, followed by the fields. */
