@@ -255,6 +255,9 @@ final class ReplayRowsTest {
           k,s,n~a,f,1~a,m,2~a,Total,3 # --where s=Total # a 3 # may be a total row
           k,n~a,1~Total: x,9~b,2 # `` # a 1;Total: x 9;b 2 # may be a total row
           k,n~Total,3~a,1~Total,2 # `` # a 1;Total 3;Total 2 # may be a total row
+          k,s,n~a,Shell,30~b,Total,20~c,Total,51~d,Esso,5 # `` # a 30;b 20;c 51;d 5 # line 3 may be a total row
+          k,n~a,300~Total,200~b,1~Total,501 # `` # a 300;Total 200;b 1 # line 5 is a total row
+          k,n~a,5~b,6~Total,11~c,7~Total,7~d,1~e,2~Total,3 # `` # a 5;b 6;c 7;d 1;e 2 # line 6 is a total row
           k,n~a,1~b,2~Total,3 # --total-rows count # a 1;b 2;Total 3 #
           k,n~a,1~b,2~Total,9 # --total-rows skip # a 1;b 2 # line 4 is a total row
           """)
@@ -284,6 +287,22 @@ final class ReplayRowsTest {
   void keysJoinAndConditionsCompareNumbers(
       String text, String options, String events, @Nullable String note) throws IOException {
     assertPreview(text, "--key k " + options, events, note);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"%s~%s~%s", "[%s,~%s,~%s]"})
+  void anExtremeExponentRejectsOnlyItsChangeEvent(String layout) throws IOException {
+    String text =
+        layout.formatted(
+            "{'op':'c','after':{'k':'a','n':1}}",
+            "{'after':{'k':'b','n':1e99999999999,'tags':[{}]},'op':'c'}",
+            "{'op':'c','after':{'k':'c','n':3}}");
+
+    assertPreview(
+        text,
+        "--key k --delta n --changes debezium",
+        "a 1;c 3",
+        "f:2: rejected: number: 1e99999999999");
   }
 
   @Test

@@ -15,6 +15,7 @@ final class ColumnSums {
 
   private final double[] sums;
   private long rows;
+  private boolean followsTotal;
 
   ColumnSums(int columns) {
     sums = new double[columns];
@@ -27,7 +28,11 @@ final class ColumnSums {
     }
   }
 
-  void clear() {
+  /**
+   * Starts the group after a total. The table is then known to have totals, so one row suffices.
+   */
+  void startGroup() {
+    followsTotal = true;
     rows = 0;
     Arrays.fill(sums, 0);
   }
@@ -38,7 +43,7 @@ final class ColumnSums {
 
   /** Whether a row has one of the sums. The weaker its name, the closer the match must be. */
   boolean match(TotalName name, double[] amounts) {
-    if (rows < (name == TotalName.CERTAIN ? 1 : 2)) {
+    if (rows < (name == TotalName.CERTAIN || (followsTotal && name == TotalName.WORD) ? 1 : 2)) {
       return false;
     }
     for (int i = 0; i < sums.length; i++) {

@@ -61,6 +61,9 @@ final class TotalRows implements RowHandler {
 
   private final BitSet empty = new BitSet();
 
+  /** The last name that lacked its sum. If it recurs, it is probably data, such as a brand. */
+  private String dataName = "";
+
   // The current row.
   private final double[] amounts;
   private TotalName name = TotalName.NONE;
@@ -124,21 +127,25 @@ final class TotalRows implements RowHandler {
       return;
     }
 
+    TotalName evidence = name == TotalName.WORD && cell.equals(dataName) ? TotalName.PHRASE : name;
     // If the conditions select only totals, the user wants to count them.
     isTotal =
         name != TotalName.NONE
             && !dialect.isOld()
             && !selected.isEmpty()
             && ((isTotal && name == TotalName.CERTAIN)
-                || all.match(name, amounts)
-                || group.match(name, amounts)
-                || selected.match(name, amounts));
+                || all.match(evidence, amounts)
+                || group.match(evidence, amounts)
+                || selected.match(evidence, amounts));
     if (isTotal || name != TotalName.CERTAIN || run.size() == MAX_HELD) {
       release(run, isTotal);
     }
     if (isTotal) {
-      group.clear();
+      group.startGroup();
     } else if (name != TotalName.CERTAIN) {
+      if (name == TotalName.WORD) {
+        dataName = cell;
+      }
       if (all.isEmpty()) {
         filled.set(0, width);
       }

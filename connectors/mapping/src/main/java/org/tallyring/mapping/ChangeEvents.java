@@ -60,7 +60,18 @@ final class ChangeEvents implements JsonEvents {
 
   @Override
   public @Nullable String read(JsonParser parser) throws IOException {
-    JsonNode message = TREES.readTree(parser);
+    int depth = parser.getParsingContext().getNestingDepth();
+    JsonNode message;
+    try {
+      message = TREES.readTree(parser);
+    } catch (NumberFormatException outOfRange) {
+      String violation = "number: " + parser.getText() + " (expected: an exponent within 32 bits)";
+      // The caller may read the next event from the same parser.
+      while (parser.getParsingContext().getNestingDepth() >= depth && parser.nextToken() != null) {
+        parser.skipChildren();
+      }
+      return violation;
+    }
     JsonNode schema = message.path("schema");
     try {
       event =
