@@ -225,6 +225,7 @@ final class ReplayRowsTest {
           'k'>q>n~a>'x>1~b>y'>2 # `` # `` # Set --quote to none or double
           'k'>q>n~a>'x>1~b>y'>2 # --quote double # a 2 #
           k>n>q~a>1>'x~b>2~c>3>y' # `` # `` # the quote in line 2 starts a field of several lines
+          k>n>q~a>1>'x ''y'''~b>2>'x~c>4~d>8>27' # `` # a 1;b 2 # line 3 joins lines that may be rows
           k,q,n~a,'x,1~b,y',2 # `` # a 2 # joins lines 2 to 3
           k,q,n~a,'x,1~b,y',2 # --quote none # a 1;b 2 #
           """)

@@ -142,7 +142,13 @@ final class QuoteDetector {
               + merging
               + " starts a field of several lines, or is an ordinary character");
     }
-    return merging > 0 ? Quoting.DOUBLE : null;
+    if (merging == 0) {
+      return null;
+    }
+    notes.accept(
+        "%s: the quoted field in line %d joins lines that may be rows; if they are, add --quote none"
+            .formatted(file, merging));
+    return Quoting.DOUBLE;
   }
 
   /** The first line with one of some kinds of evidence; 0 if there is none. */
