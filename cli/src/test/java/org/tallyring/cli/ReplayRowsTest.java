@@ -225,7 +225,7 @@ final class ReplayRowsTest {
           'k'>q>n~a>'x>1~b>y'>2 # `` # `` # Set --quote to none or double
           'k'>q>n~a>'x>1~b>y'>2 # --quote double # a 2 #
           k>n>q~a>1>'x~b>2~c>3>y' # `` # `` # the quote in line 2 starts a field of several lines
-          k>n>q~a>1>'x ''y'''~b>2>'x~c>4~d>8>27' # `` # a 1;b 2 # line 3 joins lines that may be rows
+          k>n>q~a>1>'x ''y'''~b>2>'x~c>4~d>8>27' # `` # `` # the quote in line 3 starts a field of several lines
           k,q,n~a,'x,1~b,y',2 # `` # a 2 # joins lines 2 to 3
           k,q,n~a,'x,1~b,y',2 # --quote none # a 1;b 2 #
           """)
@@ -259,6 +259,7 @@ final class ReplayRowsTest {
           k,s,n~a,Shell,30~b,Total,20~c,Total,51~d,Esso,5 # `` # a 30;b 20;c 51;d 5 # line 3 may be a total row
           k,n~a,300~Total,200~b,1~Total,501 # `` # a 300;Total 200;b 1 # line 5 is a total row
           k,n~a,5~b,6~Total,11~c,7~Total,7~d,1~e,2~Total,3 # `` # a 5;b 6;c 7;d 1;e 2 # line 6 is a total row
+          k,n~a,1~Subtotal,9 # --source s # a 1 # line 3 is a total row
           k,n~a,1~b,2~Total,3 # --total-rows count # a 1;b 2;Total 3 #
           k,n~a,1~b,2~Total,9 # --total-rows skip # a 1;b 2 # line 4 is a total row
           """)

@@ -135,20 +135,14 @@ final class QuoteDetector {
       return Quoting.NONE;
     }
 
-    if (merging > 0 && quoted == 0) {
+    if (merging > 0) {
       throw undecided(
           file,
           "the quote in line "
               + merging
               + " starts a field of several lines, or is an ordinary character");
     }
-    if (merging == 0) {
-      return null;
-    }
-    notes.accept(
-        "%s: the quoted field in line %d joins lines that may be rows; if they are, add --quote none"
-            .formatted(file, merging));
-    return Quoting.DOUBLE;
+    return null;
   }
 
   /** The first line with one of some kinds of evidence; 0 if there is none. */

@@ -234,7 +234,8 @@ final class TotalRows implements RowHandler {
                         all.match(each.name, each.amounts)
                             || selected.match(each.name, each.amounts));
     release(leading, startsWithTotal);
-    release(run, /* areTotals= */ false);
+    // A source cannot take back a counted row if the file grows, and a total then confirms it.
+    release(run, /* areTotals= */ keepsOrder);
     if (skipped > MAX_NOTES) {
       next.note(skipped + " total rows are skipped in all");
     }
