@@ -1,7 +1,10 @@
 package org.tallyring.standalone;
 
+import com.google.common.collect.Maps;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.apache.zookeeper.server.quorum.FastLeaderElection;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
@@ -14,7 +17,7 @@ import org.apache.zookeeper.server.quorum.Vote;
  *
  * <p>A majority suffices only if every disk is current. A server on an old copy and one that lagged
  * would elect each other, and then truncate the log of the only server that has every write. A
- * server that joins a running ensemble does not wait, and neither does any later election.
+ * server that joins a running quorum does not wait, and neither does any later election.
  */
 final class FirstElection extends FastLeaderElection {
 
@@ -25,6 +28,9 @@ final class FirstElection extends FastLeaderElection {
 
   /** Confined to the peer's thread. */
   private boolean first = true;
+
+  /** The servers whose votes have arrived. Confined likewise. */
+  private final Set<Long> heard = new HashSet<>();
 
   FirstElection(QuorumPeer peer, QuorumCnxManager connections) {
     super(peer, connections);
@@ -40,11 +46,15 @@ final class FirstElection extends FastLeaderElection {
 
   @Override
   protected SyncedLearnerTracker getVoteTracker(Map<Long, Vote> votes, Vote vote) {
+    heard.addAll(votes.keySet());
+    // One server that has decided is not enough: it may have counted this server's vote.
+    Set<Long> decided =
+        Maps.filterValues(votes, each -> each.getState() != ServerState.LOOKING).keySet();
     boolean waiting =
         first
             && System.nanoTime() - createdAt < GRACE.toNanos()
-            && votes.values().stream().allMatch(each -> each.getState() == ServerState.LOOKING)
-            && !votes.keySet().containsAll(peer.getVotingView().keySet());
+            && !peer.getQuorumVerifier().containsQuorum(decided)
+            && !heard.containsAll(peer.getVotingView().keySet());
     return super.getVoteTracker(waiting ? Map.of() : votes, vote);
   }
 }

@@ -76,8 +76,8 @@ final class AssumedEnds {
       findings.put(ReplicaFindings.LOST + ledgerId, "");
     } else if (local.inspect(ledgerId, end).condition() == LocalReplicas.Condition.INTACT) {
       log.warn(
-          "Ledger {} was recovered without its last write while this bookie was down. That write"
-              + " was unacknowledged, unless another bookie's disk was rolled back",
+          "Ledger {} was recovered without its last writes while this bookie was down. They"
+              + " were unacknowledged, unless another bookie's disk was rolled back",
           ledgerId);
     }
     findings.remove(name);

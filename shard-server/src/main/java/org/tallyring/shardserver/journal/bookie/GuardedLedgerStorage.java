@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.security.NoSuchAlgorithmException;
-import java.util.Arrays;
 import java.util.function.BiConsumer;
 import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
@@ -31,6 +30,9 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
 
   private static final Logger log = LoggerFactory.getLogger(GuardedLedgerStorage.class);
 
+  /** The key of every ledger, because none has a password. */
+  static final byte[] MASTER_KEY = masterKey();
+
   private final Limbo limbo = new Limbo();
   private volatile BiConsumer<Long, Long> onDamagedRead = (ledgerId, entryId) -> {};
 
@@ -53,8 +55,7 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
     onDamagedRead = listener;
   }
 
-  /** The key of every ledger, because none has a password. */
-  static byte[] masterKey() {
+  private static byte[] masterKey() {
     try {
       return DigestManager.generateMasterKey(new byte[0]);
     } catch (NoSuchAlgorithmException e) {
@@ -64,11 +65,10 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
 
   /** A damaged key would make the bookie reject, and so abort, every recovery of the ledger. */
   @Override
-  public void setMasterKey(long ledgerId, byte[] key) throws IOException {
-    if (replaying && !Arrays.equals(key, masterKey())) {
-      throw new IOException("the key of ledger " + ledgerId + " is damaged");
-    }
-    super.setMasterKey(ledgerId, key);
+  public byte[] readMasterKey(long ledgerId) throws IOException, BookieException {
+    // Throws if the ledger does not exist.
+    var unused = super.readMasterKey(ledgerId);
+    return MASTER_KEY;
   }
 
   @Override

@@ -49,6 +49,20 @@ final class ListedLedgers {
     return resultOf(manager.readLedgerMetadata(ledgerId));
   }
 
+  /** Sets the mark of {@link AcceptedLoss}, unless the ledger has been deleted. */
+  void acceptLoss(long ledgerId) throws IOException {
+    var unused =
+        resultOf(
+            manager
+                .readLedgerMetadata(ledgerId)
+                .thenCompose(
+                    stored ->
+                        manager.writeLedgerMetadata(
+                            ledgerId,
+                            AcceptedLoss.marked(stored.getValue()),
+                            stored.getVersion())));
+  }
+
   /** Whether a ledger still exists, on the same bookies. */
   boolean isCurrent(LedgerMetadata ledger) throws IOException {
     return read(ledger.getLedgerId())
@@ -65,7 +79,7 @@ final class ListedLedgers {
           && cause.getCode() == BKException.Code.NoSuchLedgerExistsOnMetadataServerException) {
         return Optional.empty();
       }
-      throw new IOException("cannot read the ledger metadata from ZooKeeper", e);
+      throw new IOException("cannot access the ledger metadata in ZooKeeper", e);
     }
   }
 }

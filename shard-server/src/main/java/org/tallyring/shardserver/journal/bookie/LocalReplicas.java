@@ -77,7 +77,7 @@ final class LocalReplicas {
           frame,
           (code, ledger, entry, address, context) -> write.complete(code),
           null,
-          GuardedLedgerStorage.masterKey());
+          GuardedLedgerStorage.MASTER_KEY);
       writes.add(write);
     }
     for (CompletableFuture<Integer> write : writes) {

@@ -69,6 +69,10 @@ final class ReplicaCheck implements AutoCloseable {
   /** The evidence that the disk has lost data; empty if there is none, or all is repaired. */
   private String damage = "";
 
+  /** Why a recovery or a repair cannot proceed. */
+  private Optional<String> obstacle = Optional.empty();
+
+  private int lostLedgers;
   private long startedAt;
   private long scrubbedAt;
 
@@ -173,11 +177,15 @@ final class ReplicaCheck implements AutoCloseable {
     if (accepted) {
       findings.remove(ReplicaFindings.ACCEPTED);
       log.warn("Bookie {}: the operator has accepted the loss of data: {}", id, problem);
-      scrub.abandonFailures();
     }
-    int lost = assumedEnds.verify(names, accepted);
+    // The operator has accepted only what was reported.
+    boolean discarding = accepted && obstacle.isPresent();
+    if (discarding) {
+      scrub.acceptLoss();
+    }
+    lostLedgers = assumedEnds.verify(names, accepted);
     peers.retryUnreachable();
-    Optional<String> waiting = verifyTails(accepted);
+    Optional<String> waiting = verifyTails(discarding);
     firstAttempt.countDown();
     if (scrub.isDone() && System.nanoTime() - scrubbedAt > SCRUB_INTERVAL_NANOS) {
       listed.forEach(ledger -> scrub.add(ledger.getLedgerId(), 0));
@@ -193,7 +201,8 @@ final class ReplicaCheck implements AutoCloseable {
           id,
           repair.repaired());
     }
-    report(describe(lost, isPastGrace() ? waiting.or(scrub::problem) : Optional.empty()));
+    obstacle = isPastGrace() ? waiting.or(scrub::problem) : Optional.empty();
+    report(describe());
     if (done) {
       peers.close();
     }
@@ -217,7 +226,7 @@ final class ReplicaCheck implements AutoCloseable {
           reason = verifyTail(ledger.get(), accepted);
         }
       } catch (Exception e) {
-        reason = Optional.of(e.toString());
+        reason = Optional.of(ReplicaRepair.reason(e));
       }
       if (waiting.isEmpty()) {
         waiting =
@@ -234,16 +243,18 @@ final class ReplicaCheck implements AutoCloseable {
     Gap end = repair.copyTail(ledger);
     boolean suspect = end.damaged() || !damage.isEmpty();
     boolean verified = end.undecided().isEmpty() && (ledger.getEnsembleSize() > 1 || !suspect);
-    if (!verified && !accepted) {
-      // A ledger has an entry before a range refers to it, so an empty replica is a sign too.
-      if (suspect
-          || end.entry() == 0
-          || end.undecided().size() > 1
-          || !inRecovery
-          || !isPastGrace()) {
-        return inRecovery || suspect ? Optional.of(end.reason()) : Optional.empty();
+    if (!verified && !AcceptedLoss.isMarked(ledger)) {
+      if (!inRecovery && !suspect) {
+        return Optional.empty();
       }
-      assumedEnds.record(ledgerId, end.entry(), end.undecided().iterator().next());
+      // A ledger has an entry before a range refers to it, so an empty replica is suspect too.
+      if (!suspect && end.entry() > 0 && end.undecided().size() == 1 && isPastGrace()) {
+        assumedEnds.record(ledgerId, end.entry(), end.undecided().iterator().next());
+      } else if (accepted) {
+        listed.acceptLoss(ledgerId);
+      } else {
+        return Optional.of(end.reason());
+      }
     }
     resolve(ledgerId, end.entry(), end.damaged());
     return Optional.empty();
@@ -260,11 +271,11 @@ final class ReplicaCheck implements AutoCloseable {
       findings.put(ReplicaFindings.DAMAGE, evidence);
       damage = evidence;
       damageCount.incrementAndGet();
-      report(describe(0, Optional.empty()));
+      report(describe());
     }
   }
 
-  private String describe(int lostLedgers, Optional<String> obstacle) {
+  private String describe() {
     String command = "`tally bookie accept-loss " + id + "`";
     List<String> sentences = new ArrayList<>();
     if (lostLedgers > 0) {
@@ -280,11 +291,7 @@ final class ReplicaCheck implements AutoCloseable {
                   damage,
                   obstacle.isEmpty() ? ", and is being repaired from the other bookies" : ""));
     }
-    obstacle.ifPresent(
-        text ->
-            sentences.add(
-                "%s. Start the missing bookies. If their data is gone for good, %s discards what only they had"
-                    .formatted(text, command)));
+    obstacle.ifPresent(sentences::add);
     return String.join("; ", sentences);
   }
 

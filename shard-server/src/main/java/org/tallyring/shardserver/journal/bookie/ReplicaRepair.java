@@ -28,9 +28,12 @@ final class ReplicaRepair {
   record Gap(long entry, boolean damaged, Set<BookieId> undecided) {
 
     String reason() {
-      return undecided.isEmpty()
-          ? "no bookie has an intact replica"
-          : "the replicas on " + undecided + " are unreachable or damaged";
+      return (undecided.isEmpty()
+              ? "no bookie has an intact replica."
+              : "the replicas on "
+                  + undecided
+                  + " are unreachable or damaged. Start those bookies.")
+          + " If the data is gone for good, discard it with `tally bookie accept-loss`";
     }
   }
 
@@ -68,6 +71,11 @@ final class ReplicaRepair {
     this.local = local;
     this.peers = peers;
     this.listener = listener;
+  }
+
+  /** Describes a failed step for the operator. */
+  static String reason(Exception failure) {
+    return failure + ". If this lasts, replace this bookie's disk (docs/guides/bookies.md)";
   }
 
   /** The number of entries copied from peers. Any thread may call it. */
@@ -155,7 +163,7 @@ final class ReplicaRepair {
       replacing |= damaged;
       frames.add(frame);
     }
-    if (firstLost <= acknowledged && listed.isCurrent(ledger)) {
+    if (firstLost <= acknowledged && !AcceptedLoss.isMarked(ledger) && listed.isCurrent(ledger)) {
       listener.onDamage(
           "entry %d of ledger %d is missing or corrupt".formatted(firstLost, ledgerId));
     }

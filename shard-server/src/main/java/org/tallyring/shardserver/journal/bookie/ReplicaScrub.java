@@ -3,7 +3,9 @@ package org.tallyring.shardserver.journal.bookie;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -56,10 +58,12 @@ final class ReplicaScrub {
                     .formatted(last.getKey(), last.getValue().reason()));
   }
 
-  /** Stops retrying the ledgers that could not be repaired. */
-  void abandonFailures() {
-    queue.keySet().removeAll(failures.keySet());
-    failures.clear();
+  /** Discards the entries that could not be repaired. */
+  void acceptLoss() throws IOException {
+    for (long ledgerId : List.copyOf(failures.keySet())) {
+      listed.acceptLoss(ledgerId);
+      failures.remove(ledgerId);
+    }
   }
 
   void runSlice() throws IOException {
@@ -72,11 +76,11 @@ final class ReplicaScrub {
       long ledgerId = queue.lastKey();
       Optional<LedgerMetadata> ledger = listed.read(ledgerId);
       long first = requireNonNull(queue.remove(ledgerId));
-      Failure earlier = failures.remove(ledgerId);
+      failures.computeIfPresent(
+          ledgerId, (id, failure) -> first <= failure.entry() ? null : failure);
       budget -= STEP_BYTES;
       if (ledger.isPresent()) {
-        budget -=
-            check(ledger.get(), earlier == null ? first : Math.min(first, earlier.entry()), budget);
+        budget -= check(ledger.get(), first, budget);
       }
     }
   }
@@ -94,13 +98,20 @@ final class ReplicaScrub {
         ReplicaRepair.Progress progress = repair.step(ledger, next, last);
         next = progress.next();
         used += STEP_BYTES + progress.bytes();
-        if (progress.gap() != null) {
-          failures.put(ledger.getLedgerId(), new Failure(next, progress.gap().reason()));
-          break;
+        ReplicaRepair.Gap gap = progress.gap();
+        if (gap != null) {
+          if (!AcceptedLoss.isMarked(ledger)) {
+            failures.putIfAbsent(ledger.getLedgerId(), new Failure(next, gap.reason()));
+          }
+          // The bookies of the next ensemble may be reachable.
+          next =
+              gap.undecided().isEmpty()
+                  ? next + 1
+                  : Objects.requireNonNullElse(ledger.getAllEnsembles().higherKey(next), last + 1);
         }
       }
     } catch (Exception e) {
-      failures.put(ledger.getLedgerId(), new Failure(next, e.toString()));
+      failures.putIfAbsent(ledger.getLedgerId(), new Failure(next, ReplicaRepair.reason(e)));
     }
     return used;
   }

@@ -204,7 +204,8 @@ final class BookKeeperFollower implements JournalFollower {
    */
   private CompletableFuture<RecoveredSegment> withSharedTail(
       PreparedSegment prepared, RangeRecord before, Recovered recovered, List<SharedEntry> all) {
-    List<List<byte[]>> tail = SharedTail.missing(all, recovered.lastEntries());
+    List<List<byte[]>> tail =
+        SharedTail.missing(SharedTail.withoutDiscarded(all, recovered), recovered.lastEntries());
     if (tail.isEmpty()) {
       return CompletableFuture.completedFuture(new RecoveredSegment(prepared, recovered.bytes()));
     }

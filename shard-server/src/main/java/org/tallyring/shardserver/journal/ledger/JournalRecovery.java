@@ -24,6 +24,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
+import org.tallyring.shardserver.journal.bookie.AcceptedLoss;
 import org.tallyring.shardserver.journal.ledger.ChunkedReader.Stretch;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 
@@ -61,13 +62,15 @@ final class JournalRecovery {
    * @param lost the permanently unreadable snapshots, excluding temporarily unavailable ones
    * @param headerOnly the ledgers of segments without entries
    * @param lastEntries the index of each segment's last entry, by segment number
+   * @param truncated the numbers of the segments whose ends the operator has discarded
    */
   record Recovered(
       long bytes,
       Optional<SnapshotReference> snapshot,
       Set<SnapshotReference> lost,
       Set<Long> headerOnly,
-      Map<Long, Long> lastEntries) {
+      Map<Long, Long> lastEntries,
+      Set<Long> truncated) {
 
     /** Returns the record without lost snapshots and trailing empty segments. */
     RangeRecord cleaned(RangeRecord range) {
@@ -86,6 +89,7 @@ final class JournalRecovery {
   private final Executor executor;
   private final ConcurrencyLimiter limiter;
   private final Set<Long> headerOnly = new HashSet<>();
+  private final Set<Long> truncated = new HashSet<>();
   private final Map<Long, Long> lastEntries = new HashMap<>();
   private final Set<SnapshotReference> lost = new HashSet<>();
   private Optional<SnapshotReference> snapshot = Optional.empty();
@@ -175,7 +179,8 @@ final class JournalRecovery {
               segmentsFenced.complete(null);
               return consent;
             })
-        .thenApply(consented -> new Recovered(bytes, snapshot, lost, headerOnly, lastEntries));
+        .thenApply(
+            consented -> new Recovered(bytes, snapshot, lost, headerOnly, lastEntries, truncated));
   }
 
   private CompletableFuture<Void> fenceAndReplay(RangeRecord range, Runnable onFenced) {
@@ -335,10 +340,12 @@ final class JournalRecovery {
   private List<Opened> checked(List<CompletableFuture<Opened>> fenced) {
     List<Opened> segments = fenced.stream().map(CompletableFuture::join).toList();
     for (Opened opened : segments) {
-      if (opened.last() < 0) {
+      if (AcceptedLoss.isMarked(opened.ledger().getLedgerMetadata())) {
+        // It stays in the record even if it is empty, because a snapshot may end within it.
+        truncated.add(opened.segment().getNumber());
+      } else if (opened.last() < 0) {
         throw damaged("segment %d has lost its header".formatted(opened.segment().getNumber()));
-      }
-      if (opened.last() == 0) {
+      } else if (opened.last() == 0) {
         headerOnly.add(opened.segment().getLedgerId());
       }
       lastEntries.put(opened.segment().getNumber(), opened.last());

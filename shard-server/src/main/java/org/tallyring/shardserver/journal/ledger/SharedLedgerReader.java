@@ -12,6 +12,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SharedEntries;
 import org.tallyring.proto.internal.v1.SharedEntry;
 import org.tallyring.proto.internal.v1.SharedLedgerUse;
+import org.tallyring.shardserver.journal.bookie.AcceptedLoss;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 
 /**
@@ -100,6 +101,9 @@ final class SharedLedgerReader {
   /** The entries from the checkpoint that the last one names. */
   private static CompletableFuture<ChunkedReader.Stretch> neededEntries(ReadHandle ledger) {
     long last = ledger.getLastAddConfirmed();
+    if (last < 0 && AcceptedLoss.isMarked(ledger.getLedgerMetadata())) {
+      return CompletableFuture.completedFuture(new ChunkedReader.Stretch(0, ledger, 0, last));
+    }
     if (last < 0) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(

@@ -1,10 +1,13 @@
 package org.tallyring.shardserver.journal.ledger;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.tallyring.proto.internal.v1.SharedEntry;
 import org.tallyring.shardserver.journal.Position;
+import org.tallyring.shardserver.journal.record.JournalLayout;
 
 /** Finds the entries that reached a shared ledger but not the range's own segment. Stateless. */
 final class SharedTail {
@@ -48,6 +51,28 @@ final class SharedTail {
       groups.get(groups.size() - 1).add(content);
     }
     return groups;
+  }
+
+  /**
+   * Drops the entries of a truncated segment unless they continue it. Otherwise they would follow a
+   * gap, or be applied again after a snapshot or a later segment that includes them.
+   */
+  static List<SharedEntry> withoutDiscarded(
+      List<SharedEntry> shared, JournalRecovery.Recovered recovered) {
+    Set<Long> discarded = new HashSet<>(recovered.truncated());
+    Position restored = recovered.snapshot().map(JournalLayout::position).orElse(Position.START);
+    Map<Long, Long> lastEntries = recovered.lastEntries();
+    for (SharedEntry entry : shared) {
+      long segment = entry.getSegment();
+      if (discarded.contains(segment)
+          && entry.getEntry() == lastEntries.getOrDefault(segment, -1L) + 1
+          && entry.getPart() == 0
+          && lastEntries.getOrDefault(segment + 1, 0L) <= 0
+          && new Position(segment, entry.getEntry(), 0).compareTo(restored) > 0) {
+        discarded.remove(segment);
+      }
+    }
+    return shared.stream().filter(entry -> !discarded.contains(entry.getSegment())).toList();
   }
 
   /** A segment receives entries only after the previous one is complete. */

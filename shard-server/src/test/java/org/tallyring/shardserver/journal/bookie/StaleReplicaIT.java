@@ -41,6 +41,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.LocalBookies;
+import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.journal.RecordingReplay;
+import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 import org.tallyring.testkit.Tier;
@@ -113,7 +116,7 @@ final class StaleReplicaIT {
 
   /** Snapshots and history files are closed ledgers. */
   @ParameterizedTest
-  @ValueSource(strings = {"rolled back", "flipped", "cut off"})
+  @ValueSource(strings = {"rolled back", "flipped", "cut off", "bad key"})
   void aClosedLedgerIsRepairedWithoutBeingRead(String fault) throws Exception {
     copyA();
     write(100);
@@ -122,6 +125,16 @@ final class StaleReplicaIT {
     switch (fault) {
       case "rolled back" -> rollBackA();
       case "flipped" -> editLogs("a", text -> text.replace("entry 50", "entry 5!"));
+      case "bad key" -> {
+        String key = new String(GuardedLedgerStorage.MASTER_KEY, ISO_8859_1);
+        editLogs("a", text -> text.replace("entry 50", "entry 5!"));
+        for (File index :
+            FileUtils.listFiles(directory.resolve("a").toFile(), new String[] {"idx"}, true)) {
+          String content = Files.readString(index.toPath(), ISO_8859_1);
+          Files.writeString(
+              index.toPath(), content.replace(key, "!" + key.substring(1)), ISO_8859_1);
+        }
+      }
       default -> editLogs("a", text -> text.split("entry 50", -1)[0]);
     }
 
@@ -147,7 +160,7 @@ final class StaleReplicaIT {
           .addEntry(
               BookieId.parse("a"),
               ledger.getId(),
-              GuardedLedgerStorage.masterKey(),
+              GuardedLedgerStorage.MASTER_KEY,
               10,
               ByteBufList.get(Unpooled.copyLong(ledger.getId(), 10, 9, 0, 0)),
               (result, ledgerId, entryId, bookie, context) -> code.complete(result),
@@ -210,9 +223,47 @@ final class StaleReplicaIT {
     await().until(() -> problem("a").contains("the end of ledger " + ledger.getId()));
     assertThatThrownBy(this::recover).isInstanceOf(BKException.class);
 
-    assertThat(acceptLoss("a")).contains("stale or damaged", "[b]", "tally bookie accept-loss a");
+    assertThat(acceptLoss("a")).contains("stale or damaged", "[b]", "tally bookie accept-loss");
     assertThat(awaitRecovery()).isEqualTo(written.subList(0, 10));
     await().until(() -> problem("a").isEmpty());
+  }
+
+  @Test
+  void afterAnAcceptedLossJournalsOpenWithWhatRemains() throws Exception {
+    InMemoryRangeStore store = new InMemoryRangeStore();
+    try (var journals = BookKeeperJournals.connect(cluster.settings(), store);
+        var later = BookKeeperJournals.connect(cluster.settings(), store)) {
+      RangeJournal shortened =
+          journals.open(0, "shard", new RecordingReplay(), Runnable::run).get();
+      append(shortened, "kept");
+      copyA();
+      append(shortened, "lost");
+      append(later.open(1, "other", new RecordingReplay(), Runnable::run).get(), "lost");
+      write(1);
+      ledger.close();
+      stop("a", "b");
+    }
+    rollBackA();
+    start("a", "spare");
+    await().until(() -> problem("a").contains("accept-loss"));
+
+    assertThat(acceptLoss("a")).isNotEmpty();
+
+    await().until(() -> problem("a").isEmpty());
+    List<List<String>> states = new ArrayList<>();
+    try (var journals = BookKeeperJournals.connect(cluster.settings(), store)) {
+      for (int range : List.of(0, 1, 0, 1)) {
+        RecordingReplay replay = new RecordingReplay();
+        append(journals.open(range, "shard", replay, Runnable::run).get(), "new");
+        states.add(replay.state);
+      }
+    }
+    assertThat(states)
+        .containsExactly(List.of("kept"), List.of(), List.of("kept", "new"), List.of("new"));
+  }
+
+  private static void append(RangeJournal journal, String entry) throws Exception {
+    journal.append(new StoredBytes(entry.getBytes(ISO_8859_1))).get();
   }
 
   private void assertRepaired() throws Exception {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.apache.bookkeeper.client.LedgerMetadataBuilder;
 import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.BookKeeper;
 import org.apache.bookkeeper.client.api.LedgerEntry;
@@ -18,6 +19,7 @@ import org.apache.bookkeeper.client.api.OpenBuilder;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.impl.LedgerEntriesImpl;
 import org.apache.bookkeeper.client.impl.LedgerEntryImpl;
+import org.apache.bookkeeper.net.BookieId;
 
 /** Closed in-memory ledgers whose opens and reads can fail with BookKeeper error codes. */
 final class FakeLedgers {
@@ -78,6 +80,14 @@ final class FakeLedgers {
             (method, arguments) ->
                 switch (method) {
                   case "getId" -> ledgerId;
+                  case "getLedgerMetadata" ->
+                      LedgerMetadataBuilder.create()
+                          .withId(0)
+                          .withEnsembleSize(1)
+                          .withWriteQuorumSize(1)
+                          .withAckQuorumSize(1)
+                          .newEnsembleEntry(0, List.of(BookieId.parse("bookie")))
+                          .build();
                   case "getLastAddConfirmed" -> entries.size() - 1L;
                   case "readLastAddConfirmedAsync" ->
                       CompletableFuture.completedFuture(entries.size() - 1L);
