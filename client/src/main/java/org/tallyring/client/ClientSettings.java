@@ -57,8 +57,9 @@ final class ClientSettings {
     if (credentials.isFromFiles()) {
       loop.schedule(
           () -> {
-            credentials.reload();
+            // First, or one failed reload would be the last.
             scheduleReload(credentials, loop);
+            credentials.reload();
           },
           Credentials.READ_EVERY);
     }

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver;
 
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.properties.HasName.AndFullName.Predicates.fullNameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -8,6 +10,7 @@ import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /** The allowed dependencies between the packages of a shard server. */
 @AnalyzeClasses(packages = "org.tallyring.shardserver", importOptions = DoNotIncludeTests.class)
@@ -69,6 +72,18 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .haveNameMatching("org\\.tallyring\\..*\\.InMemory.*");
+
+  /** The JDK's scheduler hides exceptions, and ends a periodic task at the first one. */
+  @ArchTest
+  static final ArchRule schedulersLogFailures =
+      noClasses()
+          .that()
+          .doNotBelongToAnyOf(LoggingScheduler.class)
+          .should()
+          .callCodeUnitWhere(
+              target(
+                  fullNameMatching(
+                      ".*(Executors.new\\w*Scheduled|ScheduledThreadPoolExecutor.<init>).*")));
 
   /** Admission decides from the engine's state alone; ownership does the I/O. */
   @ArchTest

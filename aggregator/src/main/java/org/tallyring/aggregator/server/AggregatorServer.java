@@ -172,8 +172,9 @@ public final class AggregatorServer implements AutoCloseable {
   private void scheduleReload(ServerSecurity security) {
     services.schedule(
         () -> {
-          security.reload();
+          // First, or one failed reload would end all revocation.
           scheduleReload(security);
+          security.reload();
         },
         Credentials.READ_EVERY);
   }

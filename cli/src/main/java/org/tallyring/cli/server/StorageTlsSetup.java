@@ -1,7 +1,5 @@
 package org.tallyring.cli.server;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +8,7 @@ import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.shardserver.coordination.ZooKeeperTls;
 import org.tallyring.shardserver.journal.transport.BookieTls;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.standalone.ZooKeeperPort;
 
 /**
@@ -49,12 +48,7 @@ final class StorageTlsSetup {
   /** Opens the files and reloads them periodically, so that a renewal needs no restart. */
   private static CertificateFiles reloading(StorageTls tls) {
     CertificateFiles files = CertificateFiles.open(tls.certificate(), tls.key(), tls.authorities());
-    ScheduledExecutorService timer =
-        Executors.newSingleThreadScheduledExecutor(
-            new ThreadFactoryBuilder()
-                .setNameFormat("storage-certificates")
-                .setDaemon(true)
-                .build());
+    ScheduledExecutorService timer = LoggingScheduler.daemon("storage-certificates");
     long seconds = Credentials.READ_EVERY.toSeconds();
     var unused = timer.scheduleWithFixedDelay(files::reload, seconds, seconds, TimeUnit.SECONDS);
     return files;

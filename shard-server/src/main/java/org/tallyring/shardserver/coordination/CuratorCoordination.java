@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.coordination;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -14,6 +13,7 @@ import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.ZKConfig;
 import org.apache.zookeeper.data.Stat;
 import org.tallyring.proto.internal.v1.ClusterConfig;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
  * Implements coordination on ZooKeeper, using Curator.
@@ -225,9 +225,7 @@ public final class CuratorCoordination implements Coordination {
   }
 
   private static ScheduledExecutorService singleThread(String name) {
-    ScheduledThreadPoolExecutor executor =
-        new ScheduledThreadPoolExecutor(
-            1, new ThreadFactoryBuilder().setNameFormat(name).setDaemon(true).build());
+    ScheduledThreadPoolExecutor executor = LoggingScheduler.daemon(name);
     executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return executor;
   }

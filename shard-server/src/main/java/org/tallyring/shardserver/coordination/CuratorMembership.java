@@ -1,10 +1,8 @@
 package org.tallyring.shardserver.coordination;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
  * Registers this process as an ephemeral node. Curator's {@code PersistentNode} is not used,
@@ -47,9 +46,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
   private final Paths paths;
   private final TreeAccess access;
   private final Runnable onReplaced;
-  private final ScheduledExecutorService executor =
-      Executors.newSingleThreadScheduledExecutor(
-          new ThreadFactoryBuilder().setNameFormat("membership").setDaemon(true).build());
+  private final ScheduledExecutorService executor = LoggingScheduler.daemon("membership");
 
   /** This process's registration; null before it joins, and after it leaves or is replaced. */
   private volatile @Nullable Member self;

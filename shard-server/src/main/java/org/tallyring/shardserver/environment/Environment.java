@@ -33,7 +33,7 @@ public interface Environment {
   /** Runs the timeouts of the whole process. It is never shut down, and must not be blocked. */
   ScheduledExecutorService timer();
 
-  /** Creates a scheduler that runs one task at a time. */
+  /** Creates a serial scheduler, which logs failures and runs a failed periodic task again. */
   ScheduledExecutorService newScheduler(String name);
 
   /** Creates an event loop, which runs one task at a time in submission order. */

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.environment;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.concurrent.ExecutorService;
@@ -8,6 +7,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.random.RandomGenerator;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.memory.StateMemory;
 
@@ -15,8 +15,7 @@ import org.tallyring.shardserver.memory.StateMemory;
 public record SystemEnvironment(InstantSource clock, StateMemory memory) implements Environment {
 
   private static final ScheduledThreadPoolExecutor TIMER =
-      new ScheduledThreadPoolExecutor(
-          1, new ThreadFactoryBuilder().setNameFormat("shard-timeouts").setDaemon(true).build());
+      LoggingScheduler.daemon("shard-timeouts");
 
   static {
     // Most timeouts are cancelled, and would retain their results until they are due.
@@ -45,7 +44,7 @@ public record SystemEnvironment(InstantSource clock, StateMemory memory) impleme
 
   @Override
   public ScheduledExecutorService newScheduler(String name) {
-    return Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, name));
+    return new LoggingScheduler(1, task -> new Thread(task, name));
   }
 
   @Override

@@ -1,4 +1,4 @@
-/** Event loops that run tasks in order and batch their side effects. */
+/** Event loops that run tasks in order and batch their side effects, and the scheduler. */
 @NullMarked
 package org.tallyring.shardserver.loop;
 

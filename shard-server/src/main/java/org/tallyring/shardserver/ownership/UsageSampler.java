@@ -64,9 +64,12 @@ public final class UsageSampler {
   }
 
   private void round() {
-    follow(ranges.namespaces());
-    CompletableFuture.allOf(
-            ranges.all().stream().map(OwnedRange::account).toArray(CompletableFuture[]::new))
-        .whenCompleteAsync((all, failure) -> start(), scheduler);
+    try {
+      follow(ranges.namespaces());
+    } finally {
+      CompletableFuture.allOf(
+              ranges.all().stream().map(OwnedRange::account).toArray(CompletableFuture[]::new))
+          .whenCompleteAsync((all, failure) -> start(), scheduler);
+    }
   }
 }

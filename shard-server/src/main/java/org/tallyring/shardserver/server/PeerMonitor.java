@@ -66,15 +66,10 @@ final class PeerMonitor implements AutoCloseable {
     long interval = timeout.toNanos() / FailureDetector.CHECKS_PER_TIMEOUT;
     Runnable check =
         () -> {
-          try {
-            List<Long> before = suspected;
-            suspected = check();
-            if (!suspected.equals(before)) {
-              listener.run();
-            }
-          } catch (RuntimeException e) {
-            // An uncaught exception would cancel the periodic task.
-            log.warn("{}: cannot monitor the other shards", shardId, e);
+          List<Long> before = suspected;
+          suspected = check();
+          if (!suspected.equals(before)) {
+            listener.run();
           }
         };
     var unused = thread.scheduleWithFixedDelay(check, interval, interval, TimeUnit.NANOSECONDS);

@@ -4,7 +4,6 @@ import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -15,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
  * Counts the replicas of all stored data while this shard is the controller, and adds those that
@@ -40,7 +40,7 @@ final class ReplicaMonitor implements AutoCloseable {
   private final LongSupplier nanoClock;
   private final long copyBytesPerSecond;
   private final ScheduledExecutorService threads =
-      Executors.newScheduledThreadPool(
+      new LoggingScheduler(
           2,
           new ThreadFactoryBuilder().setNameFormat("replica-monitor-%d").setDaemon(true).build());
   private final AtomicBoolean copying = new AtomicBoolean();

@@ -164,19 +164,11 @@ public final class Shard implements AutoCloseable {
     }
   }
 
-  /** Runs a task periodically. The scheduler would silently cancel it after an exception. */
+  /** Runs a task periodically. */
   void repeat(Runnable task, Duration interval) {
-    Runnable guarded =
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException e) {
-            log.error("{}: a periodic task failed, and will run again", id, e);
-          }
-        };
     var unused =
         scheduler.scheduleWithFixedDelay(
-            guarded, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+            task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -197,12 +189,7 @@ public final class Shard implements AutoCloseable {
             id,
             outages.unwritable().size());
       }
-      try {
-        registration.follow(view);
-      } catch (RuntimeException e) {
-        // An exception would end the periodic check. The next view publishes the outage.
-        log.warn("{}: cannot publish its unwritable ranges", id, e);
-      }
+      registration.follow(view);
     }
   }
 

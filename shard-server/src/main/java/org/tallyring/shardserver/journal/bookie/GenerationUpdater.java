@@ -1,8 +1,6 @@
 package org.tallyring.shardserver.journal.bookie;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -12,6 +10,7 @@ import org.apache.zookeeper.KeeperException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
  * Checks a running bookie's metadata generation once a second, and raises it if any bookie has
@@ -31,9 +30,7 @@ final class GenerationUpdater implements AutoCloseable {
   private final MetadataGuard guard;
   private final CheckpointSource journal;
   private final Consumer<RuntimeException> onFailure;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          new ThreadFactoryBuilder().setNameFormat("metadata-guard").setDaemon(true).build());
+  private final ScheduledExecutorService thread = LoggingScheduler.daemon("metadata-guard");
 
   /** The journal position that the generation covers. Confined to the updater thread. */
   private Checkpoint covered;

@@ -1,7 +1,5 @@
 package org.tallyring.shardserver.journal.bookie;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.journal.transport.ResilientMetadataDriver;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
  * Runs BookKeeper's auto-recovery, which re-replicates the ledgers of lost bookies, and restarts it
@@ -29,9 +28,7 @@ final class ReplicaRecovery implements AutoCloseable {
   private static final long STOP_TIMEOUT_SECONDS = 10;
 
   private final ServerConfiguration conf;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          new ThreadFactoryBuilder().setNameFormat("copy-recovery").setDaemon(true).build());
+  private final ScheduledExecutorService thread = LoggingScheduler.daemon("copy-recovery");
 
   /** Confined to the recovery thread. */
   private @Nullable AutoRecoveryMain running;
@@ -71,8 +68,11 @@ final class ReplicaRecovery implements AutoCloseable {
               return;
             }
             log.info("Re-replication has stopped and is restarting: {}", cause.toString());
-            stop();
-            launch();
+            try {
+              stop();
+            } finally {
+              launch();
+            }
           },
           RETRY_SECONDS,
           TimeUnit.SECONDS);

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
@@ -10,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -34,6 +32,7 @@ import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.placement.ZonePlacement;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 import org.tallyring.shardserver.journal.transport.FailFastBookieClient;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
  * The journals of all ranges on BookKeeper.
@@ -68,9 +67,7 @@ public final class BookKeeperJournals implements RangeJournals {
   private final List<Runnable> bookieListeners = new CopyOnWriteArrayList<>();
   private final LongAdder appendedBytes = new LongAdder();
 
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(
-          new ThreadFactoryBuilder().setNameFormat("journal-watch").setDaemon(true).build());
+  private final ScheduledExecutorService watch = LoggingScheduler.daemon("journal-watch");
 
   // Confined to the watch thread.
   private long seenBookieChanges;
