@@ -29,7 +29,7 @@ final class DeterminismTest {
               "System\\.(nanoTime|currentTimeMillis|identityHashCode)",
               "^java\\.time\\.\\w+\\.(now|system)",
               "\\.(Thread|util\\.Timer|\\w*ThreadPoolExecutor|Loop|\\w*Random)\\.<init>",
-              "\\.(Executors|ForkJoinPool|ThreadLocalRandom|Stopwatch|SystemEnvironment)\\.",
+              "\\.(Executors|ForkJoinPool|ThreadLocalRandom|Stopwatch|LoggingScheduler|SystemEnvironment)\\.",
               "Math\\.random|randomUUID|\\.parallel(Stream)?\\(|\\.ofProcess\\(",
               "^java\\..*\\.(sleep|wait|await)\\(|Future\\.get\\(",
               "CompletableFuture\\.(orTimeout|completeOnTimeout|delayedExecutor)",

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MockClock;
 import io.micrometer.core.instrument.simple.SimpleConfig;
@@ -207,6 +209,7 @@ final class RangeHarness {
   <T> @Nullable T ask(OwnedRange range, Function<RangeEngine, T> question) {
     CompletableFuture<@Nullable T> answer = range.read(question);
     loop.runAll();
+    assertThat(answer).isDone();
     return answer.join();
   }
 

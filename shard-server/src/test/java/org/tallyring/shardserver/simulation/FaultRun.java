@@ -10,8 +10,9 @@ import org.tallyring.shardserver.coordination.ClusterView;
 /** One seed's run: rounds of overlapping faults under load, each followed by a full check. */
 final class FaultRun {
   private static final int ROUNDS = 3;
-  private static final int FAULTS_PER_ROUND = 20;
-  static final int FAULTS = ROUNDS * FAULTS_PER_ROUND;
+  private static final int PHASES_PER_ROUND = 2;
+  private static final int FAULTS_PER_PHASE = 10;
+  static final int FAULTS = ROUNDS * PHASES_PER_ROUND * FAULTS_PER_PHASE;
 
   /** Covers a session timeout, a call's timeout, the grace period and the longest backoff. */
   private static final Duration RECOVERY_BOUND = ofSeconds(25);
@@ -20,21 +21,26 @@ final class FaultRun {
   private final SimulatedCluster cluster;
   private final Workload workload;
   private final Faults faults;
-  private int completedRounds;
+
   private ClusterView view;
 
   private FaultRun(Timeline timeline, long seed) {
     this.timeline = timeline;
     boolean large = seed % 40 == 0;
     int shards = large ? 30 : timeline.oneOf(List.of(2, 3, 3, 3, 4, 6));
-    int ranges = large ? 64 : timeline.oneOf(List.of(4, 4, 8, 16));
+    int ranges = large ? 64 : timeline.oneOf(List.of(2, 4, 4, 8));
     timeline.trace.note("%d shards, %d ranges", shards, ranges);
     cluster =
         new SimulatedCluster(
-            timeline, shards, ranges, timeline.oneOf(List.of(1L, 2_000L, 1L << 20)));
+            timeline,
+            shards,
+            ranges,
+            SimulatedCluster.settings(
+                timeline.oneOf(List.of(1L, 2_000L, 1L << 20)),
+                timeline.oneOf(List.of(500L, 4_000L, 1L << 30))));
     // Only a ranking of over 1,000 keys has a floor.
-    workload = new Workload(cluster, seed % 20 == 10 ? 1_280 / ranges : 3);
-    faults = new Faults(cluster);
+    workload = new Workload(cluster, seed % 15 == 10 ? 1_280 / ranges : 3);
+    faults = new Faults(cluster, workload);
     view = cluster.zooKeeper.view();
   }
 
@@ -55,24 +61,31 @@ final class FaultRun {
       // Failure detectors use their longest timeout at first.
       timeline.runFor(ofSeconds(11));
     }
-    while (completedRounds < ROUNDS) {
-      round(completedRounds);
-      completedRounds++;
-      workload.verify(RECOVERY_BOUND);
+    for (int i = 0; i < ROUNDS; i++) {
+      round();
     }
   }
 
-  private void round(int number) {
-    timeline.setStallProbability(timeline.oneOf(List.of(0.0, 0.001, 0.01)));
-    workload.runWhile(
-        () -> completedRounds == number, ofMillis(timeline.oneOf(List.of(40, 150, 400))));
-    Duration maxInterval = ofMillis(timeline.oneOf(List.of(200, 800, 2_500)));
-    for (int injected = 0; injected < FAULTS_PER_ROUND; injected += faults.inject() ? 1 : 0) {
-      timeline.runFor(timeline.upTo(maxInterval));
+  private void round() {
+    for (int i = 0; i < PHASES_PER_ROUND; i++) {
+      phase();
     }
     timeline.runUntil(faults::haveEnded, ofSeconds(90), () -> "a shard has not stopped");
     timeline.setStallProbability(0);
     timeline.trace.note("all faults have ended");
     cluster.awaitSettled(RECOVERY_BOUND);
+    workload.stop();
+    workload.verify(RECOVERY_BOUND);
+  }
+
+  /** Injects faults of a new mix, under a new load. */
+  private void phase() {
+    timeline.setStallProbability(timeline.oneOf(List.of(0.0, 0.001, 0.01)));
+    workload.startNewMix();
+    faults.chooseMix();
+    Duration maxInterval = ofMillis(timeline.oneOf(List.of(200, 800, 2_500)));
+    for (int injected = 0; injected < FAULTS_PER_PHASE; injected += faults.inject() ? 1 : 0) {
+      timeline.runFor(timeline.upTo(maxInterval));
+    }
   }
 }

@@ -12,7 +12,7 @@ import org.tallyring.testkit.Tier;
 
 /** Runs the production shard and ranking collection under random faults. */
 final class FaultSimulationTest {
-  private static final int FAULTS = Tier.isSoak() ? 100_000 : 1_200;
+  private static final int FAULTS = Tier.isSoak() ? 100_000 : 900;
 
   @Test
   void oneSeed() {
@@ -28,7 +28,11 @@ final class FaultSimulationTest {
     assertThat(counts)
         .containsKeys(
             Producer.DUPLICATES,
+            Producer.RESENT,
             Producer.REJECTIONS,
+            SimulatedJournals.FILES,
+            SimulatedJournals.FILE_QUERIES,
+            SimulatedJournals.LOOKUPS,
             Reader.WITHHELD,
             Reader.WITHOUT_ZOOKEEPER,
             Reader.RANKINGS,

@@ -20,6 +20,7 @@ final class Faults {
     STALLED_THREAD,
     ONE_WAY_PARTITION,
     ISOLATION,
+    UNNOTICED_TAKEOVER,
     EXPIRED_SESSION,
     LOST_ZONE,
     PARTITIONED_ZONE,
@@ -36,23 +37,42 @@ final class Faults {
   /** Around a read lease, the failure timeout, and the session timeout. */
   private static final List<Duration> LENGTHS = List.of(ofMillis(700), ofSeconds(3), ofSeconds(9));
 
+  /** Covers the wait for the lease, and a long poll for rankings. */
+  private static final Duration TAKEOVER = ofSeconds(4);
+
   private final SimulatedCluster cluster;
+  private final Workload workload;
   private final Timeline timeline;
   private final int initialShards;
-  private final List<Kind> kinds = new ArrayList<>(List.of(Kind.values()));
+  private final List<Kind> kinds = new ArrayList<>();
   private int addedShards;
   private int bookieOutages;
   private int active;
+  private boolean replacing;
 
-  /**
-   * Uses a random subset of the kinds, because crashes would hide what milder faults leave behind.
-   */
-  Faults(SimulatedCluster cluster) {
+  Faults(SimulatedCluster cluster, Workload workload) {
+    this.workload = workload;
     this.cluster = cluster;
     timeline = cluster.timeline;
     initialShards = cluster.running().size();
+  }
+
+  /**
+   * Chooses a few kinds and their weights, because crashes would hide what milder faults leave
+   * behind.
+   */
+  void chooseMix() {
+    kinds.clear();
+    Collections.addAll(kinds, Kind.values());
     Collections.shuffle(kinds, timeline.random);
-    kinds.subList(3 + timeline.random.nextInt(8), kinds.size()).clear();
+    kinds.subList(3 + timeline.random.nextInt(6), kinds.size()).clear();
+    if (timeline.random.nextBoolean()) {
+      // Few other faults put read leases to the test.
+      kinds.add(Kind.UNNOTICED_TAKEOVER);
+    }
+    for (Kind kind : List.copyOf(kinds)) {
+      kinds.addAll(Collections.nCopies(timeline.random.nextInt(3), kind));
+    }
   }
 
   boolean haveEnded() {
@@ -64,6 +84,10 @@ final class Faults {
     List<SimulatedShard> targets = cluster.running();
     targets.removeIf(SimulatedShard::isStopping);
     Kind kind = timeline.oneOf(kinds);
+    if (kind == Kind.UNNOTICED_TAKEOVER) {
+      // One at a time, because the other shards must be able to take over.
+      targets.removeIf(each -> replacing || each.shard.ranges().all().isEmpty());
+    }
     if (targets.isEmpty()
         || (kind == Kind.JOIN && addedShards == 2)
         || (kind == Kind.DRAIN && initialShards + addedShards <= 2)) {
@@ -71,6 +95,9 @@ final class Faults {
     }
     SimulatedShard target = timeline.oneOf(targets);
     Duration time = timeline.upTo(timeline.oneOf(LENGTHS));
+    if (kind == Kind.UNNOTICED_TAKEOVER) {
+      time = time.plus(TAKEOVER);
+    }
     timeline.trace.note("fault: %s at %s for %d ms", kind.name(), target.id, time.toMillis());
     timeline.trace.count(kind.name());
     inject(kind, target, time);
@@ -85,6 +112,7 @@ final class Faults {
       case STALLED_THREAD -> timeline.oneOf(target.process.threads()).stall(time);
       case ONE_WAY_PARTITION -> cutOneWay(target, time);
       case ISOLATION -> isolate(List.of(target), time);
+      case UNNOTICED_TAKEOVER -> replaceUnnoticed(target, time);
       case EXPIRED_SESSION -> {
         cut(cluster.zooKeeper.port.process, target.process, time);
         target.coordination.expire();
@@ -166,6 +194,26 @@ final class Faults {
         cut(other, each.process, time);
       }
     }
+  }
+
+  /**
+   * Gets a shard replaced while it still receives the acknowledgements and epochs from before the
+   * takeover. A partition rarely does: earlier faults raise the failure timeout to 6 s, while a
+   * refused connection counts at once.
+   */
+  private void replaceUnnoticed(SimulatedShard target, Duration time) {
+    replacing = true;
+    endAfter(time, () -> replacing = false);
+    Duration lead = timeline.upTo(ofSeconds(1));
+    timeline.after(
+        lead,
+        () ->
+            peersOf(List.of(target))
+                .forEach(peer -> peer.linkTo(target.process).refuse(time.minus(lead))));
+    Duration latency = ofSeconds(2).plus(timeline.upTo(ofSeconds(3)));
+    cluster.zooKeeper.port.process.linkTo(target.process).slow(latency, time);
+    cluster.bookies.process.linkTo(target.process).slow(latency, time);
+    workload.keepReading(timeline.oneOf(List.copyOf(target.shard.ranges().all())).rangeId(), time);
   }
 
   private void cut(SimulatedProcess from, SimulatedProcess to, Duration time) {

@@ -7,18 +7,26 @@ import java.util.Set;
 
 /** The clients' knowledge of one key, which bounds its count. Each increment adds 1. */
 final class KeyHistory {
+  /** A closed minute, which a flush moves to a history file. */
+  static final long LATE_MILLIS = Timeline.START_MILLIS - 3_600_000;
+
   final String name;
   final int rangeId;
+
+  /** Whether all increments have the event time {@link #LATE_MILLIS}. */
+  final boolean isLate;
+
   private final Timeline timeline;
   private final List<Long> acknowledgedAtMillis = new ArrayList<>();
   private final Set<Long> grantedCounts = new HashSet<>();
   private long inFlight;
   private long highestRead;
 
-  KeyHistory(Timeline timeline, String name, int rangeId) {
+  KeyHistory(Timeline timeline, String name, int rangeId, boolean isLate) {
     this.timeline = timeline;
     this.name = name;
     this.rangeId = rangeId;
+    this.isLate = isLate;
   }
 
   void sent() {

@@ -11,6 +11,9 @@ final class Link {
 
   private final Timeline timeline;
   private long cutUntil;
+  private long refusedUntil;
+  private long slowUntil;
+  private long slowNanos;
   private long lastArrival;
 
   Link(Timeline timeline) {
@@ -21,13 +24,31 @@ final class Link {
     cutUntil = Math.max(cutUntil, timeline.nanos() + time.toNanos());
   }
 
+  /**
+   * Adds latency for a while. Unlike after a cut, old messages keep arriving long before new ones.
+   */
+  void slow(Duration latency, Duration time) {
+    slowNanos = latency.toNanos();
+    slowUntil = timeline.nanos() + time.toNanos();
+  }
+
+  /** Refuses the sender's calls for a while, as a firewall would. Its responses still pass. */
+  void refuse(Duration time) {
+    refusedUntil = Math.max(refusedUntil, timeline.nanos() + time.toNanos());
+  }
+
+  boolean isRefused() {
+    return timeline.nanos() < refusedUntil;
+  }
+
   boolean isOpen() {
     return timeline.nanos() >= cutUntil;
   }
 
   void send(Runnable arrival) {
     synchronized (timeline) {
-      long departure = Math.max(timeline.nanos(), cutUntil);
+      long now = timeline.nanos();
+      long departure = Math.max(Math.max(now, cutUntil), Math.min(now + slowNanos, slowUntil));
       lastArrival = Math.max(lastArrival, departure + timeline.delay(MAX_LATENCY_NANOS));
       timeline.at(lastArrival, arrival);
     }

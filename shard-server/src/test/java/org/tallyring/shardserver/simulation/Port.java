@@ -57,7 +57,7 @@ final class Port {
     }
 
     void arrive(Supplier<CompletableFuture<T>> handler) {
-      if (closed) {
+      if (closed || caller.process.linkTo(process).isRefused()) {
         respond(null, refused);
         return;
       }

@@ -4,11 +4,15 @@ import static java.time.Duration.ofMillis;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
@@ -21,23 +25,25 @@ import org.tallyring.shardserver.server.Shard;
 /** A producer session in one range. It retries its batch at any holder until it is acknowledged. */
 final class Producer {
   static final String DUPLICATES = "retries recognized as duplicates";
+  static final String RESENT = "batches deduplicated by event id";
   static final String REJECTIONS = "quota rejections";
 
   private static final Duration MAX_BACKOFF = ofMillis(400);
 
-  final int rangeId;
+  final RangeHistory range;
   private final SimulatedCluster cluster;
   private final Timeline timeline;
   private final SimulatedThread thread;
   private final String session;
   private long sequence;
   private boolean busy;
+  private @Nullable String nextShard;
 
-  Producer(SimulatedCluster cluster, SimulatedThread thread, int number, int rangeId) {
+  Producer(SimulatedCluster cluster, SimulatedThread thread, int number, RangeHistory range) {
     this.cluster = cluster;
     this.timeline = cluster.timeline;
     this.thread = thread;
-    this.rangeId = rangeId;
+    this.range = range;
     session = String.format(Locale.ROOT, "producer-%07d", number);
   }
 
@@ -45,23 +51,62 @@ final class Producer {
     return busy;
   }
 
-  void increment(List<KeyHistory> keys, Runnable acknowledged) {
-    send(
-        batch(keys).build(),
+  /** Directs the next attempt to a shard, so that a replaced owner does not notice it. */
+  void sendNextTo(String shardId) {
+    nextShard = shardId;
+  }
+
+  void increment(List<KeyHistory> keys, boolean withEventIds, Runnable acknowledged) {
+    RecordBatch.Builder batch = batch(keys);
+    if (withEventIds) {
+      ByteBuffer ids = ByteBuffer.allocate(keys.size() * Long.BYTES);
+      while (ids.hasRemaining()) {
+        ids.putLong(timeline.random.nextLong());
+        batch.addEventIdLengths(Long.BYTES);
+      }
+      batch.setEventIds(ByteString.copyFrom(ids.flip()));
+    }
+    start(
+        batch,
         response -> {
+          requireDuplicateRows(response, 0);
           keys.forEach(KeyHistory::acknowledged);
+          if (withEventIds) {
+            range.batchesWithIds.add(batch.build());
+          }
           acknowledged.run();
         });
   }
 
+  /** Sends acknowledged rows as a new batch, so only their event ids keep them from counting. */
+  void resend(RecordBatch original) {
+    start(
+        original.toBuilder(),
+        response -> {
+          timeline.trace.count(RESENT);
+          requireDuplicateRows(response, original.getKeyLengthsCount());
+        });
+  }
+
+  private void requireDuplicateRows(RecordStreamResponse response, int expected) {
+    timeline.trace.require(
+        response.getOutcome() == Outcome.OUTCOME_DUPLICATE
+            || response.getDuplicateRowsCount() == expected,
+        "%s: batch %d of range %d has %d duplicate rows (expected: %d)",
+        session,
+        sequence,
+        range.id,
+        response.getDuplicateRowsCount(),
+        expected);
+  }
+
   void consumeQuota(KeyHistory key, long maximum) {
-    send(
+    start(
         batch(List.of(key))
             .addDeltas(0)
             .addValues(1)
             .addQuotas(Quota.newBuilder().setMaximum(maximum).setPer(Window.WINDOW_ALL))
-            .addQuotaIndexes(1)
-            .build(),
+            .addQuotaIndexes(1),
         response -> {
           boolean granted = response.getResults().getRejectedRowsCount() == 0;
           timeline.trace.count(granted ? "quota grants" : REJECTIONS);
@@ -70,31 +115,42 @@ final class Producer {
   }
 
   private RecordBatch.Builder batch(List<KeyHistory> keys) {
-    busy = true;
     RecordBatch.Builder batch =
         RecordBatch.newBuilder()
             .setNamespace(SimulatedCluster.NAMESPACE.getName())
             .addMetrics(SimulatedCluster.METRIC)
-            .setRangeId(rangeId)
-            .setSequence(++sequence);
+            .setRangeId(range.id);
     StringBuilder names = new StringBuilder();
     for (KeyHistory key : keys) {
       key.sent();
       names.append(key.name);
       batch.addKeyLengths(key.name.length());
     }
+    if (keys.stream().anyMatch(key -> key.isLate)) {
+      batch.setBaseTimeMillis(timeline.millis());
+      keys.forEach(
+          key ->
+              batch.addTimeOffsetsMillis(
+                  key.isLate ? KeyHistory.LATE_MILLIS - timeline.millis() : 0));
+    }
     return batch.setKeys(ByteString.copyFromUtf8(names.toString()));
+  }
+
+  private void start(RecordBatch.Builder batch, Consumer<RecordStreamResponse> acknowledged) {
+    busy = true;
+    send(batch.setSequence(++sequence).build(), acknowledged);
   }
 
   private void send(RecordBatch batch, Consumer<RecordStreamResponse> acknowledged) {
     Runnable retry =
         () -> timeline.after(timeline.upTo(MAX_BACKOFF), () -> send(batch, acknowledged));
-    List<SimulatedShard> holders = cluster.holders(rangeId);
+    List<SimulatedShard> holders = cluster.holders(range.id);
     if (holders.isEmpty()) {
       retry.run();
       return;
     }
-    SimulatedShard holder = timeline.oneOf(holders);
+    SimulatedShard holder = nextShard == null ? timeline.oneOf(holders) : cluster.shard(nextShard);
+    nextShard = null;
     timeline.trace.observe(
         holder
             .call(thread, shard -> submit(shard, batch))
@@ -114,13 +170,15 @@ final class Producer {
     Outcome outcome = response.getOutcome();
     timeline.trace.note(
         "%s: batch %d of range %d at %s: %s",
-        session, sequence, rangeId, holder.id, outcome.name());
+        session, sequence, range.id, holder.id, outcome.name());
     timeline.trace.require(
-        !response.hasError() || response.getError().getCode() == Status.Code.UNAVAILABLE.value(),
+        !response.hasError()
+            || response.getError().getCode() == Status.Code.UNAVAILABLE.value()
+            || Errors.reasonOf(response.getError()) == ErrorReason.ERROR_REASON_OVERLOADED,
         "%s rejected batch %d of range %d: %s",
         holder.id,
         sequence,
-        rangeId,
+        range.id,
         response.getError().getMessage());
     if (outcome == Outcome.OUTCOME_DUPLICATE) {
       timeline.trace.count(DUPLICATES);
@@ -132,15 +190,20 @@ final class Producer {
     CompletableFuture<RecordStreamResponse> response = new CompletableFuture<>();
     shard
         .ranges()
-        .find(rangeId)
+        .find(range.id)
         .ifPresentOrElse(
-            range ->
-                range.submit(
+            owned ->
+                owned.submit(
                     new Submission(
                         ByteString.copyFromUtf8(session),
                         ReceivedBatch.of(batch),
                         SimulatedCluster.NAMESPACE,
-                        response::complete)),
+                        result -> {
+                          if (result.getOutcome() == Outcome.OUTCOME_APPLIED) {
+                            range.applied(owned.epoch());
+                          }
+                          response.complete(result);
+                        })),
             () -> response.complete(RecordStreamResponse.getDefaultInstance()));
     return response;
   }

@@ -3,15 +3,21 @@ package org.tallyring.shardserver.simulation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.SetMultimap;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.merge.RangePart;
 import org.tallyring.aggregator.merge.Ranking;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
@@ -28,6 +34,8 @@ final class Reader {
 
   private static final long UID = SimulatedCluster.NAMESPACE.getUid();
   private static final Interval ALL_TIME = Interval.window(WindowLevel.ALL, 0);
+  private static final Interval LATE_MINUTE =
+      Interval.window(WindowLevel.MINUTE, KeyHistory.LATE_MILLIS);
   private static final WindowKey WINDOW =
       new WindowKey(UID, SimulatedCluster.METRIC, WindowLevel.ALL, 0);
 
@@ -35,41 +43,58 @@ final class Reader {
   private final SimulatedThread thread;
   private final Trace trace;
 
+  /**
+   * By range, the terms whose last read succeeded. A caller may keep one that its shard has
+   * dropped.
+   */
+  private final SetMultimap<Integer, Term> readable = LinkedHashMultimap.create();
+
+  private record Term(SimulatedShard shard, OwnedRange range) {}
+
   Reader(SimulatedCluster cluster, SimulatedThread thread) {
     this.cluster = cluster;
     this.thread = thread;
     this.trace = cluster.timeline.trace;
   }
 
-  /** Reads keys of one range at each of its holders, and reports each successful read. */
+  /** Reads keys of one range in its current and recent terms, and reports each successful read. */
   void readCounts(List<KeyHistory> keys, Runnable served) {
+    int rangeId = keys.get(0).rangeId;
     long[] atLeast = new long[keys.size()];
     Arrays.setAll(atLeast, i -> keys.get(i).atLeast());
-    for (SimulatedShard holder : cluster.holders(keys.get(0).rangeId)) {
+    for (Term term : terms(rangeId)) {
+      SimulatedShard holder = term.shard;
       trace.observe(
           holder
-              .call(thread, shard -> read(holder, keys))
+              .call(thread, shard -> read(holder, term.range, keys))
               .exceptionally(failure -> List.of())
               .thenAccept(
                   counts -> {
-                    trace.note(
-                        "read of range %d at %s: %s", keys.get(0).rangeId, holder.id, counts);
+                    trace.note("read of range %d at %s: %s", rangeId, holder.id, counts);
                     for (int i = 0; i < counts.size(); i++) {
                       keys.get(i).check(holder.id, counts.get(i), atLeast[i]);
                     }
-                    if (!counts.isEmpty()) {
+                    if (counts.isEmpty()) {
+                      readable.remove(rangeId, term);
+                    } else {
+                      readable.put(rangeId, term);
                       served.run();
                     }
                   }));
     }
   }
 
-  /** Completes with no counts if the range is not readable. */
-  private CompletableFuture<List<Long>> read(SimulatedShard holder, List<KeyHistory> keys) {
-    OwnedRange range = holder.shard.ranges().find(keys.get(0).rangeId).orElse(null);
-    if (range == null) {
-      return completedFuture(List.of());
+  private Set<Term> terms(int rangeId) {
+    Set<Term> terms = new LinkedHashSet<>(readable.get(rangeId));
+    for (SimulatedShard holder : cluster.holders(rangeId)) {
+      terms.add(new Term(holder, holder.shard.ranges().find(rangeId).orElseThrow()));
     }
+    return terms;
+  }
+
+  /** Completes with no counts if the range is not readable. */
+  private CompletableFuture<List<Long>> read(
+      SimulatedShard holder, OwnedRange range, List<KeyHistory> keys) {
     boolean wasServing = range.state() == RangeState.SERVING;
     var read =
         range.read(
@@ -82,10 +107,17 @@ final class Reader {
                                 .count(
                                     UID,
                                     SimulatedCluster.METRIC,
-                                    ALL_TIME,
+                                    key.isLate ? LATE_MINUTE : ALL_TIME,
                                     key.name.getBytes(UTF_8)))
                     .toList());
-    trace.observe(read);
+    // Snapshots may delete a file under a slow read or a replaced owner. The caller retries.
+    trace.observe(
+        read.exceptionallyCompose(
+            failure ->
+                Errors.reasonOf(Errors.unwrap(failure))
+                        == ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE
+                    ? completedFuture(List.of())
+                    : read));
     return read.thenApply(
         counts -> {
           if (counts == null && wasServing && range.state() == RangeState.SERVING) {

@@ -31,7 +31,9 @@ final class ScaleSimulationTest {
         Seed.get(),
         "ScaleSimulationTest",
         timeline -> {
-          SimulatedCluster cluster = new SimulatedCluster(timeline, shards, ranges, 64L << 20);
+          SimulatedCluster cluster =
+              new SimulatedCluster(
+                  timeline, shards, ranges, SimulatedCluster.settings(64L << 20, 1L << 30));
           Workload workload = new Workload(cluster, 2);
           cluster.awaitSettled(BOUND);
           workload.fill();

@@ -13,6 +13,7 @@ import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.shardserver.grpc.AggregatorCalls;
 
 /** The aggregator's production ranking collection, in a simulated process. */
@@ -24,6 +25,7 @@ final class SimulatedAggregator implements Cluster, EventLoop {
   private final SimulatedCluster cluster;
   private final SimulatedThread thread;
   private final Collector collector;
+  private Consumer<CollectTopKResponse> inspector = response -> {};
   private TopologySnapshot topology = TopologySnapshot.UNKNOWN;
 
   SimulatedAggregator(SimulatedCluster cluster) {
@@ -43,6 +45,11 @@ final class SimulatedAggregator implements Cluster, EventLoop {
     collector.start();
   }
 
+  /** Shows each response of a shard, including those that the aggregator discards. */
+  void inspectResponses(Consumer<CollectTopKResponse> inspector) {
+    this.inspector = inspector;
+  }
+
   /** Routes the polls of a shard over the simulated network. */
   void connectTo(String id) {
     collector.addInProcessShard(
@@ -50,7 +57,17 @@ final class SimulatedAggregator implements Cluster, EventLoop {
         request -> {
           cluster.timeline.trace.count(POLLS);
           SimulatedShard polled = cluster.shard(id);
-          return polled.call(thread, shard -> polled.rankings.collectTopK(request));
+          return polled.call(
+              thread,
+              shard ->
+                  polled
+                      .rankings
+                      .collectTopK(request)
+                      .thenApply(
+                          response -> {
+                            inspector.accept(response);
+                            return response;
+                          }));
         });
   }
 

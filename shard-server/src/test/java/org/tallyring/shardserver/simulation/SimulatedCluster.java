@@ -45,22 +45,26 @@ final class SimulatedCluster {
   /** The latest incarnation of each shard. */
   private final Map<String, SimulatedShard> shards = new LinkedHashMap<>();
 
-  SimulatedCluster(Timeline timeline, int shardCount, int rangeCount, long snapshotBytes) {
+  SimulatedCluster(Timeline timeline, int shardCount, int rangeCount, RangeSettings settings) {
     this.timeline = timeline;
     this.rangeCount = rangeCount;
     initialShards = shardCount;
-    // The head never fills, because a flush blocks its thread.
-    settings = new RangeSettings(snapshotBytes, 1024, 64L << 20, 1L << 30, true);
+    this.settings = settings;
     InMemoryCluster state = new InMemoryCluster();
     state.namespaces().tamper(NAMESPACE.getName(), none -> NAMESPACE);
     zooKeeper = new SimulatedZooKeeper(timeline, state, rangeCount);
     zooKeeper.monitorSessions();
     journals = new InMemoryJournals(state.ranges());
+    journals.neverBlock();
     bookies = new Port(new SimulatedProcess(timeline, "bookies"));
     aggregator = new SimulatedAggregator(this);
     for (int i = 0; i < shardCount; i++) {
       addShard();
     }
+  }
+
+  static RangeSettings settings(long snapshotBytes, long headBytes) {
+    return new RangeSettings(snapshotBytes, 1024, 64L << 20, headBytes, /* standbys= */ true);
   }
 
   /** The ids of a zone sort next to each other, as host names often do. */

@@ -102,7 +102,7 @@ final class SimulatedJournal implements RangeJournal {
 
   @Override
   public HistoryStore history() {
-    return stored.history();
+    return bookies.history();
   }
 
   @Override
@@ -112,7 +112,7 @@ final class SimulatedJournal implements RangeJournal {
 
   @Override
   public HistoryFileWriter createHistoryFile() {
-    return stored.createHistoryFile();
+    return bookies.createHistoryFile(stored);
   }
 
   @Override

@@ -5,7 +5,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.tallyring.proto.v1.HistoryFile;
 import org.tallyring.shardserver.coordination.RangeStore;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalReplay;
@@ -17,6 +20,9 @@ import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 /** A process's access to {@link InMemoryJournals} that are stored across the network. */
 final class SimulatedJournals implements RangeJournals {
   static final String CALLS = "bookie calls";
+  static final String FILES = "history files";
+  static final String FILE_QUERIES = "queries of history files";
+  static final String LOOKUPS = "event id lookups in history files";
 
   private final InMemoryJournals stored;
   private final Port bookies;
@@ -108,7 +114,46 @@ final class SimulatedJournals implements RangeJournals {
 
   @Override
   public HistoryStore history() {
-    return stored.history();
+    HistoryStore files = stored.history();
+    return new HistoryStore() {
+      @Override
+      public byte[] read(long file, long offset, int length) {
+        return files.read(file, offset, length);
+      }
+
+      @Override
+      public HistoryFile describe(long file) {
+        return files.describe(file);
+      }
+
+      @Override
+      public Executor queries() {
+        return reads(FILE_QUERIES);
+      }
+
+      @Override
+      public Executor lookups() {
+        return reads(LOOKUPS);
+      }
+    };
+  }
+
+  /** A read cannot block, so its task waits for the bookies before it starts. */
+  private Executor reads(String kind) {
+    return task -> {
+      thread.process.timeline.trace.count(kind);
+      whenReachable(task);
+    };
+  }
+
+  /** A write cannot block either, so it fails during a partition. */
+  HistoryFileWriter createHistoryFile(RangeJournal journal) {
+    HistoryFileWriter file = journal.createHistoryFile();
+    if (!thread.process.linkTo(bookies.process).isOpen()) {
+      throw new HistoryException("the bookies did not respond");
+    }
+    thread.process.timeline.trace.count(FILES);
+    return file;
   }
 
   @Override

@@ -14,7 +14,8 @@ final class SimulatedPeersTest extends PeersContractTest {
   private static final Duration BOUND = ofSeconds(10);
 
   private final Timeline timeline = new Timeline(Seed.get());
-  private final SimulatedCluster cluster = new SimulatedCluster(timeline, 1, 2, 1 << 20);
+  private final SimulatedCluster cluster =
+      new SimulatedCluster(timeline, 1, 2, SimulatedCluster.settings(1 << 20, 1L << 30));
   private final SimulatedShard shard = cluster.running().get(0);
 
   SimulatedPeersTest() {

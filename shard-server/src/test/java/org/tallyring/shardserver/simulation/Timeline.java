@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  */
 final class Timeline {
   /** A minute before midnight, so that windows close during a run. */
-  private static final long START_MILLIS = Instant.parse("2025-01-31T23:59:00Z").toEpochMilli();
+  static final long START_MILLIS = Instant.parse("2025-01-31T23:59:00Z").toEpochMilli();
 
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
     @Override
