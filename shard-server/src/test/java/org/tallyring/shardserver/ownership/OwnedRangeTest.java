@@ -6,6 +6,7 @@ import static org.tallyring.shardserver.ownership.RangeHarness.batch;
 import static org.tallyring.shardserver.ownership.RangeHarness.deltas;
 
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
@@ -108,6 +110,37 @@ final class OwnedRangeTest {
 
     assertThat(next.state()).isEqualTo(RangeState.SERVING);
     assertThat(harness.count(next, "x")).isEqualTo(2);
+  }
+
+  /** Without a signal, a long poll would confirm outdated rankings. */
+  @Test
+  void openingWritingAndReleasingEachSignalAChange() {
+    var opened = harness.notifier.next(Duration.ofDays(1));
+    OwnedRange range = harness.open();
+    assertThat(opened).isCompletedWithValue(true);
+
+    var written = harness.notifier.next(Duration.ofDays(1));
+    record(range, 1, "x");
+    assertThat(written).isCompletedWithValue(true);
+
+    var released = harness.notifier.next(Duration.ofDays(1));
+    var unused = range.term().release();
+    harness.settle();
+    assertThat(released).isCompletedWithValue(true);
+  }
+
+  @Test
+  void aHitAndAReleaseEachWakeEventListeners() {
+    OwnedRange range = harness.open();
+    AtomicInteger wakeUps = new AtomicInteger();
+    range.listen(wakeUps::incrementAndGet, /* hitRate= */ 1);
+
+    record(range, 1, "x");
+    assertThat(wakeUps).hasValue(1);
+
+    var unused = range.term().release();
+    harness.settle();
+    assertThat(wakeUps).hasValue(2);
   }
 
   @Test
@@ -347,6 +380,8 @@ final class OwnedRangeTest {
     assertThat(harness.takeAnswers()).containsExactly("1:IN_DOUBT", "2:RANGE_IN_HANDOFF");
     assertThat(range.state()).isEqualTo(RangeState.LOST);
     assertThat(harness.lost).containsExactly(range);
+
+    assertThat(harness.count(range, "x")).as("a read of the unreliable state").isNull();
 
     // The journal is authoritative: the first batch counts once.
     OwnedRange again = harness.open();

@@ -1,12 +1,16 @@
 package org.tallyring.shardserver.ownership;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
@@ -22,6 +26,8 @@ final class ReadLeaseTest {
 
   @BeforeEach
   void useLeases() {
+    // A monotonic clock has an arbitrary origin.
+    harness.nanos = -Duration.ofDays(1).toNanos();
     harness.leases =
         new ReadLeases(
             () -> harness.nanos,
@@ -42,6 +48,22 @@ final class ReadLeaseTest {
     harness.submit(range, 1, RangeHarness.batch(1, "desk"));
     harness.settle();
     return range;
+  }
+
+  private OwnedRange readOnlyRange() {
+    OwnedRange range = rangeWithOneIncrement();
+    harness.journals.failNextAppend(RangeHarness.RANGE, false);
+    harness.submit(range, 1, RangeHarness.batch(2, "desk"));
+    harness.settle();
+    return range;
+  }
+
+  private OwnedRange reopen(OwnedRange lost) {
+    OwnedRange next = harness.newRange();
+    var unused =
+        next.term().reopen(harness.journals, requireNonNull(lost.term().remainingQueries()));
+    harness.settle();
+    return next;
   }
 
   private void outliveLease() {
@@ -87,10 +109,7 @@ final class ReadLeaseTest {
 
   @Test
   void aRangeWithoutBookiesStaysReadableUntilAnotherShardClaimsIt() {
-    OwnedRange range = rangeWithOneIncrement();
-    harness.journals.failNextAppend(RangeHarness.RANGE, false);
-    harness.submit(range, 1, RangeHarness.batch(2, "desk"));
-    harness.settle();
+    OwnedRange range = readOnlyRange();
     outliveLease();
     assertThat(range.state()).isEqualTo(RangeState.LOST);
     assertThat(harness.count(range, "desk")).isEqualTo(1);
@@ -132,6 +151,61 @@ final class ReadLeaseTest {
     assertThat(harness.answers)
         .extracting(RecordStreamResponse::getSequence)
         .containsExactly(1L, 3L, 4L, 2L);
+  }
+
+  @Test
+  void aReadIsWithheldIfNeitherZooKeeperNorTheBookiesRespond() {
+    OwnedRange range = rangeWithOneIncrement();
+    outliveLease();
+    zooKeeperResponds = false;
+
+    var count = range.read(engine -> RangeHarness.count(engine, "desk"));
+    harness.loop.runAll();
+    timers.runAll();
+
+    assertThat(count).isCompletedWithValue(null);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReleasedRangeIsUnreadableWithinItsLease(boolean readOnly) {
+    OwnedRange range = readOnly ? readOnlyRange() : rangeWithOneIncrement();
+
+    var unused = range.term().release();
+
+    assertThat(harness.count(range, "desk")).isNull();
+  }
+
+  @Test
+  void aReopenedRangeEndsTheReadsOfItsPreviousTerm() {
+    OwnedRange lost = readOnlyRange();
+
+    OwnedRange next = reopen(lost);
+    harness.submit(next, 1, RangeHarness.batch(2, "desk"));
+    harness.settle();
+
+    assertThat(harness.count(next, "desk")).isEqualTo(2);
+    assertThat(harness.count(lost, "desk")).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 1", "true,"})
+  void aReopeningRangeIsReadableUnlessAnotherShardHasClaimedIt(
+      boolean claimed, @Nullable Long expected) {
+    OwnedRange lost = readOnlyRange();
+    if (claimed) {
+      harness.open();
+    }
+    harness.replayer = new ManualScheduler();
+    OwnedRange next = reopen(lost);
+    outliveLease();
+
+    // The read runs after the claim, and before the new term serves.
+    var count = next.read(engine -> RangeHarness.count(engine, "desk"));
+    harness.replayer.runAll();
+    harness.settle();
+
+    assertThat(count).isCompletedWithValue(expected);
   }
 
   @Test

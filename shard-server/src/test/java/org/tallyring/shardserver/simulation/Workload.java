@@ -40,7 +40,7 @@ final class Workload {
   /** Each operation appears as often as its weight. */
   private final List<Operation> mix = new ArrayList<>();
 
-  private double eventIdShare;
+  private boolean withEventIds;
 
   /** A change ends the running load. */
   private int generation;
@@ -93,7 +93,7 @@ final class Workload {
     if (timeline.random.nextInt(3) == 0) {
       mix.retainAll(List.of(Operation.READ_RANKING, Operation.READ_COUNT));
     }
-    eventIdShare = timeline.oneOf(List.of(0.0, 0.5, 1.0));
+    withEventIds = timeline.random.nextInt(3) > 0;
     int maxMillis = timeline.oneOf(List.of(60, 200, 600));
     timeline.trace.note("load: %s, up to %d ms apart", mix.toString(), maxMillis);
     repeat(this::operate, () -> generation == started, ofMillis(maxMillis));
@@ -172,7 +172,7 @@ final class Workload {
     }
     producer.increment(
         rows,
-        timeline.random.nextDouble() < eventIdShare,
+        withEventIds,
         () -> {
           // A read right after a write is the likeliest to be stale.
           reader.readCounts(rows.subList(0, 1), () -> {});

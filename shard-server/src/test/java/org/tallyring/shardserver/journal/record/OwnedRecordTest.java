@@ -39,6 +39,16 @@ final class OwnedRecordTest {
   }
 
   @Test
+  void aClaimFailsOnlyIfAnotherShardHasAnUnknownEpoch() {
+    claim("shard-1");
+
+    assertThatThrownBy(() -> get(OwnedRecord.claim(store, 1, "shard-2", 0)))
+        .isInstanceOf(JournalLostException.class);
+    assertThat(get(OwnedRecord.claim(store, 1, "shard-1", 0)).epoch()).isEqualTo(2);
+    assertThat(get(OwnedRecord.claim(store, 1, "shard-2", 2)).epoch()).isEqualTo(3);
+  }
+
+  @Test
   void anEarlierClaimCannotChangeAnything() {
     OwnedRecord earlier = claim("shard-1");
     claim("shard-1");
