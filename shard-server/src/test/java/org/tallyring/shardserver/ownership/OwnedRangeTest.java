@@ -144,6 +144,23 @@ final class OwnedRangeTest {
   }
 
   @Test
+  void aReleasedRangeNoLongerCountsTowardsTheKeyLimit() {
+    var limited = RangeHarness.NAMESPACE.toBuilder();
+    limited.getLimitsBuilder().setMaxKeys(2);
+    OwnedRange first = harness.open();
+    harness.submit(first, A, batch(1, "x"), limited.build());
+    var unused = first.term().release();
+    harness.settle();
+
+    OwnedRange second = harness.open();
+    harness.submit(second, A, batch(2, "y"), limited.build());
+    harness.settle();
+    harness.submit(second, A, batch(3, "z"), limited.build());
+
+    assertThat(harness.takeAnswers()).containsExactly("1:APPLIED", "2:APPLIED", "3:NAMESPACE_FULL");
+  }
+
+  @Test
   void aServingRangeReportsItsStatus() {
     harness.open();
     OwnedRange range = harness.open();
