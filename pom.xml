@@ -50,12 +50,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- BOMs -->
-    <!-- Held at 4.2.18: 4.2.19 and 4.2.20 were published without all of their native jars. -->
-    <netty.version>4.2.18.Final</netty.version>
-    <!-- Held at 1.83.1: newer libraries exist, but not the linux-x86_64 code generator of the same version. -->
-    <grpc.version>1.83.1</grpc.version>
-    <!-- Held at 1.83.0: 1.83.1 was published without this one. -->
-    <grpc-testing.version>1.83.0</grpc-testing.version>
+    <netty.version>4.2.21.Final</netty.version>
+    <grpc.version>1.85.1</grpc.version>
     <!-- protoc and runtime together: protoc must never be newer than the runtime. -->
     <protobuf.version>4.36.2</protobuf.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
@@ -64,11 +60,10 @@
     <junit.version>5.14.4</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
     <micrometer.version>1.17.2</micrometer.version>
-    <!-- Held at the version that Armeria is compiled against; the CLI needs nothing newer. -->
-    <avro.version>1.12.1</avro.version>
-    <jackson.version>2.20.1</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
 
     <!-- Engines and libraries -->
+    <avro.version>1.12.2</avro.version>
     <!-- Not 4.18.0, in which reads can deadlock a bookie. -->
     <bookkeeper.version>4.18.2</bookkeeper.version>
     <zookeeper.version>3.9.6</zookeeper.version>
@@ -113,6 +108,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.6</logback.version>
     <metrics-core.version>4.2.30</metrics-core.version>
+    <parquet.version>1.18.2</parquet.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
     <!-- Supports servers from 9.1 on. -->
@@ -129,7 +125,7 @@
     <!-- Recognizes crawlers by the rules of uap-core that it bundles. -->
     <uap-java.version>1.6.1</uap-java.version>
     <!-- Loads the rules of uap-java. Tests read the compose file with it, since Jackson knows no anchors. -->
-    <snakeyaml.version>2.5</snakeyaml.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
 
     <!-- Tests and benchmarks -->
     <archunit.version>1.5.0</archunit.version>
@@ -138,7 +134,6 @@
     <duckdb.version>2.0.0.1</duckdb.version>
     <!-- Helm's own code, for tests that render the chart. -->
     <helm-java.version>0.0.21</helm-java.version>
-    <!-- Held at 7.5.2: newer ones ask for a newer Jackson than ours. -->
     <kubernetes-model.version>7.5.2</kubernetes-model.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -869,6 +864,22 @@
           </exclusion>
         </exclusions>
       </dependency>
+      <!-- Carpet asks for an older Parquet, which embeds an outdated Jackson. -->
+      <dependency>
+        <groupId>org.apache.parquet</groupId>
+        <artifactId>parquet-column</artifactId>
+        <version>${parquet.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.parquet</groupId>
+        <artifactId>parquet-common</artifactId>
+        <version>${parquet.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.parquet</groupId>
+        <artifactId>parquet-hadoop</artifactId>
+        <version>${parquet.version}</version>
+      </dependency>
       <!-- Only for the compiler, which wants to know the types of all overloads of a method. -->
       <dependency>
         <groupId>org.apache.hadoop</groupId>
@@ -942,11 +953,6 @@
       </dependency>
 
       <!-- Tests and benchmarks -->
-      <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-testing</artifactId>
-        <version>${grpc-testing.version}</version>
-      </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
