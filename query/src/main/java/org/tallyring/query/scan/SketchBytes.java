@@ -7,8 +7,8 @@ import org.apache.datasketches.hll.HllSketch;
  *
  * <p>DataSketches' memory library fails to initialize unless {@code java.version} is 8, 11, 17 or
  * 21, and its versions for Java 25 do not run on 17. Only its off-heap memory, which is not used
- * here, depends on the version (apache/datasketches-memory#272). So this class initializes the
- * library while the property says 17, and all serialization must go through it.
+ * here, depends on the version (apache/datasketches-memory#272). So on any other version, this
+ * class initializes the library while the property says 17. All serialization must go through it.
  */
 public final class SketchBytes {
 
@@ -16,6 +16,14 @@ public final class SketchBytes {
 
   static {
     String actual = System.getProperty(JAVA_VERSION);
+    if (!actual.startsWith("17.") && !actual.startsWith("21.")) {
+      initializeAsJava17(actual);
+    }
+  }
+
+  private SketchBytes() {}
+
+  private static void initializeAsJava17(String actual) {
     System.setProperty(JAVA_VERSION, "17.0");
     try {
       Class.forName("org.apache.datasketches.memory.internal.ResourceImpl");
@@ -25,8 +33,6 @@ public final class SketchBytes {
       System.setProperty(JAVA_VERSION, actual);
     }
   }
-
-  private SketchBytes() {}
 
   /** The shortest form, for messages. */
   static byte[] compact(HllSketch sketch) {

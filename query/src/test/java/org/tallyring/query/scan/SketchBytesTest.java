@@ -4,21 +4,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.util.Properties;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.datasketches.hll.HllSketch;
 import org.apache.datasketches.memory.Memory;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class SketchBytesTest {
 
-  @Test
-  void readsASketchOnAJavaVersionThatTheLibraryRejects() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"17.0.15, false", "21.0.8, false", "22, true", "25.0.3, true"})
+  void fakesOnlyAJavaVersionThatTheLibraryRejects(String version, boolean rejected)
+      throws Exception {
     HllSketch sketch = new HllSketch(10);
     sketch.update("only user");
     byte[] bytes = SketchBytes.compact(sketch);
     URL[] jars = {location(SketchBytes.class), location(HllSketch.class), location(Memory.class)};
 
-    String actual = System.getProperty("java.version");
-    System.setProperty("java.version", "25.0.3");
+    Properties actual = System.getProperties();
+    AtomicBoolean faked = new AtomicBoolean();
+    Properties observed =
+        new Properties(actual) {
+          @Override
+          public synchronized Object setProperty(String key, String value) {
+            faked.compareAndSet(false, key.equals("java.version") && !value.equals(version));
+            return super.setProperty(key, value);
+          }
+        };
+    observed.setProperty("java.version", version);
+    System.setProperties(observed);
     // The library checks the version once per class loader.
     try (URLClassLoader fresh = new URLClassLoader(jars, ClassLoader.getPlatformClassLoader())) {
       Object read =
@@ -28,9 +43,10 @@ final class SketchBytesTest {
               .invoke(null, (Object) bytes);
 
       assertThat(read.getClass().getMethod("getEstimate").invoke(read)).isEqualTo(1.0);
-      assertThat(System.getProperty("java.version")).isEqualTo("25.0.3");
+      assertThat(System.getProperty("java.version")).isEqualTo(version);
+      assertThat(faked.get()).isEqualTo(rejected);
     } finally {
-      System.setProperty("java.version", actual);
+      System.setProperties(actual);
     }
   }
 

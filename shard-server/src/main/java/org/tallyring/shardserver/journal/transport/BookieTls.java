@@ -30,9 +30,6 @@ public final class BookieTls {
    */
   public static void use(Path certificate, Path key, Path authorities, boolean allowPlaintext) {
     properties = settings(certificate, key, authorities, allowPlaintext);
-    // Netty passes the key through an in-memory key store with an empty password. The default of
-    // 10,000 iterations protects nothing there, and delays a restarted shard's first request.
-    System.getProperties().putIfAbsent("keystore.pkcs12.keyPbeIterationCount", "1");
   }
 
   static Map<String, Object> settings(
