@@ -54,7 +54,8 @@ public final class EarlierClients {
                 namespace,
                 journal.toString(),
                 Long.toString(seed),
-                Integer.toString(perSecond)));
+                Integer.toString(perSecond),
+                cluster.security().argument()));
     process.awaitOutput("started", TIMEOUT);
     return new EarlierClients(process);
   }

@@ -1,13 +1,12 @@
 package org.tallyring.systemtests.chaos;
 
-import io.grpc.InsecureChannelCredentials;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import org.tallyring.client.TallyringClient;
+import org.tallyring.systemtests.cluster.ClusterSecurity;
 
 /**
  * Runs a {@link Workload} in its own process, so that it can use another release's client.
@@ -23,16 +22,17 @@ final class WorkloadProgram {
    * Starts the load immediately.
    *
    * @param arguments servers and possible shards (both comma-separated), range count, namespace,
-   *     journal file, seed, and increments per second
+   *     journal file, seed, increments per second, and {@link ClusterSecurity#argument}
    */
   public static void main(String[] arguments) throws IOException {
+    ClusterSecurity security = ClusterSecurity.parse(arguments[7]);
     Target target =
         new Target(
             List.of(arguments[0].split(",")),
             List.of(arguments[1].split(",")),
             Integer.parseInt(arguments[2]),
-            TallyringClient::builder,
-            InsecureChannelCredentials.create());
+            security::client,
+            security.credentials().forChannel());
     long seed = Long.parseLong(arguments[5]);
     List<String> wrong;
     try (SentJournal journal = new SentJournal(Path.of(arguments[4]));

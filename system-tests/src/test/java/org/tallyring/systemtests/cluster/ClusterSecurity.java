@@ -37,6 +37,18 @@ public final class ClusterSecurity {
     return new ClusterSecurity(files);
   }
 
+  /** Opens the result of {@link #argument} in another process. */
+  public static ClusterSecurity parse(String argument) {
+    return argument.isEmpty()
+        ? NONE
+        : new ClusterSecurity(new SecurityDirectory(Path.of(argument)));
+  }
+
+  /** The directory of the certificates and tokens, or an empty string without security. */
+  public String argument() {
+    return files == null ? "" : String.valueOf(files.authority().getParent());
+  }
+
   /** The settings of a process, by its subcommand. */
   Map<String, Object> settings(String command) {
     Map<String, Object> settings = new LinkedHashMap<>();

@@ -188,13 +188,23 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Starts a cluster that runs an earlier release. */
   public static ProcessCluster startEarlier(Processes processes, Path jar) {
+    return new ProcessCluster(processes, 1, false, Map.of(), RANGES).startFrom(jar);
+  }
+
+  /** As {@link #startNodes}, with an earlier release. */
+  public static ProcessCluster startEarlierNodes(Processes processes, Path jar) {
+    ProcessCluster cluster = new ProcessCluster(processes, SHARDS, true, Map.of(), RANGES);
+    cluster.ofNodes = true;
+    return cluster.startFrom(jar);
+  }
+
+  private ProcessCluster startFrom(Path jar) {
     // Creates this build's class-data archive now, instead of during the first restart.
     Processes.quickStart();
-    ProcessCluster cluster = new ProcessCluster(processes, 1, false, Map.of(), RANGES);
-    cluster.define();
-    cluster.names().forEach(name -> cluster.earlier.put(name, jar));
-    cluster.startAll();
-    return cluster;
+    define();
+    names().forEach(name -> earlier.put(name, jar));
+    startAll();
+    return this;
   }
 
   private static ProcessCluster start(

@@ -14,9 +14,10 @@ import org.tallyring.testkit.Waits;
 /** Builds the release from which a rolling upgrade must work, from the git history. */
 public final class PreviousRelease {
 
-  public static final String VERSION = "0.4.0";
+  public static final String VERSION = "0.5.0";
+  public static final int STORAGE_FORMAT = 5;
 
-  private static final String COMMIT = "2897926fff6d04b6c54cdbb947bc238a617cd6d3";
+  private static final String COMMIT = "4699401c278ef121c3ca7dd9ed1fa4ab3b973a6d";
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(6);
 
   /** The program is moved last, so that an interrupted build is not reused. */
@@ -26,8 +27,8 @@ public final class PreviousRelease {
       mkdir sources
       cd sources
       git -C "$ROOT" archive "$COMMIT" | tar -x
-      MAVEN_OPTS=-XX:TieredStopAtLevel=1 "$MAVEN/bin/mvn" -B -q -Dmaven.repo.local="$REPOSITORY" \\
-        -Pfirst-use -Dexec.skip package -pl cli -am
+      MAVEN_OPTS=-XX:TieredStopAtLevel=1 "$MAVEN/bin/mvn" -B -q -T2 -Dmaven.repo.local="$REPOSITORY" \\
+        -Pfirst-use -Dexec.skip -Denforcer.skip package -pl cli -am
       mv cli/target/tallyring "$PROGRAM"
       """;
 
