@@ -152,6 +152,7 @@
 
     <!-- Maven plug-ins -->
     <build-helper-maven-plugin.version>3.6.1</build-helper-maven-plugin.version>
+    <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
     <!-- Held at 3.6.4: newer ones need Maven 3.9. -->
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
     <jdeb.version>1.14</jdeb.version>
@@ -176,6 +177,12 @@
     <!-- Held at 3.10.3: 4.x and 5.x need Maven 3.9. -->
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
+
+    <!--
+      When the archive and the jars with embedded libraries are built. A plain `mvn verify` ends before this phase, and
+      the profiles that need them choose an earlier one.
+    -->
+    <packages.phase>install</packages.phase>
 
     <!-- Failsafe 3.6 ignores -DskipTests, so `mvn install -DskipTests` would run the system tests. -->
     <skipTests>false</skipTests>
@@ -212,6 +219,8 @@
     <tally.tier>default</tally.tier>
     <tally.seed>1</tally.seed>
     <test.tags>none()</test.tags>
+    <!-- Unit tests provoke errors, so their logs go to files next to the reports. -->
+    <test.quiet>true</test.quiet>
     <test.skipUnit>${skipTests}</test.skipUnit>
   </properties>
 
@@ -1069,6 +1078,11 @@
           <version>${maven-assembly-plugin.version}</version>
         </plugin>
         <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>${cyclonedx-maven-plugin.version}</version>
+        </plugin>
+        <plugin>
           <groupId>org.vafer</groupId>
           <artifactId>jdeb</artifactId>
           <version>${jdeb.version}</version>
@@ -1127,30 +1141,13 @@
           <version>${maven-compiler-plugin.version}</version>
           <configuration>
             <parameters>true</parameters>
-            <!-- Error Prone runs inside Maven's JVM, which .mvn/jvm.config opens for it. -->
-            <fork>false</fork>
-            <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
               <!-- Otherwise each string concatenation is linked on first use, which takes 10% of a short command. -->
               <arg>-XDstringConcat=inline</arg>
-              <!-- classfile: BookKeeper's class files name annotations whose jar is not published with it. -->
-              <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${error-prone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
+            <showWarnings>false</showWarnings>
+            <!-- A module that needs an annotation processor names it. -->
+            <proc>none</proc>
           </configuration>
         </plugin>
         <plugin>
@@ -1169,6 +1166,9 @@
             <skipTests>${test.skipUnit}</skipTests>
             <!-- Modules build one at a time, so each fork has a core. -->
             <forkCount>2</forkCount>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
+            <!-- Lists only the classes that fail. -->
+            <printSummary>false</printSummary>
             <runOrder>alphabetical</runOrder>
             <groups>${test.tags}</groups>
             <reportsDirectory>${project.build.directory}/test-reports/${tally.tier}</reportsDirectory>
@@ -1223,15 +1223,6 @@
               </googleJavaFormat>
             </java>
           </configuration>
-          <executions>
-            <execution>
-              <id>format</id>
-              <phase>validate</phase>
-              <goals>
-                <goal>check</goal>
-              </goals>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -1239,7 +1230,8 @@
           <version>${maven-enforcer-plugin.version}</version>
           <executions>
             <execution>
-              <id>rules</id>
+              <id>tools</id>
+              <inherited>false</inherited>
               <goals>
                 <goal>enforce</goal>
               </goals>
@@ -1251,28 +1243,6 @@
                   <requireMavenVersion>
                     <version>[3.8.6,)</version>
                   </requireMavenVersion>
-                  <banDuplicatePomDependencyVersions/>
-                  <requireUpperBoundDeps/>
-                  <bannedDependencies>
-                    <excludes>
-                      <!-- One SLF4J binding: logback. -->
-                      <exclude>log4j:log4j</exclude>
-                      <exclude>org.apache.logging.log4j:log4j-core</exclude>
-                      <exclude>org.apache.logging.log4j:log4j-slf4j-impl</exclude>
-                      <exclude>org.apache.logging.log4j:log4j-slf4j2-impl</exclude>
-                      <exclude>org.slf4j:slf4j-log4j12</exclude>
-                      <exclude>org.slf4j:slf4j-reload4j</exclude>
-                      <exclude>org.slf4j:slf4j-simple</exclude>
-                      <!-- Before 1.3 it knows no SLF4J. -->
-                      <exclude>commons-logging:commons-logging:(,1.3.0)</exclude>
-                      <!-- With the shaded one there would be two transports of equal priority. -->
-                      <exclude>io.grpc:grpc-netty</exclude>
-                      <!-- JUnit 4 comes with grpc-testing, for tests only. -->
-                      <exclude>junit:junit:*:*:compile</exclude>
-                      <exclude>junit:junit:*:*:provided</exclude>
-                      <exclude>junit:junit:*:*:runtime</exclude>
-                    </excludes>
-                  </bannedDependencies>
                 </rules>
               </configuration>
             </execution>
@@ -1299,13 +1269,16 @@
 
   <profiles>
     <profile>
-      <!-- What `tally` builds on first use: the same classes, without the tests and checks that take most of the time. -->
+      <!-- What `tally` builds on first use. -->
       <id>first-use</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <maven.source.skip>true</maven.source.skip>
-        <spotless.check.skip>true</spotless.check.skip>
       </properties>
+    </profile>
+    <profile>
+      <!-- Static analysis. It writes the same classes, so CI tests them without compiling again. -->
+      <id>lint</id>
       <build>
         <pluginManagement>
           <plugins>
@@ -1313,18 +1286,112 @@
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <compilerArgs combine.self="override">
-                  <arg>-XDstringConcat=inline</arg>
+                <!-- Error Prone runs inside Maven's JVM, which .mvn/jvm.config opens for it. -->
+                <fork>false</fork>
+                <showWarnings>true</showWarnings>
+                <compilerArgs combine.children="append">
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <!-- By default, javac omits all warnings after the first 100. -->
+                  <arg>-Xmaxwarns</arg>
+                  <arg>10000</arg>
+                  <!-- classfile: BookKeeper's class files name annotations whose jar is not published with it. -->
+                  <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
                 </compilerArgs>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${error-prone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
               </configuration>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-enforcer-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>dependencies</id>
+                  <goals>
+                    <goal>enforce</goal>
+                  </goals>
+                  <configuration>
+                    <rules>
+                      <banDuplicatePomDependencyVersions/>
+                      <requireUpperBoundDeps/>
+                      <bannedDependencies>
+                        <excludes>
+                          <!-- One SLF4J binding: logback. -->
+                          <exclude>log4j:log4j</exclude>
+                          <exclude>org.apache.logging.log4j:log4j-core</exclude>
+                          <exclude>org.apache.logging.log4j:log4j-slf4j-impl</exclude>
+                          <exclude>org.apache.logging.log4j:log4j-slf4j2-impl</exclude>
+                          <exclude>org.slf4j:slf4j-log4j12</exclude>
+                          <exclude>org.slf4j:slf4j-reload4j</exclude>
+                          <exclude>org.slf4j:slf4j-simple</exclude>
+                          <!-- Before 1.3 it knows no SLF4J. -->
+                          <exclude>commons-logging:commons-logging:(,1.3.0)</exclude>
+                          <!-- With the shaded one there would be two transports of equal priority. -->
+                          <exclude>io.grpc:grpc-netty</exclude>
+                          <!-- JUnit 4 comes with grpc-testing, for tests only. -->
+                          <exclude>junit:junit:*:*:compile</exclude>
+                          <exclude>junit:junit:*:*:provided</exclude>
+                          <exclude>junit:junit:*:*:runtime</exclude>
+                        </excludes>
+                      </bannedDependencies>
+                    </rules>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>com.diffplug.spotless</groupId>
+              <artifactId>spotless-maven-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>format</id>
+                  <phase>validate</phase>
+                  <goals>
+                    <goal>check</goal>
+                  </goals>
+                </execution>
+              </executions>
             </plugin>
           </plugins>
         </pluginManagement>
       </build>
     </profile>
     <profile>
+      <id>packages</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <properties>
+        <packages.phase>package</packages.phase>
+      </properties>
+    </profile>
+    <profile>
+      <!-- It includes the default tier, so that CI starts each module's test JVMs once. -->
+      <id>extended</id>
+      <properties>
+        <packages.phase>package</packages.phase>
+        <tally.tier>extended</tally.tier>
+        <test.tags>!(integrations | clusters | soak)</test.tags>
+      </properties>
+    </profile>
+    <profile>
       <id>integrations</id>
       <properties>
+        <packages.phase>package</packages.phase>
         <tally.tier>integrations</tally.tier>
         <test.tags>integrations</test.tags>
         <test.skipUnit>true</test.skipUnit>
@@ -1339,7 +1406,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dtest=NAME runs nothing else. -->
+      <!-- -Dtest=NAME runs nothing else, and finds the class in any tier. -->
       <id>named-tests</id>
       <activation>
         <property>
@@ -1347,6 +1414,8 @@
         </property>
       </activation>
       <properties>
+        <test.tags>any() | none()</test.tags>
+        <test.quiet>false</test.quiet>
         <skipITs>true</skipITs>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
@@ -1362,6 +1431,7 @@
       <properties>
         <test.tags>any() | none()</test.tags>
         <test.skipUnit>true</test.skipUnit>
+        <packages.phase>package</packages.phase>
         <tally.tier>named</tally.tier>
         <skipITs>false</skipITs>
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
@@ -1371,28 +1441,31 @@
       <!-- All tiers at full size with a fresh seed, and the runs that are too long for CI. It overrides the profiles above. -->
       <id>soak</id>
       <properties>
+        <packages.phase>package</packages.phase>
         <tally.tier>soak</tally.tier>
         <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
         <tally.seed>${maven.build.timestamp}</tally.seed>
         <test.tags>any() | none()</test.tags>
+        <test.quiet>false</test.quiet>
         <test.model.tries>150</test.model.tries>
         <test.process.timeout>0</test.process.timeout>
       </properties>
     </profile>
     <profile>
-      <!-- Builds nothing, for running another tier on what `mvn verify` has built. -->
+      <!-- Builds nothing, for running a tier on what `mvn package -DskipTests` has built. -->
       <id>prebuilt</id>
       <properties>
         <!-- Jars are still packaged, if only to be found unchanged: other modules resolve them that way. -->
         <assembly.skipAssembly>true</assembly.skipAssembly>
+        <cyclonedx.skip>true</cyclonedx.skip>
         <enforcer.skip>true</enforcer.skip>
         <exec.skip>true</exec.skip>
         <license.skipAddThirdParty>true</license.skipAddThirdParty>
+        <maven.clean.skip>true</maven.clean.skip>
         <maven.main.skip>true</maven.main.skip>
         <maven.resources.skip>true</maven.resources.skip>
         <maven.source.skip>true</maven.source.skip>
         <protobuf.skip>true</protobuf.skip>
-        <spotless.check.skip>true</spotless.check.skip>
       </properties>
       <build>
         <pluginManagement>

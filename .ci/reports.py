@@ -8,7 +8,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parent.parent
-TIERS = ("default", "integrations", "clusters")
+# The first includes the default tier.
+TIERS = ("extended", "integrations", "clusters")
 TEST = re.compile(r"^ *@(\w*Test|TestFactory|Property|Example)\b", re.MULTILINE)
 TAG = re.compile(r"^ *@Tag\((.*)\)", re.MULTILINE)
 SOAK_METHOD = re.compile(r"^ +@Tag\(Tier\.SOAK\)", re.MULTILINE)
@@ -47,8 +48,8 @@ def problems() -> Iterator[str]:
             source = file.read_text("utf-8")
             name = ".".join(file.relative_to(directory).with_suffix("").parts)
             for tag in TAG.findall(source):
-                if not (tag.startswith("Tier.") and name.endswith("IT")):
-                    yield f"{name} has the tag {tag} (expected: a Tier, in a class named *IT)"
+                if tag != "Tier.EXTENDED" and not (tag.startswith("Tier.") and name.endswith("IT")):
+                    yield f"{name} has the tag {tag} (expected: Tier.EXTENDED, or another Tier in a class named *IT)"
             if SOAK_METHOD.search(source):
                 yield f"{name} has a method that only a soak runs; move it to a class of that tier"
             has_tests = name.endswith(("Test", "IT")) or TEST.search(source)

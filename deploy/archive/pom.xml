@@ -38,7 +38,7 @@
         <executions>
           <execution>
             <id>third-party</id>
-            <phase>prepare-package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>add-third-party</goal>
             </goals>
@@ -56,12 +56,34 @@
         </executions>
       </plugin>
       <plugin>
+        <groupId>org.cyclonedx</groupId>
+        <artifactId>cyclonedx-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>sbom</id>
+            <phase>${packages.phase}</phase>
+            <goals>
+              <goal>makeBom</goal>
+            </goals>
+            <configuration>
+              <projectType>application</projectType>
+              <includeProvidedScope>false</includeProvidedScope>
+              <outputFormat>json</outputFormat>
+              <outputDirectory>${project.build.directory}/licenses</outputDirectory>
+              <outputName>sbom.cdx</outputName>
+              <skipAttach>true</skipAttach>
+              <skipNotDeployed>false</skipNotDeployed>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
             <id>proto-imports</id>
-            <phase>prepare-package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>unpack</goal>
             </goals>
@@ -86,7 +108,7 @@
         <executions>
           <execution>
             <id>completion</id>
-            <phase>prepare-package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>exec</goal>
             </goals>
@@ -110,7 +132,7 @@
         <executions>
           <execution>
             <id>archive</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>single</goal>
             </goals>
@@ -131,8 +153,17 @@
 
   <profiles>
     <profile>
+      <id>images</id>
+      <properties>
+        <packages.phase>package</packages.phase>
+      </properties>
+    </profile>
+    <profile>
       <!-- Compresses everything again, so it runs only in this profile. -->
       <id>debian</id>
+      <properties>
+        <packages.phase>package</packages.phase>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -75,6 +75,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
+          <proc combine.self="override"/>
           <annotationProcessorPaths combine.children="append">
             <!-- Generates the property metadata for IDEs. -->
             <path>

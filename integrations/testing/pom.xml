@@ -89,7 +89,7 @@
         <executions>
           <execution>
             <id>cluster</id>
-            <phase>prepare-package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>single</goal>
             </goals>
@@ -121,6 +121,37 @@
             <exclude>org/tallyring/test/cluster/**</exclude>
           </excludes>
         </configuration>
+        <executions>
+          <!-- The default execution would run before the assembly. -->
+          <execution>
+            <id>default-jar</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>jar</id>
+            <phase>${packages.phase}</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- The default execution would run first in its phase, before the jar is complete. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-install</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>install</id>
+            <goals>
+              <goal>install</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -87,11 +87,17 @@
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
-  </fileSets>
-  <files>
-    <file>
-      <source>target/licenses/THIRD-PARTY.txt</source>
+    <fileSet>
+      <directory>target/licenses</directory>
+      <outputDirectory>.</outputDirectory>
       <fileMode>0644</fileMode>
-    </file>
-  </files>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <directory>src/license/texts</directory>
+      <outputDirectory>licenses</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
 </assembly>

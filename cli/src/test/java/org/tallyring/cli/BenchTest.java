@@ -6,11 +6,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.testkit.Tier;
 
 /** Tests {@code bench} against a fake cluster. */
+@Tag(Tier.EXTENDED)
 final class BenchTest {
 
   private static final String LOAD =

@@ -2,11 +2,14 @@ package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +104,51 @@ final class ArchiveIT {
         .allMatch(jar -> listed.stream().anyMatch(jar::startsWith));
     assertThat(program.resolve("NOTICE"))
         .hasSameTextualContentAs(BuildPaths.root().resolve("NOTICE"));
+  }
+
+  @Test
+  void theSbomListsExactlyTheBundledLibraries() throws IOException {
+    assertThat(thirdPartyComponents().map(ArchiveIT::jarName))
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.of(processes.directory().resolve("program/lib").toFile().list())
+                .filter(jar -> !jar.startsWith("tallyring-"))
+                .toList());
+  }
+
+  @Test
+  void everyBundledLibraryHasItsLicenseText() throws IOException {
+    Path program = processes.directory().resolve("program");
+    List<String> missing = new ArrayList<>();
+    for (JsonNode library : thirdPartyComponents().toList()) {
+      String text = "licenses/" + library.path("group").asText() + ".txt";
+      try (ZipFile jar = new ZipFile(program.resolve("lib").resolve(jarName(library)).toFile())) {
+        // The Apache License is in the file LICENSE.
+        if (!library.path("licenses").toString().contains("Apache")
+            && jar.stream().noneMatch(entry -> entry.getName().contains("/LICENSE"))
+            && !Files.exists(program.resolve(text))) {
+          missing.add(text);
+        }
+      }
+    }
+    assertThat(missing).as("files to add to deploy/archive/src/license/texts").isEmpty();
+  }
+
+  private static Stream<JsonNode> thirdPartyComponents() throws IOException {
+    return new ObjectMapper()
+        .readTree(processes.directory().resolve("program/sbom.cdx.json").toFile())
+        .path("components")
+        .valueStream()
+        .filter(component -> !component.path("group").asText().equals("org.tallyring"));
+  }
+
+  private static String jarName(JsonNode component) {
+    Matcher classifier =
+        Pattern.compile("classifier=([^&]+)").matcher(component.path("purl").asText());
+    return "%s-%s%s.jar"
+        .formatted(
+            component.path("name").asText(),
+            component.path("version").asText(),
+            classifier.find() ? "-" + classifier.group(1) : "");
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.v1.CreateMetricRequest;
@@ -18,8 +19,10 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Other systems' events over REST, against the definitions of real metrics. */
+@Tag(Tier.EXTENDED)
 final class MappedEventsIT {
 
   @RegisterExtension static final Processes processes = new Processes();

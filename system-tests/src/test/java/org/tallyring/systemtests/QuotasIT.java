@@ -10,14 +10,17 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** The fields of quotas over REST and on the command line. */
+@Tag(Tier.EXTENDED)
 final class QuotasIT {
   @RegisterExtension static final Processes processes = new Processes();
   private static final String EVENTS = "/v1/namespaces/quotas/events?";

@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 import org.apache.commons.compress.archivers.examples.Expander;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.xz.XZCompressorInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -27,6 +28,7 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /**
  * Opens a data directory of each storage format, which the script {@code stored-data/write} made
@@ -36,6 +38,7 @@ import org.tallyring.systemtests.process.Processes;
  * retries, which its replay counts twice unless it finds their ids in the snapshot or the history
  * files.
  */
+@Tag(Tier.EXTENDED)
 final class StoredDataIT {
 
   private static final String SALES = "/v1/namespaces/shop/metrics/sales";

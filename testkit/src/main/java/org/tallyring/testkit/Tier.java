@@ -4,6 +4,12 @@ package org.tallyring.testkit;
 public final class Tier {
 
   /**
+   * Slow tests that need no other program: those that start ZooKeeper, bookies or a standalone, or
+   * wait for a real timeout. The profile also runs the untagged tests.
+   */
+  public static final String EXTENDED = "extended";
+
+  /**
    * Tests that need another program or their own standalone, and tests of the packages and of the
    * manual's pages.
    */

@@ -9,6 +9,7 @@ import io.grpc.stub.StreamObserver;
 import java.net.http.HttpRequest;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -22,7 +23,9 @@ import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
+import org.tallyring.testkit.Tier;
 
+@Tag(Tier.EXTENDED)
 final class GracefulShutdownTest {
 
   @Test

@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.proto.error.Errors;
@@ -73,6 +74,7 @@ import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
@@ -342,6 +344,7 @@ final class GrpcTest {
   }
 
   @Test
+  @Tag(Tier.EXTENDED)
   void reportsTheRangesOfAMissingShardAsIncomplete() {
     running.shards.count(HOUR, "a", 3);
     assertThat(top(hour()).getLabel().getRangesIncluded()).isEqualTo(4);
@@ -364,6 +367,7 @@ final class GrpcTest {
   }
 
   @Test
+  @Tag(Tier.EXTENDED)
   void aResultWithoutAnyRangeIsAnError() {
     running.shards.count(HOUR, "a", 3);
     TopKServiceGrpc.TopKServiceBlockingStub rankings =

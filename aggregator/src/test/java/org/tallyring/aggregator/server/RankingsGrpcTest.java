@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.proto.error.Errors;
@@ -42,6 +43,7 @@ import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceBlockingStub;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
@@ -494,6 +496,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
+  @Tag(Tier.EXTENDED)
   void anUnavailableRangeFailsRanksOfItsKeysAndMakesOthersIncomplete() {
     running.shards.count(ALL, "a", 1);
     running.servers.kill("shard-2");

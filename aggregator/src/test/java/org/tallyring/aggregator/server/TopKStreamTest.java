@@ -13,10 +13,12 @@ import java.util.Iterator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.aggregator.fake.FakeShards;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.WindowLevel;
 
 final class TopKStreamTest {
@@ -156,6 +158,7 @@ final class TopKStreamTest {
   }
 
   @Test
+  @Tag(Tier.EXTENDED)
   void resendsTheRankingWhenRangesGoMissing() throws Exception {
     try (Events events = listen("?window=all")) {
       assertThat(events.next().data().path("ranges_included").intValue()).isEqualTo(4);

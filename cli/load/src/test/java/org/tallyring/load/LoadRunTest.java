@@ -11,10 +11,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.testkit.Tier;
 
 /** Tests whole runs against a target that counts in a map. */
+@Tag(Tier.EXTENDED)
 final class LoadRunTest {
 
   private static final int KEYS = 50;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.RecordFailure;
 import org.tallyring.client.RecordResult;
@@ -18,6 +19,7 @@ import org.tallyring.client.fake.FakeLedger;
 import org.tallyring.client.fake.Fault;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /**
  * Checks under random faults that each increment counts exactly once, and in order per key.
@@ -43,11 +45,13 @@ final class ExactlyOnceTest {
   }
 
   @Test
+  @Tag(Tier.EXTENDED)
   void sessionExpiryCausesNoDoubleCountOrSilentLoss() {
     runAll(true);
   }
 
   @Test
+  @Tag(Tier.EXTENDED)
   void aRestoreCausesNoDoubleCountOrSilentLoss() {
     for (long seed = Seed.get(); seed < Seed.get() + RUNS; seed++) {
       new Run(seed, true, true).check();

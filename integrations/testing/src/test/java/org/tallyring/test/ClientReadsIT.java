@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.Breakdown;
 import org.tallyring.client.Increment;
@@ -29,11 +30,13 @@ import org.tallyring.client.Trending;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 import org.tallyring.testkit.Waits;
 
 /** Tests the client's reads against a real aggregator. */
 @Tallyring(metrics = {"clicks", "views"})
 @SuppressWarnings("deprecation") // The deprecated API must keep working.
+@Tag(Tier.EXTENDED)
 final class ClientReadsIT {
 
   private static final WindowSelection ALL = WindowSelection.allTime();

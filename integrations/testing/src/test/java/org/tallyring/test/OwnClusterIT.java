@@ -14,6 +14,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.testkit.engine.EngineExecutionResults;
@@ -25,7 +26,9 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TopK;
 import org.tallyring.client.TopKQuery;
 import org.tallyring.client.WindowSelection;
+import org.tallyring.testkit.Tier;
 
+@Tag(Tier.EXTENDED)
 final class OwnClusterIT {
 
   /** A fixture that the test runs through the JUnit engine. */

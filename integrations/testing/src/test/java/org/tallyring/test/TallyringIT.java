@@ -11,10 +11,13 @@ import java.net.http.HttpResponse.BodyHandlers;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.testkit.Tier;
 
 @Tallyring(metrics = {"clicks", "views"})
+@Tag(Tier.EXTENDED)
 final class TallyringIT {
 
   private final TallyringServer constructorServer;

@@ -21,10 +21,13 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.testkit.Tier;
 
+@Tag(Tier.EXTENDED)
 final class ChannelCacheTest {
 
   /** The server's HTTP/2 preface: a 3-byte length, the type SETTINGS, no flags, stream 0. */

@@ -27,6 +27,7 @@ import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
@@ -34,8 +35,10 @@ import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.testkit.Tier;
 
 /** Runs the contract against a real ZooKeeper, and adds ZooKeeper-specific tests. */
+@Tag(Tier.EXTENDED)
 final class CuratorCoordinationTest extends CoordinationContractTest {
 
   /** Longer than the pauses of a busy machine; no test waits for it. */

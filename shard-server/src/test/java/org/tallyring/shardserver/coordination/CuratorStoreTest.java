@@ -4,9 +4,12 @@ import java.nio.file.Path;
 import org.apache.curator.test.TestingServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.testkit.Tier;
 
 /** Runs the store contract against a real ZooKeeper. */
+@Tag(Tier.EXTENDED)
 final class CuratorStoreTest extends StoreContractTest {
 
   @TempDir static Path directory;

@@ -9,15 +9,18 @@ import static org.tallyring.shardserver.coordination.CoordinationFixture.until;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.testkit.Tier;
 
 /**
  * A ZooKeeper follower that is partitioned from its leader keeps serving reads for longer than a
  * session timeout.
  */
+@Tag(Tier.EXTENDED)
 final class CutOffFollowerTest {
 
   private static Coordination connect(String server, int sessionTimeoutMillis) {

@@ -20,12 +20,15 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.testkit.Tier;
 
 /** Counts a shard's reads from a ZooKeeper whose list of namespaces exceeds 1 MB. */
+@Tag(Tier.EXTENDED)
 final class ManyNamespacesTest {
 
   private static final int COUNT = 16_000;

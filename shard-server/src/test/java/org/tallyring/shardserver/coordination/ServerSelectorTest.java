@@ -19,14 +19,17 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 import org.tallyring.shardserver.journal.transport.ResilientMetadataDriver;
+import org.tallyring.testkit.Tier;
 
 /** Reaches one ZooKeeper server through two links, which stand for two servers of an ensemble. */
+@Tag(Tier.EXTENDED)
 final class ServerSelectorTest {
 
   /** ZooKeeper's own timeouts are fractions of this, and outlast the test. */

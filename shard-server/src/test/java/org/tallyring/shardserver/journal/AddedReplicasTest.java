@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.SnapshotReference;
@@ -19,8 +20,10 @@ import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
+import org.tallyring.testkit.Tier;
 
 /** Adds bookies and zones to real ledgers, and then stops the bookies that first held them. */
+@Tag(Tier.EXTENDED)
 final class AddedReplicasTest {
 
   @TempDir Path directory;

@@ -8,11 +8,14 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
+import org.tallyring.testkit.Tier;
 
+@Tag(Tier.EXTENDED)
 final class BookieShutdownTest {
 
   @Test

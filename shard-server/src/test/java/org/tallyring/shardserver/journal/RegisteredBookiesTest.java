@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.error.Errors;
@@ -19,8 +20,10 @@ import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
+import org.tallyring.testkit.Tier;
 
 /** Replacing a bookie whose disk is lost. */
+@Tag(Tier.EXTENDED)
 final class RegisteredBookiesTest {
 
   private static final List<String> ENTRIES = List.of("one", "two", "three");

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
@@ -38,6 +39,7 @@ import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.testkit.ManualScheduler;
+import org.tallyring.testkit.Tier;
 
 /** The standby of a range that its owner flushes after a few batches. */
 final class StandbysTest {
@@ -336,6 +338,7 @@ final class StandbysTest {
   }
 
   @Test
+  @Tag(Tier.EXTENDED)
   void aTakeoverFailsIfAPollNeverEnds() throws InterruptedException {
     reconcile();
     journals.pollGate = new CompletableFuture<>();

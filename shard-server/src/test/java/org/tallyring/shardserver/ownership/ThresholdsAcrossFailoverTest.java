@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.FixedWindow;
@@ -29,11 +30,13 @@ import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.testkit.ManualScheduler;
+import org.tallyring.testkit.Tier;
 
 /**
  * Tests a watcher of window and span rules across failovers at any moment, with any mix of snapshot
  * and replay. Like a resume token, it retains only the number of the last event delivered.
  */
+@Tag(Tier.EXTENDED)
 final class ThresholdsAcrossFailoverTest {
 
   private static final long NOON = 1_709_208_000_000L;

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,11 +58,13 @@ import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.driver.RelativeErrors;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /**
  * Checks that the approximate strategies stay within the error bounds that their responses state,
  * and prints the measured errors.
  */
+@Tag(Tier.EXTENDED)
 final class ApproximationIT {
 
   private static final WindowSelector ALL =

@@ -20,6 +20,7 @@ import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 
 /** Runs the load driver against standalone clusters. The measured values are not checked. */
+@Tag(Tier.EXTENDED)
 final class BenchIT {
 
   private static final List<String> JVM =

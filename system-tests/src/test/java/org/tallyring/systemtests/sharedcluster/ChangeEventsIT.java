@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,8 +19,10 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Counts captured change events from files and over REST. */
+@Tag(Tier.EXTENDED)
 final class ChangeEventsIT {
 
   @RegisterExtension static final Processes processes = new Processes();

@@ -10,14 +10,17 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** {@code page_size=all} over REST and in the CLI, with more than a page of unrelated keys. */
+@Tag(Tier.EXTENDED)
 final class CompleteRankingIT {
 
   private static final String NAMESPACE = "all-pages";

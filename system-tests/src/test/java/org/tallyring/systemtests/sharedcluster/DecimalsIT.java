@@ -43,6 +43,7 @@ import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 
 /** A metric with a scale is written and read exactly in REST, the CLI, gRPC and Java. */
+@Tag(Tier.EXTENDED)
 final class DecimalsIT {
 
   private static final String NAMESPACE = "decimals";

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.time.ProtoTimes;
@@ -33,8 +34,10 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Tests sub-minute spans and threshold rules on them, through REST, gRPC and the CLI. */
+@Tag(Tier.EXTENDED)
 final class FineSpansIT {
 
   /** Not "default", where current events would expire the data of 2012. */

@@ -14,6 +14,7 @@ import java.sql.Statement;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,8 +23,10 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.testkit.Tier;
 
 /** An import counts amounts as their file means them, or stops before it changes anything. */
+@Tag(Tier.EXTENDED)
 final class ImportedAmountsIT {
 
   private static final String SOURCE = "--source s --time t ";

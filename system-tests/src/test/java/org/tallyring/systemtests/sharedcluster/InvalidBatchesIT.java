@@ -17,6 +17,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,7 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.BatchStream;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -41,6 +43,7 @@ import org.tallyring.topology.range.RangeTable;
  * Sends batches that no client library would send. All go to one shard, which owns some of their
  * ranges and forwards the rest. The response must be the same either way.
  */
+@Tag(Tier.EXTENDED)
 final class InvalidBatchesIT {
 
   private static final int RANGES = Standalone.RANGES;

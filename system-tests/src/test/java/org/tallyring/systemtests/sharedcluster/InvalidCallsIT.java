@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,8 +45,10 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Checks that invalid calls get a clear error, change nothing, and leave the servers running. */
+@Tag(Tier.EXTENDED)
 final class InvalidCallsIT {
 
   private static final WindowSelector ALL =

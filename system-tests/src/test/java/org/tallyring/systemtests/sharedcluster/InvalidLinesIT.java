@@ -10,13 +10,16 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Checks that an import skips and reports invalid lines, and counts the others. */
+@Tag(Tier.EXTENDED)
 final class InvalidLinesIT {
 
   private static final String TIME = "2015-05-17T10:05:03Z";

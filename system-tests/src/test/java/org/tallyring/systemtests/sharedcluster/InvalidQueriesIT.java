@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,12 +54,14 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 import org.tallyring.testkit.Waits;
 
 /**
  * Checks that invalid strategies, spans, criteria, page tokens, rules and event ids are rejected
  * with a code and a reason over gRPC, REST and the CLI, and change no definition or count.
  */
+@Tag(Tier.EXTENDED)
 final class InvalidQueriesIT {
 
   private static final WindowSelector ALL =

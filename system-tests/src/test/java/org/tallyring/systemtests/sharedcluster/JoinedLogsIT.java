@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** An import warns when it cannot rule out that its lines were counted before. */
+@Tag(Tier.EXTENDED)
 final class JoinedLogsIT {
 
   private static final String WARNING = "no file starts like one that was imported before";

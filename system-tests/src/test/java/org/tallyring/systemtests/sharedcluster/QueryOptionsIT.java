@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,8 +27,10 @@ import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Combinations of query options that once gave wrong results, and those that are rejected. */
+@Tag(Tier.EXTENDED)
 final class QueryOptionsIT {
 
   private static final String M = "options/metrics/m/";

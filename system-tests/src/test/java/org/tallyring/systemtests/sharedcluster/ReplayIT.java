@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,8 +23,10 @@ import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.TruthChecks;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Imports each data set into a standalone cluster and checks the exact counts. */
+@Tag(Tier.EXTENDED)
 final class ReplayIT {
 
   @RegisterExtension static final Processes processes = new Processes();

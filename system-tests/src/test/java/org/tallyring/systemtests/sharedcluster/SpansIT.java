@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,11 +36,13 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /**
  * Compares spans and series with counts computed from the input file. One namespace retains every
  * minute, another so few that spans fall back to hours and days, and a third has 10 s buckets.
  */
+@Tag(Tier.EXTENDED)
 final class SpansIT {
 
   private static final DataSet SET =

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.client.Increment;
@@ -24,8 +25,10 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Checks that an import is undone exactly once, or not at all. */
+@Tag(Tier.EXTENDED)
 final class UndoIT {
 
   private static final Instant TIME = Instant.parse("2026-03-01T10:00:00Z");

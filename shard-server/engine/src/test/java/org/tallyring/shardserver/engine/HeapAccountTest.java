@@ -11,6 +11,7 @@ import java.lang.management.ManagementFactory;
 import java.util.Random;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,11 +22,13 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /** Compares the bytes that a range accounts for with the heap that dropping it frees. */
+@Tag(Tier.EXTENDED)
 final class HeapAccountTest {
 
   private static final long MINUTE = 60_000;

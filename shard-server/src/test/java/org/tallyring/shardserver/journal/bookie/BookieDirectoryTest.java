@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
@@ -24,8 +25,10 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.journal.placement.BookieZone;
+import org.tallyring.testkit.Tier;
 
 /** Tests bookies whose data directories were moved, copied, mixed up or emptied. */
+@Tag(Tier.EXTENDED)
 final class BookieDirectoryTest {
 
   @TempDir Path directory;

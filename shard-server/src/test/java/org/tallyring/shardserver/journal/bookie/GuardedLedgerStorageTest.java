@@ -19,12 +19,15 @@ import org.apache.bookkeeper.client.BookKeeper.DigestType;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.testkit.Tier;
 
 @SuppressWarnings("try")
+@Tag(Tier.EXTENDED)
 final class GuardedLedgerStorageTest {
 
   private static final byte[] PASSWORD = {};

@@ -12,12 +12,15 @@ import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.BookKeeper.DigestType;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.proto.BookieClient;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.testkit.Tier;
 
 /** Checks that direct writes are visible to other clients and respect fencing. */
+@Tag(Tier.EXTENDED)
 final class InProcessBookieClientTest {
 
   private static final byte[] PASSWORD = {};

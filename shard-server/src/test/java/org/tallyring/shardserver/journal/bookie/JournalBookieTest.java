@@ -27,6 +27,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
@@ -39,8 +40,10 @@ import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.testkit.Tier;
 
 /** Tests a bookie's startup, registration and single-machine mode. */
+@Tag(Tier.EXTENDED)
 final class JournalBookieTest {
 
   /** Where bookies are registered. */

@@ -22,6 +22,7 @@ import org.apache.bookkeeper.versioning.Version;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
@@ -30,8 +31,10 @@ import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
+import org.tallyring.testkit.Tier;
 
 /** A bookie whose ZooKeeper is replaced by an older copy. */
+@Tag(Tier.EXTENDED)
 final class StaleMetadataTest {
 
   private static final String STALE = "ZooKeeper's metadata is older than the data of bookie local";

@@ -23,6 +23,7 @@ import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.api.ListLedgersResult;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.JournalSegment;
@@ -46,8 +47,10 @@ import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.testkit.Tier;
 
 /** Runs the contract and BookKeeper-specific tests against real bookies. */
+@Tag(Tier.EXTENDED)
 final class BookKeeperJournalsTest extends RangeJournalsContractTest {
 
   @TempDir static Path directory;

@@ -19,6 +19,7 @@ import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.BookieClient;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.RangeRecord;
@@ -31,8 +32,10 @@ import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.placement.ZonePlacement;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.testkit.Tier;
 
 /** Stops, freezes and restarts bookies under a writer that keeps retrying. */
+@Tag(Tier.EXTENDED)
 final class BookieLossTest {
 
   private static final Quorum TWO_REPLICAS = new Quorum(2, 2, 2);

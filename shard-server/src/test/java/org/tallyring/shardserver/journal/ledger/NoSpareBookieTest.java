@@ -9,12 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.WriteHandle;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.testkit.Tier;
 
+@Tag(Tier.EXTENDED)
 final class NoSpareBookieTest {
 
   @Test

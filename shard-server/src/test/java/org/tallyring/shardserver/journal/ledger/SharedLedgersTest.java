@@ -19,6 +19,7 @@ import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.api.ListLedgersResult;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,9 +36,11 @@ import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /** Tests takeovers of ranges that share a ledger. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag(Tier.EXTENDED)
 final class SharedLedgersTest {
 
   @TempDir static Path directory;

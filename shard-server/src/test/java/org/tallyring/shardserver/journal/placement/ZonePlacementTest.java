@@ -8,6 +8,7 @@ import java.util.List;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.apache.bookkeeper.net.BookieId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.JournalSegment;
@@ -16,7 +17,9 @@ import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+import org.tallyring.testkit.Tier;
 
+@Tag(Tier.EXTENDED)
 final class ZonePlacementTest {
 
   /** With random placement, this many ranges would all be spread in only one of about 600 runs. */
