@@ -1167,8 +1167,6 @@
             <!-- Modules build one at a time, so each fork has a core. -->
             <forkCount>2</forkCount>
             <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
-            <!-- Lists only the classes that fail. -->
-            <printSummary>false</printSummary>
             <runOrder>alphabetical</runOrder>
             <groups>${test.tags}</groups>
             <reportsDirectory>${project.build.directory}/test-reports/${tally.tier}</reportsDirectory>
