@@ -27,6 +27,13 @@
     <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-cli</artifactId>
+      <exclusions>
+        <!-- It is not bundled, but the SBOM would list it for the libraries that ask for it. -->
+        <exclusion>
+          <groupId>org.jspecify</groupId>
+          <artifactId>jspecify</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 
