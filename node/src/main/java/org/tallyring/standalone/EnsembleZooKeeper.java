@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,12 +15,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
+import org.apache.zookeeper.server.quorum.Election;
 import org.apache.zookeeper.server.quorum.FastLeaderElection;
+import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig.ConfigException;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.apache.zookeeper.util.ServiceUtils;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * Runs one server of a ZooKeeper ensemble in this JVM. It serves clients while it is part of a
@@ -86,10 +90,35 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
 
     @Override
+    protected Election createElectionAlgorithm(int type) {
+      QuorumCnxManager connections = createCnxnManager();
+      connections.listener.start();
+      FirstElection election = new FirstElection(this, connections);
+      election.start();
+      return election;
+    }
+
+    /**
+     * Each start begins a new log. ZooKeeper would not notice that an earlier one is cut off, and
+     * would replay around the gap. After a snapshot, it needs only the new one.
+     */
+    private void supersedeEarlierLogs() {
+      try {
+        getActiveServer().takeSnapshot(/* syncSnap= */ true);
+      } catch (IOException e) {
+        end(e);
+      }
+    }
+
+    @Override
     public void setZabState(ZabState state) {
       super.setZabState(state);
       inQuorum = state == ZabState.BROADCAST;
       if (state == ZabState.BROADCAST) {
+        // A leader has just taken a snapshot.
+        if (follower != null && !serving.isDone()) {
+          supersedeEarlierLogs();
+        }
         serving.complete(null);
         if (follower != null) {
           Socket leader = follower.getSocket();
@@ -189,7 +218,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private static void claim(Path dataDir, int id) throws IOException {
     Path file = dataDir.resolve(ID_FILE);
     if (!Files.exists(file)) {
-      Files.writeString(file, id + "\n");
+      DurableFiles.write(file, (id + "\n").getBytes(StandardCharsets.UTF_8));
       return;
     }
     String owner = Files.readString(file).strip();
@@ -253,7 +282,8 @@ public final class EnsembleZooKeeper implements AutoCloseable {
           new IOException(
               "ZooKeeper has stopped after a failure: "
                   + failure
-                  + ". Check the log, then start it again",
+                  + ". Check the log, then start it again. If its files are damaged, empty its data"
+                  + " directory while the other servers have a quorum",
               failure));
     }
   }

@@ -46,7 +46,7 @@ final class ChangeEvents implements JsonEvents {
     this.reader = reader;
     detector = new KeyOnlyDetector(columns);
     times = columns.legacy() ? List.of() : fields(Stream.of(columns.time(), columns.clock()));
-    keyAndAmounts = fields(Stream.concat(Stream.of(columns.key()), columns.numbers().stream()));
+    keyAndAmounts = fields(Stream.concat(columns.keys().stream(), columns.numbers().stream()));
     givenId = fields(Stream.of(columns.eventId()));
   }
 
@@ -60,7 +60,18 @@ final class ChangeEvents implements JsonEvents {
 
   @Override
   public @Nullable String read(JsonParser parser) throws IOException {
-    JsonNode message = TREES.readTree(parser);
+    int depth = parser.getParsingContext().getNestingDepth();
+    JsonNode message;
+    try {
+      message = TREES.readTree(parser);
+    } catch (NumberFormatException outOfRange) {
+      String violation = "number: " + parser.getText() + " (expected: an exponent within 32 bits)";
+      // The caller may read the next event from the same parser.
+      while (parser.getParsingContext().getNestingDepth() >= depth && parser.nextToken() != null) {
+        parser.skipChildren();
+      }
+      return violation;
+    }
     JsonNode schema = message.path("schema");
     try {
       event =
@@ -80,7 +91,7 @@ final class ChangeEvents implements JsonEvents {
       String path = condition.column().text();
       String value = envelopeValue(path);
       // An event that is excluded need not be countable.
-      if (value != null && !condition.accepts(value)) {
+      if (value != null && condition.test(value) == RowCondition.Outcome.NOT_MET) {
         handler.skipped(line, condition.option());
         return;
       }
