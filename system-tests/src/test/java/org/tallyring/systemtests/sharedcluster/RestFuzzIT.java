@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,11 +19,13 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /**
  * Mutates the events, times and durations of valid REST requests, and expects no server error. The
  * property {@code fuzz.rounds} lengthens the run.
  */
+@Tag(Tier.EXTENDED)
 final class RestFuzzIT {
 
   private static final int ROUNDS = Integer.getInteger("fuzz.rounds", 30);

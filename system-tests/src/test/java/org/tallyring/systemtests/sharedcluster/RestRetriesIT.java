@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,8 +13,10 @@ import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
 
 /** Retries REST requests after a restore in place, and after the deletion of a metric. */
+@Tag(Tier.EXTENDED)
 final class RestRetriesIT {
 
   @RegisterExtension static final Processes processes = new Processes();
