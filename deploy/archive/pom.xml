@@ -40,6 +40,20 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The assembly only adds to its directory, so the image would retain replaced jars. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>earlier-archive</id>
+            <phase>${packages.phase}</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>
         <executions>
