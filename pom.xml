@@ -50,12 +50,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- BOMs -->
-    <!-- Held at 4.2.18: 4.2.19 and 4.2.20 were published without all of their native jars. -->
-    <netty.version>4.2.18.Final</netty.version>
-    <!-- Held at 1.83.1: newer libraries exist, but not the linux-x86_64 code generator of the same version. -->
-    <grpc.version>1.83.1</grpc.version>
-    <!-- Held at 1.83.0: 1.83.1 was published without this one. -->
-    <grpc-testing.version>1.83.0</grpc-testing.version>
+    <netty.version>4.2.21.Final</netty.version>
+    <grpc.version>1.85.1</grpc.version>
     <!-- protoc and runtime together: protoc must never be newer than the runtime. -->
     <protobuf.version>4.36.2</protobuf.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
@@ -64,11 +60,10 @@
     <junit.version>5.14.4</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
     <micrometer.version>1.17.2</micrometer.version>
-    <!-- Held at the version that Armeria is compiled against; the CLI needs nothing newer. -->
-    <avro.version>1.12.1</avro.version>
-    <jackson.version>2.20.1</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
 
     <!-- Engines and libraries -->
+    <avro.version>1.12.2</avro.version>
     <!-- Not 4.18.0, in which reads can deadlock a bookie. -->
     <bookkeeper.version>4.18.2</bookkeeper.version>
     <zookeeper.version>3.9.6</zookeeper.version>
@@ -113,6 +108,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.6</logback.version>
     <metrics-core.version>4.2.30</metrics-core.version>
+    <parquet.version>1.18.2</parquet.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
     <!-- Supports servers from 9.1 on. -->
@@ -129,7 +125,7 @@
     <!-- Recognizes crawlers by the rules of uap-core that it bundles. -->
     <uap-java.version>1.6.1</uap-java.version>
     <!-- Loads the rules of uap-java. Tests read the compose file with it, since Jackson knows no anchors. -->
-    <snakeyaml.version>2.5</snakeyaml.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
 
     <!-- Tests and benchmarks -->
     <archunit.version>1.5.0</archunit.version>
@@ -138,7 +134,6 @@
     <duckdb.version>2.0.0.1</duckdb.version>
     <!-- Helm's own code, for tests that render the chart. -->
     <helm-java.version>0.0.21</helm-java.version>
-    <!-- Held at 7.5.2: newer ones ask for a newer Jackson than ours. -->
     <kubernetes-model.version>7.5.2</kubernetes-model.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -157,6 +152,7 @@
 
     <!-- Maven plug-ins -->
     <build-helper-maven-plugin.version>3.6.1</build-helper-maven-plugin.version>
+    <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
     <!-- Held at 3.6.4: newer ones need Maven 3.9. -->
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
     <jdeb.version>1.14</jdeb.version>
@@ -181,6 +177,12 @@
     <!-- Held at 3.10.3: 4.x and 5.x need Maven 3.9. -->
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
+
+    <!--
+      When the archive and the jars with embedded libraries are built. A plain `mvn verify` ends before this phase, and
+      the profiles that need them choose an earlier one.
+    -->
+    <packages.phase>install</packages.phase>
 
     <!-- Failsafe 3.6 ignores -DskipTests, so `mvn install -DskipTests` would run the system tests. -->
     <skipTests>false</skipTests>
@@ -217,6 +219,8 @@
     <tally.tier>default</tally.tier>
     <tally.seed>1</tally.seed>
     <test.tags>none()</test.tags>
+    <!-- Unit tests provoke errors, so their logs go to files next to the reports. -->
+    <test.quiet>true</test.quiet>
     <test.skipUnit>${skipTests}</test.skipUnit>
   </properties>
 
@@ -869,6 +873,22 @@
           </exclusion>
         </exclusions>
       </dependency>
+      <!-- Carpet asks for an older Parquet, which embeds an outdated Jackson. -->
+      <dependency>
+        <groupId>org.apache.parquet</groupId>
+        <artifactId>parquet-column</artifactId>
+        <version>${parquet.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.parquet</groupId>
+        <artifactId>parquet-common</artifactId>
+        <version>${parquet.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.parquet</groupId>
+        <artifactId>parquet-hadoop</artifactId>
+        <version>${parquet.version}</version>
+      </dependency>
       <!-- Only for the compiler, which wants to know the types of all overloads of a method. -->
       <dependency>
         <groupId>org.apache.hadoop</groupId>
@@ -942,11 +962,6 @@
       </dependency>
 
       <!-- Tests and benchmarks -->
-      <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-testing</artifactId>
-        <version>${grpc-testing.version}</version>
-      </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
@@ -1063,6 +1078,11 @@
           <version>${maven-assembly-plugin.version}</version>
         </plugin>
         <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>${cyclonedx-maven-plugin.version}</version>
+        </plugin>
+        <plugin>
           <groupId>org.vafer</groupId>
           <artifactId>jdeb</artifactId>
           <version>${jdeb.version}</version>
@@ -1121,30 +1141,13 @@
           <version>${maven-compiler-plugin.version}</version>
           <configuration>
             <parameters>true</parameters>
-            <!-- Error Prone runs inside Maven's JVM, which .mvn/jvm.config opens for it. -->
-            <fork>false</fork>
-            <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
               <!-- Otherwise each string concatenation is linked on first use, which takes 10% of a short command. -->
               <arg>-XDstringConcat=inline</arg>
-              <!-- classfile: BookKeeper's class files name annotations whose jar is not published with it. -->
-              <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${error-prone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
+            <showWarnings>false</showWarnings>
+            <!-- A module that needs an annotation processor names it. -->
+            <proc>none</proc>
           </configuration>
         </plugin>
         <plugin>
@@ -1163,6 +1166,7 @@
             <skipTests>${test.skipUnit}</skipTests>
             <!-- Modules build one at a time, so each fork has a core. -->
             <forkCount>2</forkCount>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
             <runOrder>alphabetical</runOrder>
             <groups>${test.tags}</groups>
             <reportsDirectory>${project.build.directory}/test-reports/${tally.tier}</reportsDirectory>
@@ -1217,15 +1221,6 @@
               </googleJavaFormat>
             </java>
           </configuration>
-          <executions>
-            <execution>
-              <id>format</id>
-              <phase>validate</phase>
-              <goals>
-                <goal>check</goal>
-              </goals>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -1233,7 +1228,8 @@
           <version>${maven-enforcer-plugin.version}</version>
           <executions>
             <execution>
-              <id>rules</id>
+              <id>tools</id>
+              <inherited>false</inherited>
               <goals>
                 <goal>enforce</goal>
               </goals>
@@ -1245,28 +1241,6 @@
                   <requireMavenVersion>
                     <version>[3.8.6,)</version>
                   </requireMavenVersion>
-                  <banDuplicatePomDependencyVersions/>
-                  <requireUpperBoundDeps/>
-                  <bannedDependencies>
-                    <excludes>
-                      <!-- One SLF4J binding: logback. -->
-                      <exclude>log4j:log4j</exclude>
-                      <exclude>org.apache.logging.log4j:log4j-core</exclude>
-                      <exclude>org.apache.logging.log4j:log4j-slf4j-impl</exclude>
-                      <exclude>org.apache.logging.log4j:log4j-slf4j2-impl</exclude>
-                      <exclude>org.slf4j:slf4j-log4j12</exclude>
-                      <exclude>org.slf4j:slf4j-reload4j</exclude>
-                      <exclude>org.slf4j:slf4j-simple</exclude>
-                      <!-- Before 1.3 it knows no SLF4J. -->
-                      <exclude>commons-logging:commons-logging:(,1.3.0)</exclude>
-                      <!-- With the shaded one there would be two transports of equal priority. -->
-                      <exclude>io.grpc:grpc-netty</exclude>
-                      <!-- JUnit 4 comes with grpc-testing, for tests only. -->
-                      <exclude>junit:junit:*:*:compile</exclude>
-                      <exclude>junit:junit:*:*:provided</exclude>
-                      <exclude>junit:junit:*:*:runtime</exclude>
-                    </excludes>
-                  </bannedDependencies>
                 </rules>
               </configuration>
             </execution>
@@ -1293,13 +1267,16 @@
 
   <profiles>
     <profile>
-      <!-- What `tally` builds on first use: the same classes, without the tests and checks that take most of the time. -->
+      <!-- What `tally` builds on first use. -->
       <id>first-use</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <maven.source.skip>true</maven.source.skip>
-        <spotless.check.skip>true</spotless.check.skip>
       </properties>
+    </profile>
+    <profile>
+      <!-- Static analysis. It writes the same classes, so CI tests them without compiling again. -->
+      <id>lint</id>
       <build>
         <pluginManagement>
           <plugins>
@@ -1307,18 +1284,112 @@
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <compilerArgs combine.self="override">
-                  <arg>-XDstringConcat=inline</arg>
+                <!-- Error Prone runs inside Maven's JVM, which .mvn/jvm.config opens for it. -->
+                <fork>false</fork>
+                <showWarnings>true</showWarnings>
+                <compilerArgs combine.children="append">
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <!-- By default, javac omits all warnings after the first 100. -->
+                  <arg>-Xmaxwarns</arg>
+                  <arg>10000</arg>
+                  <!-- classfile: BookKeeper's class files name annotations whose jar is not published with it. -->
+                  <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
                 </compilerArgs>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${error-prone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
               </configuration>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-enforcer-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>dependencies</id>
+                  <goals>
+                    <goal>enforce</goal>
+                  </goals>
+                  <configuration>
+                    <rules>
+                      <banDuplicatePomDependencyVersions/>
+                      <requireUpperBoundDeps/>
+                      <bannedDependencies>
+                        <excludes>
+                          <!-- One SLF4J binding: logback. -->
+                          <exclude>log4j:log4j</exclude>
+                          <exclude>org.apache.logging.log4j:log4j-core</exclude>
+                          <exclude>org.apache.logging.log4j:log4j-slf4j-impl</exclude>
+                          <exclude>org.apache.logging.log4j:log4j-slf4j2-impl</exclude>
+                          <exclude>org.slf4j:slf4j-log4j12</exclude>
+                          <exclude>org.slf4j:slf4j-reload4j</exclude>
+                          <exclude>org.slf4j:slf4j-simple</exclude>
+                          <!-- Before 1.3 it knows no SLF4J. -->
+                          <exclude>commons-logging:commons-logging:(,1.3.0)</exclude>
+                          <!-- With the shaded one there would be two transports of equal priority. -->
+                          <exclude>io.grpc:grpc-netty</exclude>
+                          <!-- JUnit 4 comes with grpc-testing, for tests only. -->
+                          <exclude>junit:junit:*:*:compile</exclude>
+                          <exclude>junit:junit:*:*:provided</exclude>
+                          <exclude>junit:junit:*:*:runtime</exclude>
+                        </excludes>
+                      </bannedDependencies>
+                    </rules>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>com.diffplug.spotless</groupId>
+              <artifactId>spotless-maven-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>format</id>
+                  <phase>validate</phase>
+                  <goals>
+                    <goal>check</goal>
+                  </goals>
+                </execution>
+              </executions>
             </plugin>
           </plugins>
         </pluginManagement>
       </build>
     </profile>
     <profile>
+      <id>packages</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <properties>
+        <packages.phase>package</packages.phase>
+      </properties>
+    </profile>
+    <profile>
+      <!-- It includes the default tier, so that CI starts each module's test JVMs once. -->
+      <id>extended</id>
+      <properties>
+        <packages.phase>package</packages.phase>
+        <tally.tier>extended</tally.tier>
+        <test.tags>!(integrations | clusters | soak)</test.tags>
+      </properties>
+    </profile>
+    <profile>
       <id>integrations</id>
       <properties>
+        <packages.phase>package</packages.phase>
         <tally.tier>integrations</tally.tier>
         <test.tags>integrations</test.tags>
         <test.skipUnit>true</test.skipUnit>
@@ -1333,7 +1404,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dtest=NAME runs nothing else. -->
+      <!-- -Dtest=NAME runs nothing else, and finds the class in any tier. -->
       <id>named-tests</id>
       <activation>
         <property>
@@ -1341,6 +1412,8 @@
         </property>
       </activation>
       <properties>
+        <test.tags>any() | none()</test.tags>
+        <test.quiet>false</test.quiet>
         <skipITs>true</skipITs>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
@@ -1356,6 +1429,7 @@
       <properties>
         <test.tags>any() | none()</test.tags>
         <test.skipUnit>true</test.skipUnit>
+        <packages.phase>package</packages.phase>
         <tally.tier>named</tally.tier>
         <skipITs>false</skipITs>
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
@@ -1365,28 +1439,31 @@
       <!-- All tiers at full size with a fresh seed, and the runs that are too long for CI. It overrides the profiles above. -->
       <id>soak</id>
       <properties>
+        <packages.phase>package</packages.phase>
         <tally.tier>soak</tally.tier>
         <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
         <tally.seed>${maven.build.timestamp}</tally.seed>
         <test.tags>any() | none()</test.tags>
+        <test.quiet>false</test.quiet>
         <test.model.tries>150</test.model.tries>
         <test.process.timeout>0</test.process.timeout>
       </properties>
     </profile>
     <profile>
-      <!-- Builds nothing, for running another tier on what `mvn verify` has built. -->
+      <!-- Builds nothing, for running a tier on what `mvn package -DskipTests` has built. -->
       <id>prebuilt</id>
       <properties>
         <!-- Jars are still packaged, if only to be found unchanged: other modules resolve them that way. -->
         <assembly.skipAssembly>true</assembly.skipAssembly>
+        <cyclonedx.skip>true</cyclonedx.skip>
         <enforcer.skip>true</enforcer.skip>
         <exec.skip>true</exec.skip>
         <license.skipAddThirdParty>true</license.skipAddThirdParty>
+        <maven.clean.skip>true</maven.clean.skip>
         <maven.main.skip>true</maven.main.skip>
         <maven.resources.skip>true</maven.resources.skip>
         <maven.source.skip>true</maven.source.skip>
         <protobuf.skip>true</protobuf.skip>
-        <spotless.check.skip>true</spotless.check.skip>
       </properties>
       <build>
         <pluginManagement>

@@ -27,18 +27,39 @@
     <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-cli</artifactId>
+      <exclusions>
+        <!-- It is not bundled, but the SBOM would list it for the libraries that ask for it. -->
+        <exclusion>
+          <groupId>org.jspecify</groupId>
+          <artifactId>jspecify</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
+        <!-- The assembly only adds to its directory, so the image would retain replaced jars. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>earlier-archive</id>
+            <phase>${packages.phase}</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>
         <executions>
           <execution>
             <id>third-party</id>
-            <phase>prepare-package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>add-third-party</goal>
             </goals>
@@ -56,12 +77,34 @@
         </executions>
       </plugin>
       <plugin>
+        <groupId>org.cyclonedx</groupId>
+        <artifactId>cyclonedx-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>sbom</id>
+            <phase>${packages.phase}</phase>
+            <goals>
+              <goal>makeBom</goal>
+            </goals>
+            <configuration>
+              <projectType>application</projectType>
+              <includeProvidedScope>false</includeProvidedScope>
+              <outputFormat>json</outputFormat>
+              <outputDirectory>${project.build.directory}/licenses</outputDirectory>
+              <outputName>sbom.cdx</outputName>
+              <skipAttach>true</skipAttach>
+              <skipNotDeployed>false</skipNotDeployed>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
             <id>proto-imports</id>
-            <phase>prepare-package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>unpack</goal>
             </goals>
@@ -86,7 +129,7 @@
         <executions>
           <execution>
             <id>completion</id>
-            <phase>prepare-package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>exec</goal>
             </goals>
@@ -110,7 +153,7 @@
         <executions>
           <execution>
             <id>archive</id>
-            <phase>package</phase>
+            <phase>${packages.phase}</phase>
             <goals>
               <goal>single</goal>
             </goals>
@@ -131,8 +174,17 @@
 
   <profiles>
     <profile>
+      <id>images</id>
+      <properties>
+        <packages.phase>package</packages.phase>
+      </properties>
+    </profile>
+    <profile>
       <!-- Compresses everything again, so it runs only in this profile. -->
       <id>debian</id>
+      <properties>
+        <packages.phase>package</packages.phase>
+      </properties>
       <build>
         <plugins>
           <plugin>
