@@ -32,6 +32,8 @@ def logged_warnings() -> dict[str, list[str]]:
 def check(warnings: dict[str, list[str]]) -> None:
     rows = (line.rsplit(" ", 1) for line in BASELINE.read_text("utf-8").splitlines())
     allowed = {key: int(count) for key, count in rows}
+    if allowed and not warnings:
+        sys.exit(f"ci: {LOG} has no warning at all; check that Error Prone ran")
     exceeded = sorted(key for key in warnings if len(warnings[key]) > allowed.get(key, 0))
     for key in exceeded:
         print(f"ci: {key}: {len(warnings[key])} (expected: at most {allowed.get(key, 0)})", *warnings[key], sep="\n")

@@ -46,7 +46,6 @@
         <artifactId>maven-shade-plugin</artifactId>
         <executions>
           <execution>
-            <phase>${packages.phase}</phase>
             <goals>
               <goal>shade</goal>
             </goals>
@@ -118,23 +117,6 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
               </transformers>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- The default execution would run first in its phase, before the jar is complete. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-install-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-install</id>
-            <phase>none</phase>
-          </execution>
-          <execution>
-            <id>install</id>
-            <goals>
-              <goal>install</goal>
-            </goals>
           </execution>
         </executions>
       </plugin>
