@@ -47,7 +47,7 @@ public final class BookieAcceptLossCommand extends AdminCommand {
               problem.isEmpty()
                   ? bookie + " reports no problem or is not running; nothing has changed"
                   : bookie
-                      + " continues without the missing data; check `tally ranges` and `tally verify`");
+                      + " continues without the missing data; run `tally verify`, and restore a backup if a range stays closed");
       console.out().flush();
       return;
     }

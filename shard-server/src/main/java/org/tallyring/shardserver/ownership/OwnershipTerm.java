@@ -443,7 +443,7 @@ final class OwnershipTerm {
     boolean wasOpening = state == RangeState.FOLLOWING || state == RangeState.RECOVERING;
     if (state == RangeState.RECOVERING && !JournalLostException.isFenced(cause)) {
       log.warn(
-          "range {}: cannot open its journal, and retries; if this lasts, see `tally bookies` ({})",
+          "range {}: cannot open its journal, and retries; if this lasts, see `tally bookies`, or restore a backup if its data is gone ({})",
           rangeId,
           getRootCause(cause).toString());
     } else if (wasOpening || cause instanceof JournalLostException) {

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import java.util.function.BiConsumer;
 import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
@@ -69,6 +70,15 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
     // Throws if the ledger does not exist.
     var unused = super.readMasterKey(ledgerId);
     return MASTER_KEY;
+  }
+
+  /** The replay caches the journal's key, so a damaged one must fail the start. */
+  @Override
+  public void setMasterKey(long ledgerId, byte[] key) throws IOException {
+    if (replaying && !Arrays.equals(key, MASTER_KEY)) {
+      throw new IOException("the journal has a damaged key of ledger " + ledgerId);
+    }
+    super.setMasterKey(ledgerId, key);
   }
 
   @Override

@@ -178,7 +178,7 @@ public final class JournalBookie implements AutoCloseable {
               closeOnStop(metadata.getLedgerManagerFactory().newLedgerManager()),
               new PeerReplicas(conf, registration),
               ((ZKMetadataDriverBase) metadata).getZk());
-      retryWhileDisconnected(() -> prepared.prepare(checks.isDiskRolledBack()));
+      retryWhileDisconnected(() -> prepared.prepare(used && checks.isDiskRolledBack()));
       check = prepared;
     } else {
       retryWhileDisconnected(() -> warnIfRolledBack(checks));

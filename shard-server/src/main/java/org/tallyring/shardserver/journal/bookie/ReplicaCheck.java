@@ -115,7 +115,7 @@ final class ReplicaCheck implements AutoCloseable {
     findings.remove(ReplicaFindings.ACCEPTED);
     findings.remove(ReplicaFindings.PROBLEM);
     damage = findings.read(ReplicaFindings.DAMAGE).join();
-    if (rolledBack && !scrub.isDone()) {
+    if (rolledBack) {
       onDamage("its directory is an old copy");
     }
   }
@@ -185,6 +185,8 @@ final class ReplicaCheck implements AutoCloseable {
     }
     lostLedgers = assumedEnds.verify(names, accepted);
     peers.retryUnreachable();
+    // Read first, or a ledger that waited only for the grace period would be reported.
+    boolean overdue = isPastGrace();
     Optional<String> waiting = verifyTails(discarding);
     firstAttempt.countDown();
     if (scrub.isDone() && System.nanoTime() - scrubbedAt > SCRUB_INTERVAL_NANOS) {
@@ -201,7 +203,7 @@ final class ReplicaCheck implements AutoCloseable {
           id,
           repair.repaired());
     }
-    obstacle = isPastGrace() ? waiting.or(scrub::problem) : Optional.empty();
+    obstacle = overdue ? waiting.or(scrub::problem) : Optional.empty();
     report(describe());
     if (done) {
       peers.close();

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.apache.bookkeeper.bookie.BookieException;
 import org.apache.bookkeeper.bookie.BookieException.CookieNotFoundException;
 import org.apache.bookkeeper.client.BKException;
@@ -217,7 +218,11 @@ final class BookKeeperBookies implements RegisteredBookies {
   public StoredReplicas countReplicas() throws InterruptedException {
     try {
       Ids ids = withTimeout(ids()).get();
-      ReplicaCount count = new ReplicaCount(ids.running(), ids.all().size(), plan(ids));
+      Set<BookieId> intact =
+          ids.running().stream()
+              .filter(id -> findings(id).problem().join().isEmpty())
+              .collect(Collectors.toSet());
+      ReplicaCount count = new ReplicaCount(intact, ids.all().size(), plan(ids));
       new Ledgers(client, settings.cluster()).forEach(count::add);
       return count.result();
     } catch (InterruptedException e) {

@@ -20,7 +20,7 @@ final class ReplicaCount {
   /**
    * Starts a count.
    *
-   * @param running the writable and read-only bookies
+   * @param running the writable and read-only bookies that report no problem
    * @param registered the number of bookies, running or not
    * @param plan decides which copies are pending
    */

@@ -82,6 +82,14 @@ final class GuardedLedgerStorageTest {
     assertThatThrownBy(this::recover).isInstanceOf(BKException.BKDigestMatchException.class);
   }
 
+  @Test
+  void aDamagedKeyInTheJournalFailsTheStart() {
+    String key = new String(GuardedLedgerStorage.MASTER_KEY, ISO_8859_1);
+
+    assertThatThrownBy(() -> restartFromJournal(key, "!" + key.substring(1)))
+        .hasMessageContaining("replace the disk");
+  }
+
   /** Restarts the bookie as if it had flushed nothing, with a string replaced in its journal. */
   private void restartFromJournal(String written, String stored) throws Exception {
     bookie.close();

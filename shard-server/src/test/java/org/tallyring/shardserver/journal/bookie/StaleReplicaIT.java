@@ -247,6 +247,9 @@ final class StaleReplicaIT {
     start("a", "spare");
     await().until(() -> problem("a").contains("accept-loss"));
 
+    try (var journals = BookKeeperJournals.connect(cluster.settings(), store)) {
+      assertThat(journals.bookies().countReplicas().getByRangeMap()).isEqualTo(Map.of(0, 0, 1, 0));
+    }
     assertThat(acceptLoss("a")).isNotEmpty();
 
     await().until(() -> problem("a").isEmpty());
