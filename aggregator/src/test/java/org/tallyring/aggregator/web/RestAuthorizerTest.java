@@ -89,8 +89,8 @@ final class RestAuthorizerTest {
       GET /v1/snapshots: admin:shop read:* admin:*
       GET /v1/usage: read:other read:shop admin:shop read:* admin:*
       PATCH /v1/namespaces/{namespace}: admin:shop admin:*
-      POST /v1/bookies/{bookie}/accept-loss: admin:*
       POST /v1/batch: write:shop admin:shop admin:*
+      POST /v1/bookies/{bookie}/accept-loss: admin:*
       POST /v1/namespaces: admin:shop admin:*
       POST /v1/namespaces/{namespace}/events: write:shop admin:shop admin:*
       POST /v1/namespaces/{namespace}/metrics: admin:shop admin:*

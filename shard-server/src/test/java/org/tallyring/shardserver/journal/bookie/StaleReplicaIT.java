@@ -49,6 +49,7 @@ import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 import org.tallyring.testkit.Tier;
 
 /** Uses BookKeeper's plain client, as auto-recovery and the shards of the previous release do. */
+@SuppressWarnings("try") // BookKeeper declares InterruptedException on close.
 @Tag(Tier.CLUSTERS)
 final class StaleReplicaIT {
 
