@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.curator.test.TestingServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -39,10 +40,12 @@ import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /** Tests shards that join a running cluster, with a real journal. */
+@Tag(Tier.EXTENDED)
 final class ShardHandOffTest {
 
   private static final RangeTable TABLE = new RangeTable(8);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.internal.v1.RangeRecord;
@@ -13,6 +14,7 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /** Counts the work of large clusters, bounds its growth, and prints the rows of the manual. */
+@Tag(Tier.EXTENDED)
 final class ScaleSimulationTest {
   private static final Duration BOUND = ofSeconds(60);
   private static final int IDLE_SECONDS = Tier.isSoak() ? 60 : 10;
