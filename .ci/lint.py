@@ -36,17 +36,28 @@ def check(warnings: dict[str, list[str]]) -> None:
         sys.exit(f"ci: {LOG} has no warning at all; check that Error Prone ran")
     exceeded = sorted(key for key in warnings if len(warnings[key]) > allowed.get(key, 0))
     for key in exceeded:
-        print(f"ci: {key}: {len(warnings[key])} (expected: at most {allowed.get(key, 0)})", *warnings[key], sep="\n")
+        print(
+            f"ci: {key}: {len(warnings[key])} (expected: at most {allowed.get(key, 0)})",
+            *warnings[key],
+            sep="\n",
+        )
     if exceeded:
-        sys.exit("ci: fix or suppress the new warnings; if code has only moved, run .ci/lint.py --update")
+        sys.exit(
+            "ci: fix or suppress the new warnings; after moving code, run .ci/lint.py --update"
+        )
     if any(len(warnings.get(key, [])) < count for key, count in allowed.items()):
         print("ci: some warnings of the baseline are gone; run .ci/lint.py --update")
 
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--update", action="store_true", help="replace the baseline with the logged warnings")
+    parser.add_argument(
+        "--update", action="store_true", help="replace the baseline with the logged warnings"
+    )
     if parser.parse_args().update:
-        BASELINE.write_text("".join(f"{key} {len(lines)}\n" for key, lines in sorted(logged_warnings().items())), "utf-8")
+        BASELINE.write_text(
+            "".join(f"{key} {len(lines)}\n" for key, lines in sorted(logged_warnings().items())),
+            "utf-8",
+        )
     else:
         check(logged_warnings())

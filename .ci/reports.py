@@ -49,7 +49,7 @@ def problems() -> Iterator[str]:
             name = ".".join(file.relative_to(directory).with_suffix("").parts)
             for tag in TAG.findall(source):
                 if tag != "Tier.EXTENDED" and not (tag.startswith("Tier.") and name.endswith("IT")):
-                    yield f"{name} has the tag {tag} (expected: Tier.EXTENDED, or another Tier in a class named *IT)"
+                    yield f"{name} has the tag {tag} (expected: EXTENDED, or any Tier in an *IT)"
             if SOAK_METHOD.search(source):
                 yield f"{name} has a method that only a soak runs; move it to a class of that tier"
             has_tests = name.endswith(("Test", "IT")) or TEST.search(source)
