@@ -90,8 +90,10 @@ final class StaleReplicaIT {
     assertThatThrownBy(this::recover).isInstanceOf(BKException.class);
     start("b");
 
+    // First, because a recovery would rewrite the tail before the bookie finds it missing.
+    awaitRepair();
     assertThat(awaitRecovery()).isEqualTo(written);
-    assertRepaired();
+    assertCompleteWithoutB();
   }
 
   @Test
@@ -141,7 +143,8 @@ final class StaleReplicaIT {
 
     start("a");
 
-    assertRepaired();
+    awaitRepair();
+    assertCompleteWithoutB();
   }
 
   @Test
@@ -270,12 +273,15 @@ final class StaleReplicaIT {
     journal.append(new StoredBytes(entry.getBytes(ISO_8859_1))).get();
   }
 
-  private void assertRepaired() throws Exception {
+  private void awaitRepair() {
     MeterRegistry metrics = new SimpleMeterRegistry();
     requireNonNull(running.get("a")).register(metrics);
     await().until(() -> metrics.get("tallyring.bookie.disk.faults").functionCounter().count() > 0);
     await().until(() -> !findings("a").names().contains(ReplicaFindings.DAMAGE));
     await().until(() -> metrics.get("tallyring.bookie.replica.problem").gauge().value() == 0);
+  }
+
+  private void assertCompleteWithoutB() throws Exception {
     stop("b");
     assertThat(recover()).isEqualTo(written);
   }
