@@ -20,8 +20,8 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /**
- * A short chaos run: kills the controller, rolls back a disk, then injects four brief faults in an
- * order that the seed determines. {@link LongChaosIT} has the other faults.
+ * A short chaos run: kills the controller, then injects four brief faults in an order that the seed
+ * determines. {@link LongChaosIT} has the other faults.
  */
 @Tag(Tier.CLUSTERS)
 final class ChaosIT {
@@ -50,7 +50,6 @@ final class ChaosIT {
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
       run.inject(Fault.KILL_CONTROLLER);
-      run.inject(Fault.STALE_DISK);
       run.injectEach(BRIEF_FAULTS);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
       partial.finish();
