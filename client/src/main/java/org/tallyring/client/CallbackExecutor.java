@@ -42,6 +42,7 @@ final class CallbackExecutor implements Executor, AutoCloseable {
   private final Map<Thread, Call> running = new HashMap<>();
   private @Nullable Thread worker;
   private long started;
+  private boolean asleep;
   private boolean checking;
   private boolean closed;
 
@@ -55,11 +56,19 @@ final class CallbackExecutor implements Executor, AutoCloseable {
     if (worker == null) {
       startWorker();
     }
-    notifyAll();
+    if (asleep) {
+      asleep = false;
+      // After the loop's current task, or the threads would alternate for each batch of a message.
+      loop.execute(this::wake);
+    }
     if (!checking) {
       checking = true;
       scheduleCheck(CHECK_INTERVAL, 0);
     }
+  }
+
+  private synchronized void wake() {
+    notifyAll();
   }
 
   private void startWorker() {
@@ -93,6 +102,7 @@ final class CallbackExecutor implements Executor, AutoCloseable {
       if (closed) {
         worker = null;
       } else {
+        asleep = true;
         try {
           wait();
         } catch (InterruptedException ignored) {

@@ -76,6 +76,11 @@ final class ByteBudget {
     return used.get();
   }
 
+  /** Whether so much is in use that longer lingering could fill it. */
+  boolean isTight() {
+    return used.get() > limit / 4;
+  }
+
   /** The number of blocked callers. */
   int waiting() {
     return waiting.get();

@@ -39,7 +39,7 @@ final class Intake {
   private final LongSupplier nanoTime;
   private final RowIndex index = new RowIndex();
   private final Consumer<Batch> sealed;
-  private @Nullable Columns columns;
+  private volatile @Nullable Columns columns;
   private @Nullable CompletableFuture<RecordResult> @Nullable [] futures;
   private long bytes;
   private long startedAt;
@@ -238,7 +238,7 @@ final class Intake {
   }
 
   /** Whether a batch is open. */
-  synchronized boolean isBuilding() {
+  boolean isBuilding() {
     return columns != null;
   }
 

@@ -62,7 +62,7 @@ final class Lane {
   private final CountedPositions counted = new CountedPositions();
 
   private LaneState state = LaneState.FLOWING;
-  private @Nullable ShardStream stream;
+  private volatile @Nullable ShardStream stream;
 
   /** The range's ownership in the last topology. A change ends a wait. */
   private @Nullable RangeOwnership ownership;
@@ -73,7 +73,7 @@ final class Lane {
   private boolean blocked;
   private long blockedSince;
 
-  /** Read by other threads, to choose the linger time. */
+  /** Whether the lane has no queued or in-flight batches. Read by other threads. */
   private volatile boolean idle = true;
 
   /**
@@ -195,7 +195,8 @@ final class Lane {
                     valueOrder.ageMillis(batch, batches.sent(), batch.pendingSince),
                     compact,
                     counted))
-            .build());
+            .build(),
+        batch);
   }
 
   /** Attaches the lane to the owner's stream. Returns null and backs off if no owner is known. */
@@ -235,26 +236,34 @@ final class Lane {
     }
     pump();
     publishLoad();
-    if (!backedUp) {
-      intake.sealIfStartedBy(loop.nanoTime() - lingerNanos());
-    }
   }
 
-  /** Whether the lane has no queued or in-flight batches. */
-  boolean isIdle() {
-    return idle;
+  /** Whether no batch of this lane is queued, and none is in flight to its shard. Any thread. */
+  boolean isShardIdle() {
+    ShardStream open = stream;
+    return idle && (open == null || open.isIdle());
   }
 
-  /** The current linger time. */
-  long lingerNanos() {
-    return (idle ? RecordingSettings.LINGER : RecordingSettings.LINGER_WHILE_BUSY).toNanos();
-  }
-
-  /** Seals a batch whose result is awaited, unless a request to its shard is in flight. */
-  void sealIfAwaited() {
-    if (intake.isAwaited() && idle && (stream == null || stream.isIdle())) {
+  /** Seals a batch whose result is awaited, unless it should wait for a request in flight. */
+  void sealIfAwaited(long now) {
+    if (intake.isAwaited() && isShardIdle() && holdNanos(now, false) == 0) {
       intake.seal();
     }
+  }
+
+  /** Seals the open batch, unless it is young and a request is in flight or being delivered. */
+  void sealIfLingered(long now, boolean delivering) {
+    long linger = idle ? 0 : RecordingSettings.LINGER_WHILE_BUSY.toNanos();
+    intake.sealIfStartedBy(
+        now - Math.max(linger, intake.isAwaited() ? holdNanos(now, delivering) : 0));
+  }
+
+  /** The age up to which an awaited batch stays open for a {@link Round}; 0 if there is none. */
+  private long holdNanos(long now, boolean delivering) {
+    ShardStream open = stream;
+    return open != null && (delivering || streams.isHeld(open, now))
+        ? open.round().maxWaitNanos()
+        : 0;
   }
 
   /** The rows whose event ids were already counted. */
@@ -275,14 +284,16 @@ final class Lane {
 
   private void settle(ShardStream from, Batch batch, RecordStreamResponse response) {
     boolean applied = response.getOutcome() == RecordStreamResponse.Outcome.OUTCOME_APPLIED;
-    valueOrder.acknowledged(batch, applied && batch.pendingOn == from, loop.nanoTime());
+    long now = loop.nanoTime();
+    from.round().measured(now - batch.pendingSince);
+    valueOrder.acknowledged(batch, applied && batch.pendingOn == from, now);
     batches.remove(batch);
     batch.columns.acknowledgeTo(counted);
     results.succeed(
         batch,
         duplicateRows(response, batch.columns),
         response.hasResults() ? response.getResults() : null,
-        loop.nanoTime() - batch.startedAt);
+        now - batch.startedAt);
     retries.resetBackoff();
     retries.markProgress();
     probing = false;

@@ -26,7 +26,7 @@ import org.tallyring.topology.range.RangeTable;
  * <p>A batch is sealed when it is full or has lingered. If a caller awaits one of its results, it
  * is also sealed as soon as no request to its shard is in flight and earlier results are delivered.
  * A lone caller therefore waits for no timer, and concurrent callers share the batches that collect
- * during a round trip.
+ * during a {@link Round}.
  */
 final class Lanes implements ShardStream.Listener {
 
@@ -54,6 +54,9 @@ final class Lanes implements ShardStream.Listener {
   private boolean intakesClosed;
   private int nextFirst;
 
+  /** When the batches that no caller awaits were last sealed. */
+  private long lingeringSince;
+
   Lanes(
       ClusterTopology topology,
       RecordingSettings settings,
@@ -72,6 +75,7 @@ final class Lanes implements ShardStream.Listener {
     hash = ThreadLocal.withInitial(() -> new KeyHash(settings.namespace()));
     newLane =
         range -> new Lane(range, settings, loop, streams, results, feed::current, counts, random);
+    lingeringSince = loop.nanoTime();
     ring = newRing(topology.rangeTable());
   }
 
@@ -109,11 +113,11 @@ final class Lanes implements ShardStream.Listener {
   }
 
   /**
-   * A busy lane needs no wake-up, because its stream reports when it has drained. Nor does one
+   * A busy shard needs no wake-up, because its stream reports when it has drained. Nor does one
    * during a delivery, which ends in {@link #delivered}. The timer bounds both waits.
    */
   private void awaited(Lane lane) {
-    if (lane.isIdle() && !results.isDelivering()) {
+    if (lane.isShardIdle() && !results.isDelivering()) {
       sealAwaitedSoon();
     }
     armLinger();
@@ -121,8 +125,11 @@ final class Lanes implements ShardStream.Listener {
 
   /** Called when the futures of all acknowledged batches are completed. */
   void delivered() {
-    if (ring.lanes.stream().anyMatch(lane -> lane.intake().isAwaited())) {
-      sealAwaitedSoon();
+    for (Lane lane : ring.lanes) {
+      if (lane.intake().isAwaited() && lane.isShardIdle()) {
+        sealAwaitedSoon();
+        return;
+      }
     }
   }
 
@@ -140,7 +147,10 @@ final class Lanes implements ShardStream.Listener {
   /** Callers that are being woken are about to record again, and can share the next batch. */
   private void sealAwaited() {
     if (!results.isDelivering()) {
-      ring.lanes.forEach(Lane::sealIfAwaited);
+      long now = loop.nanoTime();
+      for (Lane lane : ring.lanes) {
+        lane.sealIfAwaited(now);
+      }
     }
   }
 
@@ -153,17 +163,33 @@ final class Lanes implements ShardStream.Listener {
 
   /**
    * Seals the batches whose linger time is over. The batches of idle lanes are sealed early to
-   * share the messages, because a message costs more than its batches.
+   * share the messages, because a message costs more than its batches. Batches that no caller
+   * awaits linger longer if there are many, so that their number per second does not grow with the
+   * ranges.
    */
   private void linger() {
     // Before the scan, so that a batch that the scan misses arms the timer again.
     lingering.set(false);
     long now = loop.nanoTime();
     long tooOld = now - RecordingSettings.TIME_PRECISION.minus(RecordingSettings.LINGER).toNanos();
+    int open = 0;
+    for (Lane lane : ring.lanes) {
+      open += lane.intake().isBuilding() ? 1 : 0;
+    }
+    boolean due = now - lingeringSince >= RecordingSettings.lingerNanos(open) || budget.isTight();
+    if (due) {
+      lingeringSince = now;
+    }
+    boolean delivering = results.isDelivering();
     boolean anyOpen = false;
     for (Lane lane : ring.lanes) {
+      if (!lane.intake().isBuilding()) {
+        continue;
+      }
       if (!lane.isBackedUp()) {
-        lane.intake().sealIfStartedBy(lane.isIdle() ? now : now - lane.lingerNanos());
+        if (due || lane.intake().isAwaited()) {
+          lane.sealIfLingered(now, delivering);
+        }
       } else if (lane.intake().sealUntimedIfStartedBy(tooOld, BATCH_BYTES)) {
         budget.charge(BATCH_BYTES);
       }

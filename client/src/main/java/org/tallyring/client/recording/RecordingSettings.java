@@ -36,6 +36,11 @@ public record RecordingSettings(
    */
   static final Duration LINGER = Duration.ofMillis(6);
 
+  /** With more open batches than this, they linger proportionally longer. */
+  private static final int BATCHES_PER_LINGER = 8;
+
+  static final Duration MAX_LINGER = LINGER.multipliedBy(8);
+
   /**
    * How long it waits while one is in flight, so that under load batches grow with the cluster's
    * latency instead of multiplying. While sealed batches are queued, only {@link #TIME_PRECISION}
@@ -66,6 +71,11 @@ public record RecordingSettings(
 
   /** After this long without progress, the topology is requested from another server. */
   static final Duration STALE_TOPOLOGY_AFTER = Duration.ofSeconds(2);
+
+  /** The interval at which this many open batches are sealed, if no caller awaits them. */
+  static long lingerNanos(int batches) {
+    return Math.min(MAX_LINGER.toNanos(), LINGER.toNanos() * batches / BATCHES_PER_LINGER);
+  }
 
   /** The settings for a source. An importer must not drop rows, so it blocks until the deadline. */
   public RecordingSettings forSource() {

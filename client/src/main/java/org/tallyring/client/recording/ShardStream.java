@@ -51,6 +51,9 @@ final class ShardStream
   /** The number of batches that were sent and have no response yet. */
   private int inFlight;
 
+  private volatile boolean idle = true;
+  private final Round round;
+
   /** Whether the shard has announced that it accepts several batches per message. */
   private boolean canCoalesce;
 
@@ -64,6 +67,11 @@ final class ShardStream
     this.loop = loop;
     this.listener = listener;
     respondedAt = loop.nanoTime();
+    round = new Round(respondedAt);
+  }
+
+  Round round() {
+    return round;
   }
 
   String address() {
@@ -94,18 +102,22 @@ final class ShardStream
     }
   }
 
-  /** Whether no batch is in flight. */
+  /** Whether no batch is in flight. From any thread. */
   boolean isIdle() {
-    return inFlight == 0;
+    return idle;
   }
 
   /**
    * Sends a batch. Call it only while {@link #isReady()}, because messages otherwise pile up in
    * memory.
    */
-  void send(EncodedStreamRequest request) {
+  void send(EncodedStreamRequest request, Batch batch) {
     inFlight++;
+    idle = false;
     int bytes = request.getBatch().size();
+    if (batch.futures != null && bytes <= SMALL_BYTES) {
+      round.start(inFlight, batch.pendingSince);
+    }
     if (!canCoalesce || bytes > SMALL_BYTES) {
       flushCoalesced();
       write(request);
@@ -181,6 +193,8 @@ final class ShardStream
             respondedAt = loop.nanoTime();
             canCoalesce |= response.getTakesTogether();
             inFlight -= 1 + response.getTogetherCount();
+            idle = inFlight == 0;
+            round.responded(1 + response.getTogetherCount());
             listener.onResponse(this, response);
             response.getTogetherList().forEach(each -> listener.onResponse(this, each));
             if (isIdle()) {

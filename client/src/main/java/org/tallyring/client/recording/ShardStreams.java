@@ -114,6 +114,16 @@ final class ShardStreams implements ShardStream.Listener {
     }
   }
 
+  /** Whether the awaited batches of a stream wait for a {@link Round} in flight. */
+  boolean isHeld(ShardStream stream, long now) {
+    for (ShardStream other : streams.values()) {
+      if (stream.round().waitsFor(other.round(), now)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** The number of connected streams. May be called from any thread. */
   int connections() {
     return connections;

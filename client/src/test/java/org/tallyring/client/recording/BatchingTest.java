@@ -6,12 +6,19 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.fake.Fault;
 import org.tallyring.topology.hash.KeyHash;
@@ -144,6 +151,59 @@ final class BatchingTest {
     harness.loop.runAll();
 
     assertThat(batchRows).containsExactly(RecordingSettings.BATCH_ROWS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {8, 64, 256})
+  void waitingCallersOfASlowClusterShareMessagesAtAnyRangeCount(int ranges) {
+    try (RecorderHarness slow = new RecorderHarness(ranges, 3)) {
+      Set<List<Long>> messages = new HashSet<>();
+      AtomicInteger rows = new AtomicInteger();
+      // The batches of one message take equally long.
+      slow.cluster.delays(
+          () -> Duration.ofMillis(10 + new SplittableRandom(slow.loop.nanoTime()).nextInt(10)));
+      Random keys = new Random(1);
+      for (int caller = 0; caller < 50; caller++) {
+        callRepeatedly(slow, keys);
+        slow.advance(Duration.ofMillis(1));
+      }
+      slow.advance(Duration.ofSeconds(2));
+      slow.cluster.faults(
+          request -> {
+            messages.add(List.of(slow.loop.nanoTime(), request.getBatch().getRangeId() % 3L));
+            rows.addAndGet(request.getBatch().getKeyLengthsCount());
+            return Fault.NONE;
+          });
+      slow.advance(Duration.ofSeconds(1));
+
+      assertThat(rows.get() / messages.size()).as("50 callers on 3 shards").isEqualTo(16);
+    }
+  }
+
+  private static void callRepeatedly(RecorderHarness harness, Random keys) {
+    var unused =
+        harness.record("key-" + keys.nextInt(), 1).thenRun(() -> callRepeatedly(harness, keys));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {8, 64})
+  void batchesPerSecondDoNotGrowWithTheRanges(int ranges) {
+    try (RecorderHarness wide = new RecorderHarness(ranges, 1)) {
+      AtomicInteger batches = new AtomicInteger();
+      wide.cluster.faults(
+          request -> {
+            batches.incrementAndGet();
+            return Fault.NONE;
+          });
+      for (int i = 0; i < 20_000; i++) {
+        wide.recorder.record(Row.of("clicks", ("key-" + i).getBytes(StandardCharsets.UTF_8)));
+        wide.advance(Duration.ofNanos(50_000));
+      }
+      wide.advance(RecordingSettings.MAX_LINGER);
+
+      assertThat(wide.cluster.rows()).hasSize(20_000);
+      assertThat(batches).hasValueLessThan(1_500);
+    }
   }
 
   private void recordWithoutResult(String key) {
