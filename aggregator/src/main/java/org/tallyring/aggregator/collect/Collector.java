@@ -33,6 +33,10 @@ import org.tallyring.topology.window.RankingKey;
  *
  * A shard that had no changes is long-polled for LONG_POLL_WAIT. An idle cluster thus gets few
  * requests, and the first increment after an idle period is seen at once.
+ *
+ * A collection makes every busy range rank its keys. So an aggregator without queries polls only
+ * every UNREAD_PERIOD, which keeps its health and floors current. The next query waits for a
+ * collection, and is as fresh as any other.
  */
 
 /**
@@ -43,6 +47,12 @@ public final class Collector implements AutoCloseable {
 
   /** The polling interval. */
   static final Duration PERIOD = Duration.ofMillis(250);
+
+  /**
+   * The interval without queries. It leaves time for retries within {@link
+   * CollectedRankings#MAX_AGE}.
+   */
+  static final Duration UNREAD_PERIOD = Duration.ofSeconds(2);
 
   private static final Duration TIMEOUT = Duration.ofMillis(200);
   private static final Duration MAX_TIMEOUT = Duration.ofMillis(1_600);
@@ -69,6 +79,9 @@ public final class Collector implements AutoCloseable {
 
   /** The calls in flight, except for long polls. */
   private final AtomicInteger awaited = new AtomicInteger();
+
+  /** When all shards were last due. Confined to the loop. */
+  private long roundAtNanos;
 
   private Cluster.@Nullable Watch watch;
   private volatile boolean closed;
@@ -105,8 +118,44 @@ public final class Collector implements AutoCloseable {
   private void round() {
     if (!closed) {
       loop.schedule(this::round, PERIOD);
+      collectDue();
+    }
+  }
+
+  private void collectDue() {
+    if (collected.demand().isAbsent()
+        && loop.nanoTime() - roundAtNanos < UNREAD_PERIOD.toNanos()
+        && collected.coverage().isComplete()) {
+      pollers.values().forEach(ShardPoller::skipRound);
+      collect(shardId -> !isBehind(shardId));
+    } else {
+      roundAtNanos = loop.nanoTime();
       collect();
     }
+  }
+
+  private boolean isBehind(String shardId) {
+    ShardPoller poller = pollers.get(shardId);
+    return poller != null && !poller.caughtUp.isDone();
+  }
+
+  /**
+   * Announces a query. Completes when the polls that were skipped are made up for, or have failed.
+   */
+  public CompletableFuture<Void> catchUp() {
+    collected.demand().markActive();
+    CompletableFuture<Void> all = CompletableFuture.completedFuture(null);
+    for (ShardPoller poller : pollers.values()) {
+      all = poller.caughtUp.isDone() ? all : CompletableFuture.allOf(all, poller.caughtUp);
+    }
+    if (!all.isDone()) {
+      CompletableFuture<Void> pending = all;
+      // A shard that has just left the topology is not polled again.
+      loop.schedule(() -> pending.complete(null), PERIOD);
+      // On the loop, or the calls would be cancelled with the query.
+      loop.execute(() -> collect(this::isBehind));
+    }
+    return all;
   }
 
   /** Bypasses gRPC for the shard that listens on {@code address}, given as {@code host:port}. */
@@ -167,6 +216,10 @@ public final class Collector implements AutoCloseable {
 
     private final String shardId;
     private final AtomicBoolean inFlight = new AtomicBoolean();
+
+    /** Incomplete from a skipped round until the end of the next call. */
+    private volatile CompletableFuture<Void> caughtUp = CompletableFuture.completedFuture(null);
+
     // Accessed only by the call in flight; `inFlight` orders successive calls.
     private Duration timeout = MAX_TIMEOUT;
     private Duration longPollWait = Duration.ZERO;
@@ -175,6 +228,16 @@ public final class Collector implements AutoCloseable {
 
     ShardPoller(String shardId) {
       this.shardId = shardId;
+    }
+
+    /** Neither a retry nor a long poll is skipped, because the publications could expire. */
+    void skipRound() {
+      if (!inFlight.get()
+          && caughtUp.isDone()
+          && longPollWait.isZero()
+          && failingSinceNanos == null) {
+        caughtUp = new CompletableFuture<>();
+      }
     }
 
     void collect(String address, List<RankingFloor> floors, Set<RankingKey> selected) {
@@ -196,7 +259,7 @@ public final class Collector implements AutoCloseable {
                   .addAllSelected(selected.stream().map(Collector::toProto).toList())
                   .setPatienceMillis(Math.toIntExact(longPollWait.toMillis()))
                   .build(),
-              timeout.plus(longPollWait))
+              (caughtUp.isDone() ? timeout : MAX_TIMEOUT).plus(longPollWait))
           .whenComplete(
               (response, failure) -> {
                 awaited.addAndGet(-weight);
@@ -213,9 +276,10 @@ public final class Collector implements AutoCloseable {
                 boolean hasWaited = loop.nanoTime() - sentAt >= LONG_POLL_WAIT.toNanos();
                 boolean isIdle = !longPollWait.isZero();
                 inFlight.set(false);
+                caughtUp.complete(null);
                 if (hasWaited && isIdle) {
                   // The shard paces long polls. Polling again at once keeps its rankings fresh.
-                  Collector.this.collect();
+                  Collector.this.collect(id -> !isBehind(id));
                 }
               });
     }

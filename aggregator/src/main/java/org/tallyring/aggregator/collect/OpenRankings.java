@@ -159,12 +159,14 @@ public final class OpenRankings {
 
   /**
    * Usually reuses an earlier merge: a stale floor costs a few extra keys, far less than merging.
+   * Without queries, the rounds are too far apart for that.
    */
   private MergedTopK forFloor(WindowKey window, long now) {
     @Nullable Merged cached = merged.get(window);
     if (cached != null
         && cached.open.topK().ranking().size() == K
-        && now % FLOOR_REFRESH_ROUNDS != 0) {
+        && now % FLOOR_REFRESH_ROUNDS != 0
+        && !collected.demand().isAbsent()) {
       return cached.open.topK();
     }
     return current(window).open.topK();

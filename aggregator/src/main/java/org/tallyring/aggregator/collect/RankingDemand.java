@@ -30,13 +30,26 @@ public final class RankingDemand {
 
   private final Map<RankingKey, Demand> demands = new ConcurrentHashMap<>();
   private final LongSupplier nanoClock;
+  private volatile long activeAtNanos;
 
   RankingDemand(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
+    activeAtNanos = nanoClock.getAsLong();
+  }
+
+  /** Notes a query that depends on the collections. */
+  void markActive() {
+    activeAtNanos = nanoClock.getAsLong();
+  }
+
+  /** Whether no query has depended on the collections for {@link #LIFETIME}. */
+  boolean isAbsent() {
+    return nanoClock.getAsLong() - activeAtNanos > LIFETIME.toNanos();
   }
 
   public void recordQuery(RankingKey key) {
     long now = nanoClock.getAsLong();
+    activeAtNanos = now;
     Demand before = demands.get(key);
     if (before == null || now - before.lastAtNanos() >= BURST.toNanos()) {
       demands.put(key, new Demand(before == null ? 1 : before.queries() + 1, now));

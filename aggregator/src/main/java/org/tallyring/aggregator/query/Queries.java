@@ -11,6 +11,7 @@ import java.util.function.Function;
 import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
+import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -45,6 +46,7 @@ public final class Queries {
   private final InstantSource clock;
   private final NamespaceDirectory namespaces;
   private final CollectedRankings collected;
+  private final Collector collector;
   private final OpenWindowPlan openWindows;
   private final ShardCalls calls;
   private final CachedScans scans;
@@ -60,6 +62,7 @@ public final class Queries {
   public Queries(
       InstantSource clock,
       NamespaceDirectory namespaces,
+      Collector collector,
       CollectedRankings collected,
       OpenRankings rankings,
       ShardCalls calls,
@@ -69,6 +72,7 @@ public final class Queries {
     this.clock = clock;
     this.namespaces = namespaces;
     this.collected = collected;
+    this.collector = collector;
     this.calls = calls;
     this.metrics = metrics;
     this.openWindows = new OpenWindowPlan(rankings);
@@ -126,7 +130,11 @@ public final class Queries {
         .thenCompose(
             plan ->
                 lookUp(plan)
-                    .orElseGet(() -> scan(plan, sample, abandoned, MAX_ROUNDS))
+                    .orElseGet(
+                        () ->
+                            collector
+                                .catchUp()
+                                .thenCompose(fresh -> scan(plan, sample, abandoned, MAX_ROUNDS)))
                     .thenApply(response -> ResultScales.add(plan, response)))
         .thenApply(
             response -> {

@@ -91,6 +91,7 @@ public final class AggregatorServices implements AutoCloseable {
         new Queries(
             config.clock(),
             namespaces,
+            collector,
             collected,
             rankings,
             calls,

@@ -58,6 +58,7 @@ final class SelectiveCollectionTest {
       new Queries(
           clock,
           new NamespaceDirectory(calls, loop),
+          collector,
           collected,
           rankings,
           calls,
@@ -161,6 +162,27 @@ final class SelectiveCollectionTest {
     shards.correct(FINAL, "key-0", 1);
     loop.advance(PERIOD);
     assertThat(top(FINAL).getTotalCount()).isEqualTo(22);
+  }
+
+  @Test
+  void withoutQueriesBusyShardsArePolledRarelyAndTheNextQueryIsFresh() {
+    shards.selectiveShards = Set.of();
+    writeForPeriods(60);
+    int before = shards.collections("shard-1").size();
+    writeForPeriods(40);
+    assertThat(shards.collections("shard-1")).hasSize(before + 5);
+
+    assertThat(top(OPEN).getTotalCount()).isEqualTo(100 + 100 * 20);
+  }
+
+  private void writeForPeriods(int periods) {
+    for (int period = 0; period < periods; period++) {
+      for (int i = 0; i < 20; i++) {
+        shards.count(OPEN, "key-" + i, 1);
+      }
+      loop.advance(PERIOD);
+      assertThat(collected.coverage().rangesIncluded()).isEqualTo(4);
+    }
   }
 
   /** Queries for 3 s, as a watch does. */

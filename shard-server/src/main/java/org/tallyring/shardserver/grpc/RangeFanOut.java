@@ -8,6 +8,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.ownership.OwnedRange;
 
 /** Runs one query on several local ranges. */
@@ -23,7 +24,7 @@ final class RangeFanOut {
       Supplier<R> result) {
     List<OwnedRange> queried = List.copyOf(ranges);
     List<CompletableFuture<@Nullable A>> responses = new ArrayList<>();
-    queried.forEach(range -> responses.add(query.apply(range)));
+    Loop.together(() -> queried.forEach(range -> responses.add(query.apply(range))));
     return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
