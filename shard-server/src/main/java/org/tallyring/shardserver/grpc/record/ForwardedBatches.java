@@ -3,6 +3,8 @@ package org.tallyring.shardserver.grpc.record;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -12,6 +14,7 @@ import org.tallyring.proto.internal.v1.RecordForwardedResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.loop.Loop;
 
 /**
  * Handles the stream of batches that one peer forwards to this shard. Responses are sent in
@@ -30,6 +33,9 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
       new SynchronizationContext(
           (thread, e) -> log.error("Unexpected error while handling forwarded batches", e));
 
+  private final List<RecordForwardedResponse> outbound = new ArrayList<>();
+  private int outboundBytes;
+  private volatile boolean canCoalesce;
   private int inFlight;
   private boolean ending;
   private boolean ended;
@@ -51,6 +57,18 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
 
   @Override
   public void onNext(RecordForwardedRequest request) {
+    if (request.getTogetherCount() > 0) {
+      canCoalesce = true;
+    }
+    Loop.together(
+        request.getSerializedSize(),
+        () -> {
+          receive(request);
+          request.getTogetherList().forEach(this::receive);
+        });
+  }
+
+  private void receive(RecordForwardedRequest request) {
     ReceivedBatch batch = BatchRouter.parse(request.getBatch());
     context.execute(() -> receive(request, batch));
   }
@@ -79,9 +97,30 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
           Calls.toStatus(failure == null ? new IllegalStateException("no response") : failure));
       return;
     }
-    responses.onNext(
+    if (outboundBytes + response.getSerializedSize() > ForwardingStream.MAX_COALESCED_BYTES) {
+      flush();
+    }
+    outboundBytes += response.getSerializedSize();
+    outbound.add(
         RecordForwardedResponse.newBuilder().setNumber(number).setResponse(response).build());
+    if (!canCoalesce) {
+      flush();
+    } else if (outbound.size() == 1) {
+      Loop.atEndOfTurn(() -> context.execute(this::flush));
+    }
     endIfDrained();
+  }
+
+  private void flush() {
+    if (!outbound.isEmpty() && !ended && !responses.isCancelled()) {
+      responses.onNext(
+          outbound.get(0).toBuilder()
+              .setTakesTogether(true)
+              .addAllTogether(outbound.subList(1, outbound.size()))
+              .build());
+    }
+    outbound.clear();
+    outboundBytes = 0;
   }
 
   @Override
@@ -105,6 +144,7 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
 
   private void endIfDrained() {
     if (ending && !ended && inFlight == 0) {
+      flush();
       ended = true;
       responses.onCompleted();
     }

@@ -8,6 +8,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
@@ -28,10 +29,12 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.loop.Loop;
 
 /**
  * Forwards batches to one peer over a single stream. A call per batch would cost more than the
- * batch itself, because most forwarded batches hold one increment.
+ * batch itself, because most forwarded batches hold one increment. The small batches of one loop
+ * turn share a message.
  *
  * <p><b>Outcomes.</b> The peer's response decides a batch's outcome. If the stream breaks, or the
  * response takes longer than {@value #TIMEOUT_SECONDS} s, the batch is in doubt. If the peer closes
@@ -52,6 +55,7 @@ final class ForwardingStream {
   private static final long TIMEOUT_SECONDS = 10;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
   private static final int MAX_BYTES = 16 << 20;
+  static final int MAX_COALESCED_BYTES = 16 << 10;
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private final String address;
@@ -116,7 +120,7 @@ final class ForwardingStream {
       stream = open;
       open(open);
     }
-    open.call.onNext(
+    open.send(
         RecordForwardedRequest.newBuilder()
             .setSessionId(session)
             .setBatch(batch.bytes())
@@ -203,9 +207,36 @@ final class ForwardingStream {
       implements ClientResponseObserver<RecordForwardedRequest, RecordForwardedResponse> {
 
     private final Departure departure = new Departure();
+    private final List<RecordForwardedRequest> coalesced = new ArrayList<>();
+    private int coalescedBytes;
+    private boolean canCoalesce;
 
     @SuppressWarnings("NullAway.Init")
     private ClientCallStreamObserver<RecordForwardedRequest> call;
+
+    void send(RecordForwardedRequest request) {
+      if (coalescedBytes + request.getSerializedSize() > MAX_COALESCED_BYTES) {
+        flush();
+      }
+      coalesced.add(request);
+      coalescedBytes += request.getSerializedSize();
+      if (!canCoalesce) {
+        flush();
+      } else if (coalesced.size() == 1) {
+        Loop.atEndOfTurn(() -> context.execute(this::flush));
+      }
+    }
+
+    private void flush() {
+      if (!coalesced.isEmpty() && stream == this) {
+        call.onNext(
+            coalesced.get(0).toBuilder()
+                .addAllTogether(coalesced.subList(1, coalesced.size()))
+                .build());
+      }
+      coalesced.clear();
+      coalescedBytes = 0;
+    }
 
     @Override
     public void beforeStart(ClientCallStreamObserver<RecordForwardedRequest> opening) {
@@ -214,7 +245,12 @@ final class ForwardingStream {
 
     @Override
     public void onNext(RecordForwardedResponse response) {
-      context.execute(() -> onResponse(response));
+      context.execute(
+          () -> {
+            canCoalesce |= response.getTakesTogether();
+            onResponse(response);
+            response.getTogetherList().forEach(ForwardingStream.this::onResponse);
+          });
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +29,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.InProcessGrpc;
+import org.tallyring.shardserver.loop.Loop;
 
 /** Tests forwarding to a fake shard that responds on demand. */
 final class ForwardingStreamTest {
@@ -138,6 +140,29 @@ final class ForwardingStreamTest {
     assertThat(third.join().getRangeId()).isEqualTo(3);
     streams.get(0).respond(1);
     assertThat(second.join().getRangeId()).isEqualTo(2);
+  }
+
+  @Test
+  void theBatchesOfATurnShareAMessageOnceThePeerAcceptsThat() {
+    List<CompletableFuture<RecordStreamResponse.Builder>> results = new ArrayList<>();
+    Runnable burst = () -> Collections.addAll(results, send(1), send(2));
+    Loop.together(0, burst);
+    Incoming peer = streams.get(0);
+    peer.responses.onNext(
+        RecordForwardedResponse.newBuilder().setNumber(1).setTakesTogether(true).build());
+    Loop.together(0, burst);
+    peer.responses.onNext(
+        RecordForwardedResponse.newBuilder()
+            .setNumber(2)
+            .addTogether(RecordForwardedResponse.newBuilder().setNumber(4))
+            .build());
+
+    assertThat(peer.requests)
+        .extracting(RecordForwardedRequest::getTogetherCount)
+        .containsExactly(0, 0, 1);
+    assertThat(results)
+        .extracting(CompletableFuture::isDone)
+        .containsExactly(true, true, false, true);
   }
 
   @Test
