@@ -22,7 +22,11 @@ public final class StandaloneProcess implements AutoCloseable {
 
   /** The JIT options of a standalone server; the {@code tally} script explains them. */
   private static final List<String> JIT_OPTIONS =
-      List.of("-XX:InlineSmallCode=1000", "-XX:MaxInlineLevel=9");
+      List.of(
+          "-XX:FreqInlineSize=50",
+          "-XX:InlineSmallCode=400",
+          "-XX:MaxInlineLevel=6",
+          "-XX:LoopMaxUnroll=4");
 
   private final ServerProcess process;
   private final String address;
