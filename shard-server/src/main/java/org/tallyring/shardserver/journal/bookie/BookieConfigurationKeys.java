@@ -29,7 +29,7 @@ final class BookieConfigurationKeys {
     transport(conf, settings);
     durability(conf);
     disk(conf);
-    threads(conf);
+    threads(conf, settings);
     conf.setHttpServerEnabled(false);
     conf.setStatisticsEnabled(false);
     // ReplicaRecovery runs auto-recovery, if it is enabled.
@@ -116,9 +116,11 @@ final class BookieConfigurationKeys {
     conf.setMinUsableSizeForHighPriorityWrites(96 * MIB);
   }
 
-  private static void threads(ServerConfiguration conf) {
-    conf.setServerNumIOThreads(2);
-    conf.setNumAddWorkerThreads(1);
+  private static void threads(ServerConfiguration conf, BookieSettings settings) {
+    conf.setServerNumIOThreads(BookKeeperClient.ioThreads());
+    // Queuing a small entry for the journal costs less than waking a worker. A standalone sends
+    // only large ones through the transport.
+    conf.setNumAddWorkerThreads(settings.listen().isPresent() ? 0 : 1);
     conf.setNumReadWorkerThreads(2);
     conf.setNumHighPriorityWorkerThreads(1);
     conf.setNumLongPollWorkerThreads(1);

@@ -13,9 +13,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.WriteHandle;
+import org.apache.bookkeeper.proto.BookieClient;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.coordination.RangeStore;
@@ -171,7 +173,12 @@ public final class BookKeeperJournals implements RangeJournals {
    */
   public static BookKeeperJournals connect(
       JournalSettings settings, RangeStore store, JournalBookie bookie) {
-    ReroutedBookKeeper client = BookKeeperClient.connect(settings, bookie::inProcessClient);
+    return connect(settings, store, bookie::inProcessClient);
+  }
+
+  static BookKeeperJournals connect(
+      JournalSettings settings, RangeStore store, UnaryOperator<BookieClient> transport) {
+    ReroutedBookKeeper client = BookKeeperClient.connect(settings, transport);
     return new BookKeeperJournals(settings, store, InstantSource.system(), client).start();
   }
 

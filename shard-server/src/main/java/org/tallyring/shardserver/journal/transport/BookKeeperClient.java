@@ -76,6 +76,13 @@ public final class BookKeeperClient {
     ((ZonePlacement) client.placement()).writable().forEach(client::connectTo);
   }
 
+  /**
+   * The network threads of a client or bookie. On a small machine, a second one only adds wake-ups.
+   */
+  public static int ioThreads() {
+    return Runtime.getRuntime().availableProcessors() <= 4 ? 1 : 2;
+  }
+
   /** Converts a ZooKeeper connect string into the metadata URI that bookies and clients share. */
   public static String metadataUri(String zooKeeper) {
     int slash = zooKeeper.indexOf('/');
@@ -94,7 +101,7 @@ public final class BookKeeperClient {
     configuration.setReadEntryTimeout((int) settings.appendTimeout().toSeconds());
     configuration.setFirstSpeculativeReadTimeout(SPECULATIVE_READ_MILLIS);
     configuration.setClientConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
-    configuration.setNumIOThreads(2);
+    configuration.setNumIOThreads(ioThreads());
     configuration.setNumWorkerThreads(2);
     configuration.setUseV2WireProtocol(false);
     configuration.setEnableParallelRecoveryRead(true);

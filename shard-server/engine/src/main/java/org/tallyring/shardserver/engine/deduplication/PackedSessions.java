@@ -45,6 +45,9 @@ final class PackedSessions {
   private final Map<CohortKey, Cohort> byKey = new HashMap<>();
   private final BitSet usedNumbers = new BitSet();
 
+  /** The session last read or written, because each batch looks its own up several times. */
+  private @Nullable Session latest;
+
   PackedSessions() {
     records = new RecordPages();
   }
@@ -56,8 +59,13 @@ final class PackedSessions {
   }
 
   @Nullable Session get(ByteString id) {
-    ByteBuffer value = records.get(id);
-    return value == null ? null : decode(id, value);
+    Session found = latest;
+    if (found == null || !found.id().equals(id)) {
+      ByteBuffer value = records.get(id);
+      found = value == null ? null : decode(id, value);
+      latest = found;
+    }
+    return found;
   }
 
   void put(Session session) {
@@ -71,9 +79,15 @@ final class PackedSessions {
     }
     header.putChar(offset).putLong(session.fingerprint());
     ByteString value = ByteString.copyFrom(header.flip()).concat(session.results());
+    latest = session;
+    ByteBuffer replaced = records.put(session.id(), value);
+    if (replaced != null
+        && replaced.remaining() == value.size()
+        && Varints.get(replaced.duplicate()) / 2 == cohort.number) {
+      return;
+    }
     cohort.sessions++;
     bytes.add(key.namespaceUid, RecordPages.bytesOf(value.size()));
-    ByteBuffer replaced = records.put(session.id(), value);
     if (replaced != null) {
       release(replaced);
     }
@@ -123,6 +137,7 @@ final class PackedSessions {
 
   /** As {@link RecordPages#removeIf}. The condition sees sessions without their ids. */
   int removeIf(int firstPage, int count, Predicate<Session> condition) {
+    latest = null;
     return records.removeIf(
         firstPage,
         count,

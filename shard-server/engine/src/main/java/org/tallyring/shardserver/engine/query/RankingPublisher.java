@@ -43,6 +43,9 @@ public final class RankingPublisher {
   /** Up to this many namespaces, it is cheap to publish rankings that no query has requested. */
   public static final int MAX_EAGER_NAMESPACES = 32;
 
+  /** Fewer keys are scanned faster than a standby sorts its top k after each replay. */
+  private static final int MIN_PREPARED_KEYS = 32_768;
+
   private final EngineState state;
   private Map<WindowKey, Scanned> scanned = new HashMap<>();
   private @Nullable PublishedRankings last;
@@ -57,6 +60,7 @@ public final class RankingPublisher {
   public void prepare(long nowMillis, int k) {
     List<NamespaceCounts> largest =
         state.unpacked().stream()
+            .filter(namespace -> namespace.keys().size() >= MIN_PREPARED_KEYS)
             .sorted(Comparator.comparingInt(namespace -> -namespace.keys().size()))
             .limit(MAX_EAGER_NAMESPACES)
             .toList();
