@@ -102,13 +102,17 @@ final class TopKCandidates {
     return floor;
   }
 
+  int size() {
+    return size;
+  }
+
   boolean isFloorAmong(BitSet slots) {
     return floorSlot != EVERY_SLOT && slots.get(floorSlot);
   }
 
   /** Adds a slot whose count has risen to or from the floor. */
   void promote(int slot, PagedCounts counts) {
-    if (isMember.get(slot)) {
+    if (isMember.get(slot) || losesTieWithFloor(slot, counts)) {
       return;
     }
     isMember.set(slot);
@@ -119,6 +123,13 @@ final class TopKCandidates {
       // With fewer than 2k above it the floor cannot move: non-members may rank just below it.
       trimTo(Math.min(aboveFloor(), KEEP_FACTOR * k));
     }
+  }
+
+  /** While the floor is 1, every new key ties with it, and would otherwise be sorted. */
+  private boolean losesTieWithFloor(int slot, PagedCounts counts) {
+    return floorSlot != EVERY_SLOT
+        && counts.get(slot) == floor
+        && keys.compareKeys(slot, floorSlot) > 0;
   }
 
   /**

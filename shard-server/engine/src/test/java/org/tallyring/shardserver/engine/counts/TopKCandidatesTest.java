@@ -1,11 +1,14 @@
 package org.tallyring.shardserver.engine.counts;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.engine.counts.RankingHeap.NO_FLOOR;
 
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Objects;
 import java.util.Random;
+import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -92,6 +95,27 @@ class TopKCandidatesTest {
 
     assertThat(counts.best(keys, 3, NO_FLOOR, 0).key(0)).isEqualTo(keys.key(98));
     assertThat(counts.candidates()).isNotNull().isSameAs(before);
+  }
+
+  @Test
+  void aNewKeyThatLosesTheTieWithTheFloorIsNoCandidate() {
+    int[] byKey =
+        IntStream.range(0, SLOTS)
+            .boxed()
+            .sorted(keys::compareKeys)
+            .mapToInt(slot -> slot)
+            .toArray();
+    Arrays.stream(byKey, 1, 100).forEach(slot -> counts.add(slot, 1));
+    counts.best(keys, 10, NO_FLOOR, 0);
+
+    Arrays.stream(byKey, 100, 150).forEach(slot -> counts.add(slot, 1));
+    assertThat(requireNonNull(counts.candidates()).size()).isEqualTo(20);
+
+    counts.add(byKey[0], 1);
+    counts.add(byKey[149], 1);
+    Ranking top = counts.best(keys, 10, NO_FLOOR, 0);
+    assertThat(top.key(0)).isEqualTo(keys.key(byKey[149]));
+    assertThat(top.key(1)).isEqualTo(keys.key(byKey[0]));
   }
 
   private void delete(int slot) {
