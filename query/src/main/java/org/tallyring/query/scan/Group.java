@@ -120,8 +120,8 @@ final class Group {
     return new KeyRanking(
         keys,
         plan.getAscending(),
-        Arrays.copyOf(slots, size),
-        Arrays.copyOf(values, size),
+        size == slots.length ? slots : Arrays.copyOf(slots, size),
+        size == values.length ? values : Arrays.copyOf(values, size),
         plan.getFirstTies()
             ? Arrays.stream(slots, 0, size).mapToLong(columns.get(0)::timeMillis).toArray()
             : new long[0],

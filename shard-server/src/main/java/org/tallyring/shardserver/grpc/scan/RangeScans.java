@@ -70,9 +70,7 @@ public final class RangeScans implements AutoCloseable {
     this.table = table;
     this.ranges = ranges;
     this.clock = clock;
-    views =
-        new RankedViews(
-            Runtime.getRuntime().maxMemory() / RankedViews.HEAP_FRACTION, table.rangeCount());
+    views = new RankedViews(Runtime.getRuntime().maxMemory() / RankedViews.HEAP_FRACTION);
     pool =
         new ThreadPoolExecutor(
             THREADS,

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc.scan;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -50,7 +51,12 @@ final class RankedViews {
   private record Pins(List<Pin> pins, long usedAtMillis) {}
 
   private final long maxBytes;
-  private final int minViews;
+
+  /**
+   * The ranges that were ranked since the cache was last empty. As many rankings are retained
+   * regardless of size, so that any one query can be paged through.
+   */
+  private final BitSet ranges = new BitSet();
 
   /** By number, least recently used first. */
   private final Map<Long, CachedView> held = new LinkedHashMap<>();
@@ -64,15 +70,8 @@ final class RankedViews {
   private long pins;
   private long lastNumber;
 
-  /**
-   * Creates an empty cache.
-   *
-   * @param minViews the number of rankings retained regardless of size, so that any one query can
-   *     be paged through
-   */
-  RankedViews(long maxBytes, int minViews) {
+  RankedViews(long maxBytes) {
     this.maxBytes = maxBytes;
-    this.minViews = minViews;
   }
 
   /**
@@ -105,6 +104,10 @@ final class RankedViews {
                 .build(),
             ranking,
             asOfMillis);
+    if (held.isEmpty()) {
+      ranges.clear();
+    }
+    ranges.set(key.rangeId());
     held.put(lastNumber, new CachedView(key, version, view, asOfMillis));
     newest.put(key, lastNumber);
     bytes += ranking.bytes() + key.plan().size();
@@ -157,7 +160,7 @@ final class RankedViews {
   synchronized void expire(long nowMillis) {
     for (Iterator<CachedView> oldest = held.values().iterator(); oldest.hasNext(); ) {
       CachedView each = oldest.next();
-      if ((bytes <= maxBytes || held.size() <= minViews)
+      if ((bytes <= maxBytes || held.size() <= ranges.cardinality())
           && nowMillis - each.usedAtMillis() < IDLE_MILLIS) {
         break;
       }

@@ -23,7 +23,7 @@ final class RankedViewsTest {
           .view(UID, "clicks", Interval.window(WindowLevel.ALL, 0))
           .ranked();
 
-  private final RankedViews views = new RankedViews(3 * RANKING.bytes(), 1);
+  private final RankedViews views = new RankedViews(3 * RANKING.bytes());
 
   @Test
   void changedCountsAreReusedForOneSecond() {
@@ -61,7 +61,7 @@ final class RankedViewsTest {
     views.add(key(2), OLD, RANKING, 2);
     assertThat(views.fresh(key(0), OLD, 3)).isNotNull();
 
-    views.add(key(3), OLD, RANKING, 4);
+    views.add(key(2), OLD, RANKING, 4);
 
     assertThat(views.fresh(key(1), OLD, 5)).isNull();
     assertThat(views.pinned(UID, 42, 5)).isEmpty();
@@ -69,15 +69,18 @@ final class RankedViewsTest {
   }
 
   @Test
-  void theRankingsOfOneQueryAreRetainedWhateverTheirSize() {
-    RankedViews tiny = new RankedViews(1, 2);
-    for (int range = 0; range < 3; range++) {
-      tiny.pin(UID, 42, tiny.add(key(range), OLD, RANKING, 0), 0);
+  void onlyTheRankingsOfOneQueryAreRetainedWhateverTheirSize() {
+    RankedViews tiny = new RankedViews(1);
+    for (int reading = 41; reading <= 42; reading++) {
+      for (int range : List.of(5, 20, 63)) {
+        tiny.pin(UID, reading, tiny.add(key(range), OLD, RANKING, 0), 0);
+      }
     }
 
+    assertThat(tiny.pinned(UID, 41, 0)).isEmpty();
     assertThat(tiny.pinned(UID, 42, 0))
         .extracting(view -> view.range().getRangeId())
-        .containsExactly(1, 2);
+        .containsExactly(5, 20, 63);
   }
 
   @Test
