@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import javax.management.NotificationEmitter;
@@ -36,6 +37,15 @@ public final class HeapMonitor {
    */
   private static final int EXHAUSTED_PERCENT = 85;
 
+  /**
+   * A full GC of gigabytes can outlast the failure timeout, and G1 lets garbage fill a heap this
+   * far before its mixed collections. So while this much is free, it gets several collections
+   * first.
+   */
+  private static final long AMPLE_FREE_BYTES = 256 << 20;
+
+  private static final int MAX_PARTIAL_COLLECTIONS = 8;
+
   /** The minimum interval between requests for a full GC. */
   private static final long COLLECT_EVERY_NANOS = 10_000_000_000L;
 
@@ -51,6 +61,9 @@ public final class HeapMonitor {
   private volatile boolean exhausted;
   private long collectNanos;
   private long warnedNanos;
+
+  /** The consecutive partial GCs that left the heap too full. */
+  private final AtomicInteger partialCollections = new AtomicInteger();
 
   /**
    * Creates a monitor that has seen no GC yet.
@@ -137,6 +150,7 @@ public final class HeapMonitor {
   public void collected(long allBytes) {
     boolean now = isTooFull(allBytes);
     exhausted = now;
+    partialCollections.set(0);
     long nanos = nanoTime.getAsLong();
     // Rate limited, because the state can flap with each GC.
     if (now && nanos - warnedNanos >= WARN_EVERY_NANOS) {
@@ -153,10 +167,12 @@ public final class HeapMonitor {
    * Records a partial GC. It may leave garbage behind, so it never causes writes to be rejected.
    */
   public void collectedPartly(long allBytes) {
-    if (isTooFull(allBytes)) {
-      collect();
-    } else {
+    if (!isTooFull(allBytes)) {
       exhausted = false;
+      partialCollections.set(0);
+    } else if (partialCollections.incrementAndGet() >= MAX_PARTIAL_COLLECTIONS
+        || heapBytes - allBytes < AMPLE_FREE_BYTES) {
+      collect();
     }
   }
 
