@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
+import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -67,9 +67,20 @@ public final class UsageSampler {
     try {
       follow(ranges.namespaces());
     } finally {
-      CompletableFuture.allOf(
-              ranges.all().stream().map(OwnedRange::account).toArray(CompletableFuture[]::new))
-          .whenCompleteAsync((all, failure) -> start(), scheduler);
+      sample(ranges.all().iterator());
+    }
+  }
+
+  /**
+   * Samples one range at a time. A sample reads all counts of its range, and writes must not queue
+   * behind those of a whole shard.
+   */
+  private void sample(Iterator<OwnedRange> left) {
+    if (left.hasNext()) {
+      var unused =
+          left.next().account().whenCompleteAsync((done, failure) -> sample(left), scheduler);
+    } else {
+      start();
     }
   }
 }
