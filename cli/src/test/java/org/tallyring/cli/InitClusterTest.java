@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.cli.config.AggregatorRoleConfig;
 import org.tallyring.cli.config.BookieConfig;
@@ -58,6 +61,30 @@ final class InitClusterTest {
                 Set.of(),
                 SecurityConfig.NONE,
                 ServerLimits.DEFAULT));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--nodes=a,b,c | node | KEYS, WITH ONE HOST DOWN | 16",
+        "--hosts=a,b,c --shards=7 | shard-server | KEYS, WITH ONE HOST DOWN | 32",
+        "--shards=4 | shard-server | KEYS, WITH ONE SHARD DOWN | 24",
+        "--shards=1 | shard-server | KEYS | 8"
+      })
+  void statesTheHeapAndTheKeysThatTheSurvivorsHold(
+      String options, String role, String column, int millions) {
+    List<String> command =
+        new ArrayList<>(List.of("init", "cluster", directory.toString(), "--no-secure"));
+    command.addAll(List.of(options.split(" ")));
+
+    assertThat(shell.run(command.toArray(String[]::new)).out().replaceAll(" +", " "))
+        .containsSubsequence(
+            "Each " + role + " gets 1 GiB",
+            "HEAP " + column + "\n",
+            "TALLY_HEAP=1g " + millions + " million",
+            "TALLY_HEAP=4g " + 4 * millions + " million",
+            " --config ");
   }
 
   @Test

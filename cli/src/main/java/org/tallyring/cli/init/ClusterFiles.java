@@ -7,6 +7,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,9 @@ final class ClusterFiles {
 
   /** The command by which the launcher was called, so that printed commands can be copied. */
   private static final String TALLY = System.getProperty("tally.command", "tally");
+
+  /** Rounded down from the figure in docs/guides/scaling.md. */
+  private static final int MILLION_KEYS_PER_GIB = 8;
 
   private final Path directory;
   private final List<PlannedProcess> processes;
@@ -82,6 +86,7 @@ final class ClusterFiles {
     StringWriter text = new StringWriter();
     PrintWriter out = new PrintWriter(text);
     boolean nodes = processes.get(0).role().equals("node");
+    printHeaps(out, nodes ? "node" : "shard-server");
     if (processes.stream().map(process -> process.address().host()).distinct().count() == 1) {
       out.println("Start the processes, in this order:");
       out.println();
@@ -124,6 +129,37 @@ final class ClusterFiles {
     }
     out.flush();
     return text.toString();
+  }
+
+  /** Explains the heap of the role that holds the keys. */
+  private void printHeaps(PrintWriter out, String role) {
+    List<String> hosts =
+        processes.stream()
+            .filter(process -> process.role().equals(role))
+            .map(process -> process.address().host())
+            .toList();
+    int mostOnAHost =
+        hosts.stream().mapToInt(host -> Collections.frequency(hosts, host)).max().orElseThrow();
+    boolean oneHost = mostOnAHost == hosts.size();
+    int survivors = Math.max(1, hosts.size() - (oneHost ? 1 : mostOnAHost));
+    out.printf(
+        "Choose the heap. Each %s gets 1 GiB, however large its machine, unless you%n", role);
+    out.println(
+        "set TALLY_HEAP for it. With 16-byte keys in one metric, this cluster holds about:");
+    out.println();
+    TextTable table =
+        new TextTable(
+            "HEAP",
+            hosts.size() == 1
+                ? "KEYS"
+                : "KEYS, WITH ONE " + (oneHost ? "SHARD" : "HOST") + " DOWN");
+    for (int gib : List.of(1, 4, 16)) {
+      table.add("TALLY_HEAP=" + gib + "g", survivors * gib * MILLION_KEYS_PER_GIB + " million");
+    }
+    table.print(out);
+    out.println();
+    out.println("Fast failover needs about twice that heap; see docs/guides/scaling.md.");
+    out.println();
   }
 
   static String command(Path directory, PlannedProcess process) {

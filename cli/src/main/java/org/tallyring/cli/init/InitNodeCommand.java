@@ -71,7 +71,11 @@ final class InitNodeCommand implements Callable<Integer> {
       certify(node.settings().getOrDefault("tls.cert", "").toString());
       Path file = Files.writeString(directory.resolve(node.fileName()), node.fileText());
       console.out().println("wrote " + file);
-      console.out().printf("%nCopy the directory to %s, and start the node there:%n%n", host);
+      console
+          .out()
+          .printf(
+              "%nCopy the directory to %s, and start the node there, with the TALLY_HEAP of the others:%n%n",
+              host);
       console.out().println(ClusterFiles.command(directory.toAbsolutePath().normalize(), node));
       console.out().flush();
       return ExitCode.DONE;
