@@ -20,6 +20,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.benchmarks.failover.GeneratedCluster.ZooKeeperRole;
 import org.tallyring.benchmarks.failover.Load.Figure;
 import picocli.CommandLine;
@@ -118,6 +119,13 @@ public final class FailoverRun implements Callable<Integer> {
   @Option(names = "--keep", description = "Keep the data and the logs.")
   private volatile boolean keep;
 
+  @Option(
+      names = "--reuse",
+      paramLabel = "DIR",
+      description =
+          "Continue on the kept data of a run with the same layout and port, and without libraries. Only the missing event ids are stored. Implies --keep.")
+  private @Nullable Path reuse;
+
   private FailoverRun() {}
 
   /** Runs the benchmark. */
@@ -137,6 +145,10 @@ public final class FailoverRun implements Callable<Integer> {
     if (selected.isEmpty()) {
       System.err.println(
           "no row applies: machines fail in the layouts hosts and nodes, and processes in one_host");
+      return 2;
+    }
+    if (reuse != null && (selected.size() > 1 || !Files.isDirectory(reuse.resolve("cluster")))) {
+      System.err.println("--reuse needs one layout, and a directory that --keep has left");
       return 2;
     }
     if (selected.stream().anyMatch(this::isPartitioned)) {
@@ -165,7 +177,7 @@ public final class FailoverRun implements Callable<Integer> {
 
   /** Measures all rows on one cluster, and returns whether the counts are exact. */
   private boolean run(Layout layout) throws IOException, InterruptedException {
-    Path directory = Files.createTempDirectory(data, "tallyring-failover.");
+    Path directory = reuse != null ? reuse : Files.createTempDirectory(data, "tallyring-failover.");
     GeneratedCluster cluster =
         new GeneratedCluster(
             root.resolve("deploy/bin/tally"), directory, port, layout, isPartitioned(layout));
@@ -283,7 +295,7 @@ public final class FailoverRun implements Callable<Integer> {
 
   private void cleanUp(GeneratedCluster cluster, Path directory) {
     cluster.close();
-    if (keep) {
+    if (keep || reuse != null) {
       System.err.println("The data and the logs are in " + directory);
       return;
     }

@@ -70,7 +70,7 @@ public final class GeneratedCluster implements AutoCloseable {
     return new GeneratedCluster(tally, directory, port, Layout.NODES, false);
   }
 
-  /** Writes the configuration and starts all processes. */
+  /** Writes the configuration, unless it exists, and starts all processes. */
   public void start() throws IOException, InterruptedException {
     List<String> init =
         new ArrayList<>(
@@ -80,7 +80,9 @@ public final class GeneratedCluster implements AutoCloseable {
       Collections.addAll(
           init, layout == Layout.NODES ? "--nodes" : "--hosts", hosts, "--no-secure");
     }
-    ServerProcesses.run(init);
+    if (!Files.exists(configs)) {
+ ServerProcesses.run(init);
+}
     for (String role : layout.roles()) {
       start(
           IntStream.rangeClosed(1, SERVERS)

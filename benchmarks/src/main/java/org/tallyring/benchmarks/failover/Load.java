@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -101,8 +102,12 @@ final class Load implements AutoCloseable {
             keyByRange.put(ranges.rangeOf(hash.hash(key.getBytes(StandardCharsets.UTF_8))), key));
     query = Query.of(METRIC).window(WindowSelection.allTime()).keys(keyByRange.values());
     preloaded = eventIds;
-    sent.set(eventIds);
-    sendPreloaded(1);
+    // An earlier run may have ended in the middle of a round over the keys.
+    Map<String, Long> counts = counts();
+    LongSummaryStatistics rounds =
+        KEYS.stream().mapToLong(key -> counts.getOrDefault(key, 0L)).summaryStatistics();
+    sent.set(Math.max(eventIds, rounds.getMax() * KEYS.size()));
+    send(rounds.getMin() * KEYS.size(), sent.get(), 1);
     var unusedBatches =
         timer.scheduleWithFixedDelay(
             this::writeFromLibraries, 0, LIBRARY_PERIOD_MILLIS, TimeUnit.MILLISECONDS);
@@ -112,11 +117,15 @@ final class Load implements AutoCloseable {
         timer.scheduleWithFixedDelay(this::read, 0, READ_PERIOD_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void sendPreloaded(int stride) {
-    for (long number = 0; number < preloaded; number += stride) {
+  private void send(long first, long end, int stride) {
+    for (long number = first; number < end; number += stride) {
       writer.record(increment(number));
     }
     writer.flush();
+  }
+
+  private Map<String, Long> counts() {
+    return writer.count(METRIC, KEYS, WindowSelection.allTime()).byKey();
   }
 
   private static String key(long number) {
@@ -226,9 +235,9 @@ final class Load implements AutoCloseable {
     timer.awaitTermination(WRITE_DEADLINE.toSeconds(), TimeUnit.SECONDS);
     closeLibraries();
     // These count twice if a failover lost their event ids.
-    sendPreloaded(RESEND_STRIDE);
+    send(0, preloaded, RESEND_STRIDE);
     failed.accumulateAndGet(writer.totals().failed() + writer.totals().inDoubt(), Math::max);
-    Map<String, Long> counts = writer.count(METRIC, KEYS, WindowSelection.allTime()).byKey();
+    Map<String, Long> counts = counts();
     writer.close();
     reader.close();
     long lost = 0;

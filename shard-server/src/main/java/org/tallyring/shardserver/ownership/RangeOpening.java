@@ -10,6 +10,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.tallyring.shardserver.ownership.RecoveryTimes.Milestone;
+import org.tallyring.shardserver.ownership.RecoveryTimes.Work;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.environment.Environment;
@@ -34,6 +39,11 @@ final class RangeOpening {
    */
   record Opened(RangeEngine engine, RangeJournal journal, Position applied) {}
 
+  private static final Logger log = LoggerFactory.getLogger(RangeOpening.class);
+
+  /** A faster takeover logs its phases only at debug level. */
+  private static final long SLOW_MILLIS = 1_000;
+
   /** BookKeeper's client can lose a response. The range is then opened without its standby. */
   private static final Duration LAST_READ_TIMEOUT = Duration.ofSeconds(5);
 
@@ -57,6 +67,7 @@ final class RangeOpening {
   /** The last read of the followed journal. A takeover can arrive during a standby's read. */
   private CompletableFuture<?> lastRead = CompletableFuture.completedFuture(null);
 
+  private volatile RecoveryTimes times;
   private RangeEngine engine;
   private Position applied = Position.START;
 
@@ -82,6 +93,7 @@ final class RangeOpening {
     this.leases = shard.leases();
     this.surrenderedEpoch = leases.endedEpochs().applyAsLong(rangeId);
     this.engine = new RangeEngine(rangeId);
+    this.times = new RecoveryTimes(environment::nanos);
   }
 
   /** See {@link JournalReplay#knownEpoch}. */
@@ -128,7 +140,7 @@ final class RangeOpening {
 
   /** Takes over the followed journal, as {@link #open} does. */
   CompletableFuture<Opened> take() {
-    return opened(afterLastRead(followed()::take));
+    return takeAfterLastRead(followed()::take);
   }
 
   /** Takes the followed journal again, while this shard serves reads under the given lease. */
@@ -140,7 +152,12 @@ final class RangeOpening {
   /** Takes over the followed journal after the owner of an epoch has stopped serving it. */
   CompletableFuture<Opened> takeHandedOff(long epoch) {
     surrenderedEpoch = epoch;
-    return opened(afterLastRead(followed()::takeHandedOff));
+    return takeAfterLastRead(followed()::takeHandedOff);
+  }
+
+  private CompletableFuture<Opened> takeAfterLastRead(Supplier<CompletableFuture<RangeJournal>> take) {
+    times = new RecoveryTimes(environment::nanos);
+    return opened(afterLastRead(take));
   }
 
   /** Stops following, and discards what was prepared. */
@@ -163,6 +180,9 @@ final class RangeOpening {
                     + rangeId
                     + ": the owner deleted history files while this shard was catching up");
           }
+          long millis = times.elapsedMillis();
+          log.atLevel(millis >= SLOW_MILLIS && open.epoch() > 1 ? Level.INFO : Level.DEBUG)
+              .log("range {}: recovered in {} ms: {}", rangeId, millis, times);
           return new Opened(engine, open, applied);
         });
   }
@@ -195,6 +215,7 @@ final class RangeOpening {
 
     @Override
     public void claimed(long epoch) {
+      times.reach(Milestone.CLAIMED);
       ReadLease lease = ownLease;
       if (lease != null) {
         lease.claimed(epoch);
@@ -203,6 +224,7 @@ final class RangeOpening {
 
     @Override
     public CompletableFuture<Void> fenced(long epoch) {
+      times.reach(Milestone.FENCED);
       return epoch == surrenderedEpoch + 1
           ? CompletableFuture.completedFuture(null)
           : leases.awaitExpiry();
@@ -214,6 +236,7 @@ final class RangeOpening {
       discards.forEach(engine::apply);
       snapshots.restored(chunks);
       reservation.measure(engine, environment.clock().millis());
+      times.reach(Milestone.RESTORED);
     }
 
     @Override
