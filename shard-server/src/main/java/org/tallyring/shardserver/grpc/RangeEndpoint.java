@@ -117,7 +117,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
     Calls.respond(
         call,
         request.hasSince()
-            ? CompletableFuture.completedFuture(ranges.quotas().changesSince(request.getSince()))
+            ? CompletableFuture.completedFuture(ranges.quotas().exchange(request))
             : NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
   }
 

@@ -1,11 +1,8 @@
 package org.tallyring.shardserver.quota;
 
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
@@ -17,7 +14,7 @@ import org.tallyring.proto.v1.NamespaceLimits;
  * pass the limits from the current definition. Thread-safe.
  *
  * <p>Keys are spread over shards by hash, and hot keys skew the load. So a shard's share of the
- * rate limit is proportional to its demand, which shards exchange once a second ({@link
+ * rate limit is proportional to its demand, which the controller sums once a second ({@link
  * #setPeerUsage}). For the other limits, a shard may use what the other shards leave.
  */
 public final class Quota {
@@ -33,7 +30,8 @@ public final class Quota {
   private final Map<Object, Long> memory = new HashMap<>();
 
   private @Nullable TokenBucket bucket;
-  private List<NamespaceUse> others = List.of();
+  private NamespaceUse others = NamespaceUse.getDefaultInstance();
+  private int shards = 1;
   private long watchers;
   private long bytes;
   private long memoryHere;
@@ -83,7 +81,8 @@ public final class Quota {
         QuotaShares.of(
             of.limit(),
             demand.perSecond(now) + of.debt(now),
-            others.stream().mapToLong(use -> use.getRate() + use.getDebt()).toArray()),
+            others.getRate() + others.getDebt(),
+            shards),
         now);
   }
 
@@ -96,7 +95,7 @@ public final class Quota {
    */
   public synchronized long takeKeys(NamespaceLimits limits, Object range, long held, long newKeys) {
     holdKeys(range, held);
-    long room = Math.max(0, limits.getMaxKeys() - elsewhere(NamespaceUse::getKeys) - keysHere());
+    long room = Math.max(0, limits.getMaxKeys() - others.getKeys() - keysHere());
     if (room >= newKeys) {
       keys.put(range, held + newKeys);
     }
@@ -118,7 +117,7 @@ public final class Quota {
 
   /** The bytes of all shards that count against {@code max_memory}. */
   public synchronized long memory() {
-    return memoryHere + elsewhere(NamespaceUse::getMemory);
+    return memoryHere + others.getMemory();
   }
 
   /** Removes a range that has left this shard. */
@@ -136,8 +135,8 @@ public final class Quota {
   public synchronized long takeBytes(NamespaceLimits limits, int more) {
     if (bytes > 0 && limits.hasMaxBytesInFlight()) {
       long limit = limits.getMaxBytesInFlight();
-      long equalShare = limit / (others.size() + 1);
-      if (bytes + more > Math.max(equalShare, limit - elsewhere(NamespaceUse::getBytesInFlight))) {
+      long equalShare = limit / shards;
+      if (bytes + more > Math.max(equalShare, limit - others.getBytesInFlight())) {
         return 0;
       }
     }
@@ -153,8 +152,7 @@ public final class Quota {
 
   /** Admits a watcher; false if the limit is reached. */
   public synchronized boolean takeWatcher(NamespaceLimits limits) {
-    if (limits.hasMaxWatchers()
-        && watchers + elsewhere(NamespaceUse::getWatchers) >= limits.getMaxWatchers()) {
+    if (limits.hasMaxWatchers() && watchers + others.getWatchers() >= limits.getMaxWatchers()) {
       return false;
     }
     watchers++;
@@ -167,13 +165,15 @@ public final class Quota {
     markChanged();
   }
 
-  private long elsewhere(ToLongFunction<NamespaceUse> figure) {
-    return others.stream().mapToLong(figure).sum();
+  /** Sets the sum of the usage that the other shards last reported. */
+  public synchronized void setPeerUsage(NamespaceUse sum) {
+    others = sum;
+    divideAmong(shards);
   }
 
-  /** Updates the usage that the other shards last reported. */
-  public synchronized void setPeerUsage(Collection<NamespaceUse> reported) {
-    others = List.copyOf(reported);
+  /** Sets the number of live shards, and recomputes this shard's share of the rate. */
+  public synchronized void divideAmong(int liveShards) {
+    shards = liveShards;
     if (bucket != null) {
       share(bucket, nanoTime.getAsLong());
     }

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.quota;
 
-import java.util.Arrays;
 
 /** Divides a limit among shards by their demand. */
 final class QuotaShares {
@@ -18,11 +17,11 @@ final class QuotaShares {
    * demand exceeds the limit, a proportional part. The shares sum to the limit.
    *
    * @param own this shard's demand
-   * @param others the demand of each other shard
+   * @param others the demand of all other shards together
    */
-  static double of(double limit, long own, long... others) {
-    double all = own + (double) Arrays.stream(others).sum();
+  static double of(double limit, long own, long others, int shards) {
+    double all = own + (double) others;
     double equalPart = Math.max(limit / EQUAL_SHARE_DIVISOR, limit - all);
-    return equalPart / (others.length + 1) + (all == 0 ? 0 : (limit - equalPart) * own / all);
+    return equalPart / shards + (all == 0 ? 0 : (limit - equalPart) * own / all);
   }
 }

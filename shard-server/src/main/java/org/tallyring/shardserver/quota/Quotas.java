@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.tallyring.proto.internal.v1.NamespaceUse;
+import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.internal.v1.UseVersion;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -28,11 +29,16 @@ public final class Quotas {
 
   private final NavigableMap<Long, Report> sequence = new TreeMap<>();
   private long lastNumber;
+  private UseVersion lastUpdate = UseVersion.getDefaultInstance();
 
   /** Creates empty quotas. Peers recognize a restart by the random {@code process} id. */
   public Quotas(LongSupplier nanoTime, long process) {
     this.process = process;
     this.nanoTime = nanoTime;
+  }
+
+  public long process() {
+    return process;
   }
 
   public Quota of(NamespaceDefinition namespace) {
@@ -59,6 +65,17 @@ public final class Quotas {
     if (last != null) {
       sequence.remove(last.number);
     }
+  }
+
+  /** Applies the other shards' usage, if the request has it, and returns this shard's changes. */
+  public synchronized TellUseResponse exchange(TellUseRequest request) {
+    TellUseResponse.Builder response = changesSince(request.getSince()).toBuilder();
+    if (request.hasUpdate()) {
+      response.setPreviousUpdate(lastUpdate);
+      lastUpdate = request.getUpdate();
+      request.getOthersMap().forEach((uid, sum) -> of(uid).setPeerUsage(sum));
+    }
+    return response.build();
   }
 
   /** Returns the usage that has changed after a version. Visits no idle namespace. */

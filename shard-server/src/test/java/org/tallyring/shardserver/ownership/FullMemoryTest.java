@@ -253,7 +253,7 @@ final class FullMemoryTest {
     harness
         .quotas
         .of(RangeHarness.UID)
-        .setPeerUsage(List.of(harness.quotas.of(RangeHarness.UID).use().build()));
+        .setPeerUsage(harness.quotas.of(RangeHarness.UID).use().build());
     assertThat(send(limited, keys("newer", 1))).startsWith("NAMESPACE_FULL");
   }
 

@@ -31,7 +31,8 @@ final class QuotaTest {
                     IntStream.range(0, asked.length)
                         .filter(other -> other != own)
                         .mapToLong(other -> asked[other])
-                        .toArray()))
+                        .sum(),
+                    asked.length))
         .toArray();
   }
 
@@ -58,13 +59,19 @@ final class QuotaTest {
 
   private void tell(List<Quota> shards) {
     for (Quota shard : shards) {
-      List<NamespaceUse> others = new ArrayList<>();
+      NamespaceUse.Builder others = NamespaceUse.newBuilder();
       for (Quota other : shards) {
         if (!other.equals(shard)) {
-          others.add(other.use().build());
+          NamespaceUse use = other.use().build();
+          others
+              .setRate(others.getRate() + use.getRate())
+              .setDebt(others.getDebt() + use.getDebt())
+              .setWatchers(others.getWatchers() + use.getWatchers())
+              .setBytesInFlight(others.getBytesInFlight() + use.getBytesInFlight());
         }
       }
-      shard.setPeerUsage(others);
+      shard.divideAmong(shards.size());
+      shard.setPeerUsage(others.build());
     }
   }
 
@@ -144,7 +151,7 @@ final class QuotaTest {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxKeys(10).build();
     Quota quota = new Quota(() -> now, () -> {});
     Object range = new Object();
-    quota.setPeerUsage(List.of(NamespaceUse.newBuilder().setKeys(3).build()));
+    quota.setPeerUsage(NamespaceUse.newBuilder().setKeys(3).build());
     quota.holdKeys(new Object(), 2);
 
     assertThat(quota.takeKeys(limits, range, 0, 4)).isEqualTo(5);
