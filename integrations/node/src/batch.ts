@@ -62,6 +62,11 @@ export class Batch {
     this.origin = created;
   }
 
+  /** Its size as a fraction of a full batch. */
+  fill(): number {
+    return Math.min(1, Math.max(this.sent.length / MAX_INCREMENTS, this.#bytes / MAX_BYTES));
+  }
+
   isSealed(now: number): boolean {
     return (
       this.attempts > 0 ||

@@ -6,7 +6,10 @@ import type { Increment } from "./increment.js";
 import { RequestIds } from "./request-ids.js";
 import { type Attempt, backoff, type Transport } from "./transport.js";
 
-const MAX_IN_FLIGHT = 8;
+/** A batch covers 100 ms, so a backlog grows at any rate once a request takes this many times as long. */
+const MAX_IN_FLIGHT = 32;
+/** The limit on the total size in flight, in full batches. */
+const MAX_FILL_IN_FLIGHT = 8;
 /** A batch of decisions is sent at once unless more than this many are pending. */
 const PIPELINE = 2;
 
@@ -45,7 +48,7 @@ export class Recorder implements ExitHook {
   readonly #isGauge = new Map<string | null, boolean>();
   #newest: Batch | undefined;
   #buffered = 0;
-  #inFlight = 0;
+  readonly #inFlight = new Set<Batch>();
   #timer: NodeJS.Timeout | undefined;
   #wakeAt = Infinity;
   /** Consecutive failures of the server as a whole. */
@@ -190,11 +193,11 @@ export class Recorder implements ExitHook {
       next = Math.min(next, batch.created + deadline);
       const waits = batch.hasValues && earlierValues;
       earlierValues ||= batch.hasValues;
-      if (waits || batch.inFlight || (!decides && this.#inFlight >= (this.#failures > 0 ? 1 : MAX_IN_FLIGHT))) {
+      if (waits || batch.inFlight || (!decides && this.#isSaturated())) {
         continue;
       }
       // While a request is in flight, an open batch continues to fill.
-      const filling = (decides ? this.#batches.size > PIPELINE : this.#inFlight > 0) && !batch.isSealed(now);
+      const filling = (decides ? this.#batches.size > PIPELINE : this.#inFlight.size > 0) && !batch.isSealed(now);
       const filled = batch.created + Math.min(MAX_SPAN, batch.timeout / 10);
       const due = Math.max(this.#pausedUntil, filling ? filled : batch.notBefore);
       if (due <= now) {
@@ -206,11 +209,18 @@ export class Recorder implements ExitHook {
     this.#wake(next);
   }
 
+  #isSaturated(): boolean {
+    return (
+      this.#inFlight.size >= (this.#failures > 0 ? 1 : MAX_IN_FLIGHT) ||
+      [...this.#inFlight].reduce((sum, batch) => sum + batch.fill(), 0) > MAX_FILL_IN_FLIGHT - 1
+    );
+  }
+
   async #send(batch: Batch, now: number): Promise<void> {
     const inFlight = (batch.inFlight = { cancellation: new AbortController(), sent: false as boolean });
     const { signal } = inFlight.cancellation;
     batch.attempts++;
-    this.#inFlight++;
+    this.#inFlight.add(batch);
     const { decides } = this.#settings;
     const first = !batch.identity;
     const { requestId, sequence } = batch.identity ?? batch.startRequest(this.#requestIds);
@@ -226,7 +236,7 @@ export class Recorder implements ExitHook {
       decides && first && batch.sent.length > 1 ? Math.max(1, Math.floor((batch.timeout - age) * 0.75)) : undefined;
     const request = { path, body: batch.body(), requestId, timeout, onSent: () => (inFlight.sent = true) };
     const attempt = await this.#transport.send({ ...request, cluster: batch.cluster }, signal);
-    this.#inFlight--;
+    this.#inFlight.delete(batch);
     batch.inFlight = undefined;
     this.#wake(0);
     if (signal.aborted) {

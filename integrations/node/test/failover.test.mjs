@@ -5,6 +5,20 @@ import { accept, connect, disconnect, fakeServer, hang, respond } from "./fake-s
 const CLUSTER = "tallyring-cluster-id";
 const withoutProbes = (server) => server.requests.filter(({ target }) => target !== "/healthz");
 
+test("slow responses do not hold small batches back", async (t) => {
+  const slow = await fakeServer(t, [hang]);
+  const { client } = connect(t, slow);
+  const keys = [..."abcdefghij"];
+  for (const key of keys) {
+    client.record("clicks", key);
+    await slow.nextRequest();
+  }
+  assert.deepEqual(
+    slow.requests.map(({ body, socket }) => [body[0].key, socket.destroyed]),
+    keys.map((key) => [key, false]),
+  );
+});
+
 test("a write leaves a frozen server, and does not return", async (t) => {
   const frozen = await fakeServer(t, [hang]);
   const other = await fakeServer(t, [accept, respond(503, {}), accept]);

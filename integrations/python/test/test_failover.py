@@ -21,6 +21,28 @@ class FailoverTest(ClientTestCase):
         client._runtime.transport._current = 0
         return client
 
+    def test_slow_responses_do_not_hold_small_batches_back(self):
+        client = self.client()
+        self.server.resumed.clear()
+        for _ in range(32):
+            client.record("clicks", "a")
+            client.flush(0)
+            self.await_request()
+        self.server.resumed.set()
+        self.flush(client)
+        self.assertEqual((self.server.keys(), self.failures), (["a"] * 32, []))
+
+    @mock.patch("tallyring._batch._MAX_EVENTS", 1)
+    def test_only_four_full_batches_are_in_flight(self):
+        client = self.client()
+        self.server.resumed.clear()
+        for key in "abcde":
+            client.record("clicks", key)
+        for _ in range(4):
+            self.await_request()
+        client.close(0.2)
+        self.assertEqual([key for key, _, in_doubt in self.failures if in_doubt], list("abcd"))
+
     def test_a_write_leaves_a_frozen_server_and_does_not_return(self):
         client = self.pair(frozen=True)
         self.other.script.append((503, {}))

@@ -90,6 +90,11 @@ class Batch:
     def settled(self) -> bool:
         return not self._unsettled
 
+    @property
+    def fill(self) -> float:
+        """Its size as a fraction of a full batch."""
+        return min(1.0, max(len(self.events) / _MAX_EVENTS, self._bytes / _MAX_BYTES))
+
     def accepts(self, called: float) -> bool:
         return (
             abs(called - self.created) <= (_MAX_VALUE_SPAN if self.has_values else MAX_SPAN)

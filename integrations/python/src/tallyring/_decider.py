@@ -35,7 +35,7 @@ class Decider(Recorder):
     """
 
     decides = True
-    senders = 12
+    senders = max_senders = 12
 
     def __init__(self, settings: Settings, transport: Transport) -> None:
         super().__init__(settings, transport)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import contextlib
 import os
 import sys
 import threading
@@ -41,6 +42,9 @@ class Recorder:
 
     decides = False
     senders = 4
+    # A batch covers 100 ms, so four senders fall behind at any rate once a request takes 400 ms.
+    # Further senders carry small batches, up to the size of `senders` full ones.
+    max_senders = 32
 
     def __init__(self, settings: Settings, transport: Transport) -> None:
         self.settings = settings
@@ -55,6 +59,7 @@ class Recorder:
         self._open: Batch | None = None
         self._request_ids = RequestIds()
         self._buffered = 0
+        self._threads = 0
         self._failures = 0
         self._paused_until = 0.0
         self._values_until = float("-inf")
@@ -174,7 +179,7 @@ class Recorder:
                 self.reporter.queue.thread.start()
                 self.callbacks.thread.start()
                 for _ in range(self.senders):
-                    threading.Thread(target=self._run, name="tallyring-sender", daemon=True).start()
+                    self._add_sender()
             except RuntimeError:  # The interpreter is shutting down, or has no threads left.
                 self.close(0)
                 return
@@ -185,6 +190,10 @@ class Recorder:
 
             if multiprocessing.parent_process():
                 multiprocessing_util.Finalize(None, _close_all, exitpriority=0)
+
+    def _add_sender(self) -> None:
+        threading.Thread(target=self._run, name="tallyring-sender", daemon=True).start()
+        self._threads += 1
 
     def _await_batches(self, deadline: float, only_values: bool = False) -> bool:
         with self._lock:
@@ -203,9 +212,9 @@ class Recorder:
             self._send(batch)
 
     def _claim(self) -> Batch | None:
-        """Waits for the batch that has been due longest. Returns None once closed and empty."""
+        """Waits for the batch that has been due longest. Returns None to end the sender."""
         with self._lock:
-            while self._batches or not self._closed:
+            while self._batches or not (self._closed or self._threads > self.senders):
                 now = monotonic()
                 first = next((batch for batch in self._batches if batch.has_values), None)
                 waiting = [
@@ -226,6 +235,10 @@ class Recorder:
                     continue
                 batch = min(waiting, key=self._due)
                 due = max(self._due(batch), self._paused_until)
+                # While the server fails, each batch counts as full.
+                load = [1 if self._failures else b.fill for b in self._batches if b.claimed]
+                if sum(load) > self.senders - 1:
+                    due = expiry
                 if now < due:
                     self._work.wait(min(due, expiry) - now)
                     continue
@@ -233,7 +246,12 @@ class Recorder:
                     self._open = None
                 batch.claimed = True
                 self._work.notify()
+                if len(load) + 1 == self._threads < self.max_senders:
+                    with contextlib.suppress(RuntimeError):  # No thread can start.
+                        self._add_sender()
                 return batch
+            self._threads -= 1
+            self._work.notify()
             return None
 
     def _due(self, batch: Batch) -> float:
@@ -298,7 +316,9 @@ class Recorder:
             batch.failures += 1
             batch.due = monotonic() + max(response.retry_after, backoff(batch.failures))
         else:
-            self._failures += 1
+            # Concurrent attempts that fail together count as one failure.
+            if not self._failures or monotonic() >= self._paused_until:
+                self._failures += 1
             resume = monotonic() + max(response.retry_after, backoff(self._failures))
             self._paused_until = max(self._paused_until, resume)
 
