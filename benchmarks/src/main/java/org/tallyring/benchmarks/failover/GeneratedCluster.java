@@ -81,8 +81,8 @@ public final class GeneratedCluster implements AutoCloseable {
           init, layout == Layout.NODES ? "--nodes" : "--hosts", hosts, "--no-secure");
     }
     if (!Files.exists(configs)) {
- ServerProcesses.run(init);
-}
+      ServerProcesses.run(init);
+    }
     for (String role : layout.roles()) {
       start(
           IntStream.rangeClosed(1, SERVERS)

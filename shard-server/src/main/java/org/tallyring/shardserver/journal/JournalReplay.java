@@ -20,6 +20,11 @@ public interface JournalReplay {
   /** Applies one entry. Never receives a segment header or an entry that the snapshot covers. */
   void replay(Position position, byte[] entry);
 
+  /** Applies consecutive entries, which lets their reads of history files overlap. */
+  default void replay(List<StoredEntry> entries) {
+    entries.forEach(entry -> replay(entry.position(), entry.bytes()));
+  }
+
   /**
    * The range's epoch in the cluster view that caused this takeover. If another shard has a later
    * one, that view is stale, and the takeover fails as fenced. Called on any thread.

@@ -5,6 +5,8 @@ import java.util.concurrent.Executor;
 
 /** The journals of all ranges. Thread-safe. */
 public interface RangeJournals extends AutoCloseable {
+  /** Enough to saturate a bookie and the event loops. */
+  int MAX_CONCURRENT_REPLAYS = 8;
 
   /**
    * Takes a range: raises its epoch, fences every earlier owner, rebuilds the state through {@code

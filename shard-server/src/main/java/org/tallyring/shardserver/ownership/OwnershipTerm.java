@@ -224,6 +224,16 @@ final class OwnershipTerm {
     return opening.advance();
   }
 
+  /** See {@link RangeOpening#historyMillis}. */
+  long historyMillis() {
+    return opening.historyMillis();
+  }
+
+  /** See {@link RangeOpening#poll}. */
+  CompletableFuture<Long> poll() {
+    return opening.poll();
+  }
+
   /** Does the slow part of {@link #take} in advance. */
   CompletableFuture<Void> prepare() {
     return opening.prepare();

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.journal.RangeJournals;
 
 /**
  * The event loops of a shard. Each is the single writer of the ranges pinned to it.
@@ -12,11 +13,16 @@ import org.tallyring.shardserver.environment.Environment;
  * <p>A range's state has no locks because every access, reads included, is a task on its loop, and
  * a loop runs tasks one at a time in submission order.
  *
- * <p>A pool of the same size rebuilds ranges that are not served yet, which would stall a loop for
- * a second or more. One thread serializes the snapshots of all ranges. Another verifies ranges and
- * writes named snapshots.
+ * <p>A pool rebuilds ranges that are not served yet, which would stall a loop for a second or more.
+ * One thread serializes the snapshots of all ranges. Another verifies ranges and writes named
+ * snapshots.
  */
 public final class RangeLoops implements AutoCloseable {
+  /**
+   * Replays block on history files. With a thread for each and one to spare, the read of a shared
+   * ledger, which all takeovers await, does not queue behind them.
+   */
+  private static final int MIN_REPLAY_THREADS = RangeJournals.MAX_CONCURRENT_REPLAYS + 1;
 
   private final List<ExecutorService> loops = new ArrayList<>();
   private final ExecutorService replayer;
@@ -35,7 +41,7 @@ public final class RangeLoops implements AutoCloseable {
     for (int i = 0; i < threads; i++) {
       loops.add(environment.newLoop(name + "-loop-" + i));
     }
-    replayer = environment.newPool(name + "-replay", threads);
+    replayer = environment.newPool(name + "-replay", Math.max(threads, MIN_REPLAY_THREADS));
     snapshotWriter = environment.newPool(name + "-snapshots", 1);
     scanner = environment.newPool(name + "-scans", 1);
     snapshotThrottle =

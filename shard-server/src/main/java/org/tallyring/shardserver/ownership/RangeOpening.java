@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
+import com.google.common.collect.Streams;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -8,23 +9,27 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
-import org.tallyring.shardserver.ownership.RecoveryTimes.Milestone;
-import org.tallyring.shardserver.ownership.RecoveryTimes.Work;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.memory.StateReservation;
+import org.tallyring.shardserver.ownership.RecoveryTimes.Milestone;
+import org.tallyring.shardserver.ownership.RecoveryTimes.Work;
 
 /**
  * Opens a range's journal and rebuilds its engine off the loop, which keeps serving other ranges.
@@ -68,6 +73,7 @@ final class RangeOpening {
   private CompletableFuture<?> lastRead = CompletableFuture.completedFuture(null);
 
   private volatile RecoveryTimes times;
+  private final AtomicLong replayedBytes = new AtomicLong();
   private RangeEngine engine;
   private Position applied = Position.START;
 
@@ -119,6 +125,17 @@ final class RangeOpening {
     return afterLastRead(() -> withInitialRanking(followed().advance()));
   }
 
+  /** Like {@link #advance}, but completes with the size of the new entries. */
+  CompletableFuture<Long> poll() {
+    long before = replayedBytes.get();
+    return advance().thenApply(entries -> replayedBytes.get() - before);
+  }
+
+  /** See {@link RecoveryTimes#historyMillis}. A takeover resets it. */
+  long historyMillis() {
+    return times.historyMillis();
+  }
+
   /** Loads the event id filters after an advance. Completes with the mapped ones, by file. */
   CompletableFuture<Map<Long, ByteBuffer>> loadFilters() {
     return afterLastRead(
@@ -155,7 +172,8 @@ final class RangeOpening {
     return takeAfterLastRead(followed()::takeHandedOff);
   }
 
-  private CompletableFuture<Opened> takeAfterLastRead(Supplier<CompletableFuture<RangeJournal>> take) {
+  private CompletableFuture<Opened> takeAfterLastRead(
+      Supplier<CompletableFuture<RangeJournal>> take) {
     times = new RecoveryTimes(environment::nanos);
     return opened(afterLastRead(take));
   }
@@ -237,19 +255,66 @@ final class RangeOpening {
       snapshots.restored(chunks);
       reservation.measure(engine, environment.clock().millis());
       times.reach(Milestone.RESTORED);
+      if (follower != null) {
+        // Otherwise the first writes after a hand-off would wait for them.
+        prefetch(Work.FILTERS, engine.history()::loadFilters);
+      }
     }
 
     @Override
     public void replay(Position position, byte[] entry) {
+      replay(List.of(new StoredEntry(position, entry)));
+    }
+
+    @Override
+    public void replay(List<StoredEntry> entries) {
+      List<JournalEntry> parsed = entries.stream().map(this::parse).toList();
+      int start = 0;
+      for (int end = 1; end <= parsed.size(); end++) {
+        if (end == parsed.size() || !parsed.get(end - 1).hasBatches()) {
+          replay(entries.subList(start, end), parsed.subList(start, end));
+          start = end;
+        }
+      }
+      times.replayed(entries.size());
+    }
+
+    private void replay(List<StoredEntry> stored, List<JournalEntry> parsed) {
+      List<EventIdLookup> lookups = engine.history().lookAhead(parsed);
+      if (!lookups.isEmpty()
+          && prefetch(Work.FILTERS, () -> lookups.forEach(EventIdLookup::loadFilters))) {
+        prefetch(Work.LOOKUPS, () -> EventIdLookup.runAll(lookups));
+      }
+      times.time(
+          Work.APPLY, () -> Streams.forEachPair(stored.stream(), parsed.stream(), this::apply));
+    }
+
+    /** Returns false if a file is unreadable. Apply may not need it, and reports it if it does. */
+    private boolean prefetch(Work work, Runnable reads) {
       try {
-        JournalEntry parsed = JournalEntry.parseFrom(entry);
-        engine.apply(parsed);
-        applied = position;
-        snapshots.replayed(position, parsed);
-        reservation.replayed(engine, parsed, environment.clock().millis());
+        times.time(work, reads);
+        return true;
+      } catch (HistoryException e) {
+        log.debug("range {}: cannot read event ids ahead of the replay", rangeId, e);
+        engine.history().discardLookups();
+        return false;
+      }
+    }
+
+    private void apply(StoredEntry stored, JournalEntry entry) {
+      engine.apply(entry);
+      applied = stored.position();
+      replayedBytes.addAndGet(stored.bytes().length);
+      snapshots.replayed(applied, entry);
+      reservation.replayed(engine, entry, environment.clock().millis());
+    }
+
+    private JournalEntry parse(StoredEntry entry) {
+      try {
+        return JournalEntry.parseFrom(entry.bytes());
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException(
-            "journal of range " + rangeId + " at " + position + ": malformed entry", e);
+            "journal of range " + rangeId + " at " + entry.position() + ": malformed entry", e);
       }
     }
   }

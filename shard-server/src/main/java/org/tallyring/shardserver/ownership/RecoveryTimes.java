@@ -52,6 +52,12 @@ final class RecoveryTimes {
     }
   }
 
+  /** The time spent on history files, which is mostly waiting for bookies. */
+  synchronized long historyMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(
+        spent.getOrDefault(Work.FILTERS, 0L) + spent.getOrDefault(Work.LOOKUPS, 0L));
+  }
+
   long elapsedMillis() {
     return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startNanos);
   }
@@ -66,6 +72,9 @@ final class RecoveryTimes {
   }
 
   private static String describe(Enum<?> phase, String verb, long nanos) {
-    return phase.name().toLowerCase(Locale.ROOT) + verb + TimeUnit.NANOSECONDS.toMillis(nanos) + " ms";
+    return phase.name().toLowerCase(Locale.ROOT)
+        + verb
+        + TimeUnit.NANOSECONDS.toMillis(nanos)
+        + " ms";
   }
 }

@@ -287,7 +287,8 @@ final class SnapshotSchedule {
                   new SnapshotFootprint(
                       checkpoint.files(),
                       reservation.snapshotted(range.engine(), clock.millis()),
-                      erasurePending || incomplete);
+                      erasurePending || incomplete,
+                      range.engine().history().filterRegions());
               return throttle
                   .store(chunks, all -> range.journal().snapshot(position, all, footprint))
                   .thenApply(stored -> bytes(chunks));

@@ -1,45 +1,45 @@
 package org.tallyring.shardserver.ownership;
 
-import com.google.common.collect.Sets;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.FileRegion;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.controller.PlanningInput;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.record.JournalLayout;
-import org.tallyring.topology.window.Elapsed;
+import org.tallyring.shardserver.memory.StateMemory;
 
 /**
  * Keeps warm standbys of the ranges that this shard would get if their owner failed. Thread-safe.
  *
- * <p>A standby is a range in the state {@link RangeState#FOLLOWING} that tails the journal and has
- * loaded its event id filters. So a takeover is that of a {@link HandOff} whose owner died, and is
- * equally safe however old the standby is.
- *
- * <p>When a cluster view names a new snapshot, the state is dropped at once and loaded again. A
- * standby therefore never flushes, and retains a deleted key no longer than the newest snapshot
- * does. The filters of unchanged files stay mapped meanwhile.
+ * <p>A {@link Standby} has a range in the state {@link RangeState#FOLLOWING} that tails the journal
+ * and has loaded its event id filters. So a takeover is that of a {@link HandOff} whose owner died,
+ * and is equally safe however old the standby is.
  *
  * <p>One background task runs at a time, and none starts during a failover or while this shard has
  * ranges to acquire.
@@ -50,6 +50,8 @@ final class Standbys {
 
   /**
    * A pause of this multiple of its duration follows each read, so reads use about 25% of a core.
+   * Waiting for history files does not count, or standbys would take minutes to catch up after a
+   * burst of event ids.
    */
   private static final int PAUSE_FACTOR = 3;
 
@@ -61,38 +63,8 @@ final class Standbys {
    */
   private static final int SHARDS_PER_PLACEMENT_SECOND = 10;
 
-  /** The retry delay for a standby that failed to load or was evicted. */
-  static final long RETRY_MILLIS = 60_000;
-
   /** BookKeeper's client can lose a response, which must not stop all other standbys. */
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(5);
-
-  /** The delay between reads of a journal. It doubles while they find nothing. */
-  static final long MIN_POLL_MILLIS = 5_000;
-
-  static final long MAX_POLL_MILLIS = 160_000;
-
-  private static final class Standby {
-    final int rangeId;
-
-    /** The newest snapshot in the views; the default instance if there is none. */
-    SnapshotReference snapshot = SnapshotReference.getDefaultInstance();
-
-    /** Null unless it is loading or ready. */
-    @Nullable OwnedRange range;
-
-    boolean ready;
-    long failedAtMillis = Elapsed.LONG_AGO;
-    long readAtMillis = Elapsed.LONG_AGO;
-    long pollMillis = MIN_POLL_MILLIS;
-
-    /** By file. The history store shares a filter for as long as it is referenced. */
-    final Map<Long, ByteBuffer> filters = new HashMap<>();
-
-    Standby(int rangeId) {
-      this.rangeId = rangeId;
-    }
-  }
 
   private final String shardId;
   private final RangeJournals journals;
@@ -145,13 +117,7 @@ final class Standbys {
   synchronized void reconcile(ClusterView view) {
     latest = view;
     for (Standby standby : wanted.values()) {
-      SnapshotReference snapshot = view.ranges().get(standby.rangeId).getSnapshot();
-      if (!snapshot.equals(standby.snapshot)) {
-        SnapshotReference before = standby.snapshot;
-        standby.snapshot = snapshot;
-        drop(standby);
-        evictUnneeded(standby, before.getHistoryLedgerIdsList());
-      }
+      standby.follow(view.ranges().get(standby.rangeId));
     }
     proceed();
   }
@@ -160,27 +126,21 @@ final class Standbys {
    * Removes a range's standby for a takeover. The caller must reserve its memory, or release it.
    *
    * @param record the range's record in the view that assigns it to this shard
-   * @return empty unless the standby is ready and has the newest snapshot
+   * @return empty unless the standby is ready, and at most one snapshot behind
    */
   synchronized Optional<OwnedRange> take(int rangeId, RangeRecord record) {
     Standby standby = wanted.get(rangeId);
     if (standby == null) {
       return Optional.empty();
     }
-    if (!standby.ready || !standby.snapshot.equals(record.getSnapshot())) {
-      drop(standby);
-      return Optional.empty();
-    }
-    OwnedRange range = standby.range;
-    standby.range = null;
-    standby.ready = false;
-    return Optional.ofNullable(range);
+    standby.follow(record);
+    return standby.take();
   }
 
   /** Polls, retries, and drops all standbys while the heap is exhausted. Call every few seconds. */
   synchronized void maintain() {
     if (!environment.memory().takesIncrements()) {
-      wanted.values().forEach(standby -> fail(standby, standby.range));
+      wanted.values().forEach(standby -> standby.backOff(clock.millis()));
     }
     proceed();
   }
@@ -188,7 +148,7 @@ final class Standbys {
   /** Drops all standbys. {@link #reconcile} must not be called afterwards. */
   synchronized void close() {
     latest = null;
-    wanted.values().forEach(Standbys::drop);
+    wanted.values().forEach(Standby::drop);
   }
 
   /** Starts the next background task, if one is due. */
@@ -209,20 +169,20 @@ final class Standbys {
       }
       return;
     }
+    long now = clock.millis();
+    // Filters come first: they shorten a failover most for their cost, and need no heap.
     for (Standby standby : wanted.values()) {
-      RangeRecord record = view.ranges().get(standby.rangeId);
-      if (record.getOwner().equals(view.assigned(standby.rangeId)) && isDue(standby)) {
-        read(standby);
+      if (standby.needsFilters(now)) {
+        cacheFilters(standby);
         return;
       }
     }
-  }
-
-  /** Whether to read a standby's journal now. Reserves the memory for one that is not loaded. */
-  private boolean isDue(Standby standby) {
-    return standby.ready
-        ? Elapsed.atLeast(standby.pollMillis, standby.readAtMillis, clock.millis())
-        : Elapsed.atLeast(RETRY_MILLIS, standby.failedAtMillis, clock.millis()) && reserve(standby);
+    for (Standby standby : wanted.values()) {
+      if (view.ranges().get(standby.rangeId).getOwner().equals(view.assigned(standby.rangeId))
+          && (standby.needsLoad(now) ? load(standby) : poll(standby))) {
+        return;
+      }
+    }
   }
 
   /** Whether every range is assigned to a live shard, and this one serves its own. */
@@ -253,15 +213,14 @@ final class Standbys {
     for (Standby standby : List.copyOf(wanted.values())) {
       if (!rangeIds.contains(standby.rangeId)) {
         wanted.remove(standby.rangeId);
-        drop(standby);
+        standby.drop();
         if (!view.assigned(standby.rangeId).equals(shardId)) {
-          List<Long> files = standby.snapshot.getHistoryLedgerIdsList();
-          standby.snapshot = SnapshotReference.getDefaultInstance();
-          evictUnneeded(standby, files);
+          journals.history().evict(standby.files());
         }
       }
     }
-    rangeIds.forEach(rangeId -> wanted.computeIfAbsent(rangeId, Standby::new));
+    rangeIds.forEach(
+        rangeId -> wanted.computeIfAbsent(rangeId, id -> new Standby(id, journals.history())));
     resume();
   }
 
@@ -272,93 +231,142 @@ final class Standbys {
     }
   }
 
-  private boolean reserve(Standby standby) {
-    OwnedRange range = newRange.apply(standby.rangeId);
-    Runnable evicted = () -> scheduler.execute(() -> fail(standby, range));
-    if (range.term().reserveStandby(JournalLayout.heapBytes(standby.snapshot), evicted)) {
-      standby.range = range;
-    }
-    return standby.range != null;
+  private void cacheFilters(Standby standby) {
+    List<FileRegion> regions = standby.missingFilters();
+    run(
+        standby,
+        () -> CompletableFuture.supplyAsync(() -> map(regions), background),
+        () -> 0,
+        standby::addFilters,
+        () -> {
+          standby.filtersFailed(clock.millis());
+          return true;
+        });
   }
 
-  /** Loads a standby, or replays the new entries of its journal. */
-  private void read(Standby standby) {
-    busy = true;
+  /** A filter that would take heap yields an empty buffer, so that it is not fetched again. */
+  private Map<Long, ByteBuffer> map(List<FileRegion> regions) {
+    HistoryStore history = journals.history();
+    Map<Long, ByteBuffer> mapped = new ConcurrentHashMap<>();
+    history.readEach(
+        regions,
+        region -> {
+          ByteBuffer filter = history.map(region.getFile(), region.getOffset(), region.getLength());
+          mapped.put(region.getFile(), filter.isDirect() ? filter : ByteBuffer.allocate(0));
+        });
+    return mapped;
+  }
+
+  /** Starts loading the newest snapshot, and returns false if its state does not fit. */
+  private boolean load(Standby standby) {
+    OwnedRange range = newRange.apply(standby.rangeId);
+    Runnable evicted = () -> scheduler.execute(() -> fail(standby, range));
+    if (!range.term().reserveStandby(loadingBytes(standby.snapshot()), evicted)) {
+      if (standby.isReady()) {
+        // The next attempt can use the memory of the outdated state.
+        standby.drop();
+      } else {
+        standby.backOff(clock.millis());
+      }
+      return false;
+    }
+    standby.startLoading(range);
+    moveToEnd(standby);
+    run(
+        standby,
+        () -> range.term().standBy(journals),
+        () -> workMillis(range),
+        filters -> {
+          standby.addFilters(filters);
+          standby.loaded(range, clock.millis());
+        },
+        () -> fail(standby, range));
+    return true;
+  }
+
+  /**
+   * Estimates the heap that a load needs. A snapshot's bytes are held next to its state. The
+   * journal after it has an unknown size, but hashing makes a range about as large as this shard's
+   * own.
+   */
+  private long loadingBytes(SnapshotReference snapshot) {
+    StateMemory memory = environment.memory();
+    return Math.max(
+        JournalLayout.heapBytes(snapshot) + snapshot.getByteSize(),
+        memory.perRange(memory.usedBytes()));
+  }
+
+  /** Starts replaying the new entries, and returns false if that is not due. */
+  private boolean poll(Standby standby) {
+    long now = clock.millis();
+    OwnedRange range = standby.dueForPoll(now);
+    if (range == null) {
+      return false;
+    }
+    SnapshotReference passed = standby.snapshot();
+    moveToEnd(standby);
+    run(
+        standby,
+        range.term()::poll,
+        () -> workMillis(range),
+        bytes -> standby.polled(passed, bytes, now),
+        () -> fail(standby, range));
+    return true;
+  }
+
+  private long workMillis(OwnedRange range) {
+    return clock.millis() - range.term().historyMillis();
+  }
+
+  private void moveToEnd(Standby standby) {
     wanted.remove(standby.rangeId);
     wanted.put(standby.rangeId, standby);
-    OwnedRange range = Objects.requireNonNull(standby.range);
-    List<Long> files = standby.snapshot.getHistoryLedgerIdsList();
-    long startedAtMillis = clock.millis();
-    standby.readAtMillis = startedAtMillis;
-    CompletableFuture<Void> read =
-        standby.ready
-            ? range.term().advance().thenAcceptAsync(entries -> polled(standby, entries), scheduler)
-            : range
-                .term()
-                .standBy(journals)
-                .thenAcceptAsync(filters -> loaded(standby, range, filters), scheduler);
+  }
+
+  /**
+   * Runs a read and the pause after it. The callbacks hold this object's lock.
+   *
+   * @param workMillis a clock for the part of the read that earns a pause
+   * @param onFailure returns whether the result was still wanted
+   */
+  private <T> void run(
+      Standby standby,
+      Supplier<CompletableFuture<T>> read,
+      LongSupplier workMillis,
+      Consumer<T> onResult,
+      BooleanSupplier onFailure) {
+    busy = true;
+    Set<Long> files = standby.files();
+    long startedAtMillis = workMillis.getAsLong();
     var unused =
         environment
-            .orTimeout(read, READ_TIMEOUT)
+            .orTimeout(read.get().copy(), READ_TIMEOUT)
             .whenCompleteAsync(
-                (done, failure) -> {
-                  if (failure != null && fail(standby, range)) {
-                    log.info(
-                        "range {}: cannot update its standby; retrying later: {}",
-                        standby.rangeId,
-                        Errors.unwrap(failure).toString());
+                (result, failure) -> {
+                  synchronized (this) {
+                    if (failure == null) {
+                      onResult.accept(result);
+                    } else if (onFailure.getAsBoolean()) {
+                      log.info(
+                          "range {}: cannot update its standby; retrying later: {}",
+                          standby.rangeId,
+                          Errors.unwrap(failure).toString());
+                    }
+                    // The read may have cached files that a view has outdated meanwhile.
+                    standby.evictObsolete(files);
                   }
-                  // The read may have cached files that a view has outdated meanwhile.
-                  evictUnneeded(standby, files);
-                  long pause = PAUSE_FACTOR * (clock.millis() - startedAtMillis);
+                  long pause = PAUSE_FACTOR * Math.max(0, workMillis.getAsLong() - startedAtMillis);
                   scheduler.schedule(
                       this::resume, Math.min(pause, MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
                 },
                 scheduler);
   }
 
-  private synchronized void polled(Standby standby, long entries) {
-    standby.pollMillis =
-        entries > 0 ? MIN_POLL_MILLIS : Math.min(2 * standby.pollMillis, MAX_POLL_MILLIS);
-  }
-
-  private synchronized void loaded(
-      Standby standby, OwnedRange range, Map<Long, ByteBuffer> filters) {
-    standby.filters.putAll(filters);
-    standby.pollMillis = MIN_POLL_MILLIS;
-    standby.ready = standby.range == range;
-  }
-
-  /**
-   * Drops a state and delays the next load. Returns false if the state is no longer the standby's.
-   */
-  private synchronized boolean fail(Standby standby, @Nullable OwnedRange range) {
-    if (standby.range != range) {
-      return false;
-    }
-    drop(standby);
-    standby.failedAtMillis = clock.millis();
-    return true;
-  }
-
-  private static void drop(Standby standby) {
-    if (standby.range != null) {
-      var unused = standby.range.term().release();
-    }
-    standby.range = null;
-    standby.ready = false;
-  }
-
-  /**
-   * Evicts those of the given files, and all filters, that the standby's snapshot does not name.
-   */
-  private synchronized void evictUnneeded(Standby standby, List<Long> files) {
-    Set<Long> needed = Set.copyOf(standby.snapshot.getHistoryLedgerIdsList());
-    standby.filters.keySet().retainAll(needed);
-    journals.history().evict(Sets.difference(Set.copyOf(files), needed));
+  private synchronized boolean fail(Standby standby, OwnedRange range) {
+    return standby.fail(range, clock.millis());
   }
 
   private synchronized long count(boolean ready) {
-    return wanted.values().stream().filter(each -> each.ready == ready).count();
+    return wanted.values().stream().filter(each -> each.isReady() == ready).count();
   }
 }

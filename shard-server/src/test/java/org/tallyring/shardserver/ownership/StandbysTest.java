@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
 
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +27,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.counts.StateSize;
@@ -36,6 +39,7 @@ import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.testkit.ManualScheduler;
@@ -65,6 +69,7 @@ final class StandbysTest {
     int loads;
     int polls;
     int replayed;
+    int mostConcurrentReads;
     CompletableFuture<Void> pollGate = CompletableFuture.completedFuture(null);
 
     @Override
@@ -98,6 +103,12 @@ final class StandbysTest {
     public byte[] read(long file, long offset, int length) {
       cached.add(file);
       return harness.journals.history().read(file, offset, length);
+    }
+
+    @Override
+    public <T> void readEach(List<T> items, Consumer<T> read) {
+      mostConcurrentReads = Math.max(mostConcurrentReads, items.size());
+      items.forEach(read);
     }
 
     @Override
@@ -168,7 +179,7 @@ final class StandbysTest {
   }
 
   private void retry() throws InterruptedException {
-    harness.now += Standbys.RETRY_MILLIS;
+    harness.now += Standby.RETRY_MILLIS;
     standbys.maintain();
     settle();
   }
@@ -279,7 +290,7 @@ final class StandbysTest {
   }
 
   @Test
-  void loadsOncePerSnapshotAndCachesOnlyItsFiles() throws InterruptedException {
+  void loadsOncePerFlushAndCachesOnlyRetainedFiles() throws InterruptedException {
     reconcile();
     assertThat(journals.loads).as("without a snapshot").isOne();
 
@@ -293,7 +304,8 @@ final class StandbysTest {
       assertThat(gauge("ready")).isOne();
       assertThat(journals.cached)
           .isNotEmpty()
-          .isEqualTo(Set.copyOf(record().getSnapshot().getHistoryLedgerIdsList()));
+          .containsAll(record().getSnapshot().getHistoryLedgerIdsList())
+          .isSubsetOf(JournalLayout.historyFiles(record()));
     }
 
     standbys.reconcile(view(OWNER));
@@ -307,15 +319,118 @@ final class StandbysTest {
     reconcile();
     int replayed = journals.replayed;
     write(0, 1);
-    pass(Standbys.MIN_POLL_MILLIS);
+    pass(Standby.MIN_POLL_MILLIS);
     assertThat(journals.replayed).isGreaterThan(replayed);
     assertThat(journals.loads).isOne();
     assertThat(memory.standbyBytes()).as("measured without a snapshot").isPositive();
 
-    pass(2 * Standbys.MAX_POLL_MILLIS);
+    pass(2 * Standby.MAX_POLL_MILLIS);
     int polls = journals.polls;
-    pass(3 * Standbys.MAX_POLL_MILLIS);
+    pass(3 * Standby.MAX_POLL_MILLIS);
     assertThat(journals.polls - polls).isEqualTo(3);
+  }
+
+  @Test
+  void pollsFollowTheTraffic() throws InterruptedException {
+    reopen(Long.MAX_VALUE, 1 << 30);
+    reconcile();
+    pollsUnderLoad(32);
+    int busy = pollsUnderLoad(32);
+    pollsUnderLoad(8);
+
+    // With four times as many ranges, each has 25% of the traffic.
+    assertThat(4 * pollsUnderLoad(8)).isCloseTo(busy, within(4));
+    assertThat(busy).isBetween(12, 20);
+  }
+
+  /** Writes a number of long keys every 5 s, 64 times. */
+  private int pollsUnderLoad(int keys) throws InterruptedException {
+    int before = journals.polls;
+    for (int step = 0; step < 64; step++) {
+      for (int key = 0; key < keys; key++) {
+        harness.submit(owner, 0, RangeHarness.batch(0, "k".repeat(500)));
+      }
+      harness.settle();
+      pass(Standby.MIN_POLL_MILLIS);
+    }
+    return journals.polls - before;
+  }
+
+  private void reopen(long snapshotBytes, long headBytes) {
+    var unused = owner.term().release();
+    harness.settle();
+    harness.settings = new RangeSettings(snapshotBytes, Long.MAX_VALUE, Long.MAX_VALUE, headBytes);
+    owner = harness.open();
+  }
+
+  /** Writes new ids, and returns the next unused one. */
+  private int writeUntilSnapshot(int firstId) {
+    SnapshotReference before = record().getSnapshot();
+    int id = firstId;
+    while (record().getSnapshot().equals(before)) {
+      write(0, id++);
+    }
+    return id;
+  }
+
+  @Test
+  void aSnapshotWithoutAFlushCausesNoLoad() throws InterruptedException {
+    reopen(400, 1 << 30);
+    reconcile();
+    int id = 0;
+    for (int snapshots = 0; snapshots < 5; snapshots++) {
+      id = writeUntilSnapshot(id);
+      reconcile();
+    }
+
+    assertThat(journals.loads).isOne();
+    assertThat(failOver(record())).isEqualTo("current");
+  }
+
+  @Test
+  void staysReadyWhileItsReplacementLoads() throws InterruptedException {
+    reopen(Long.MAX_VALUE, 4_096);
+    int id = writeUntilSnapshot(0);
+    reconcile();
+    journals.pollGate = new CompletableFuture<>();
+    writeUntilSnapshot(id);
+    reconcile();
+
+    assertThat(journals.loads).isEqualTo(2);
+    assertThat(failOver(record())).isEqualTo("current");
+  }
+
+  @Test
+  void cachesTheFiltersOfAStateThatDoesNotFit() throws InterruptedException {
+    writeIds(1, 60);
+    useMemory(85);
+    reconcile();
+
+    assertThat(journals.loads).isZero();
+    assertThat(journals.cached)
+        .isNotEmpty()
+        .isEqualTo(Set.copyOf(record().getSnapshot().getHistoryLedgerIdsList()));
+  }
+
+  @Test
+  void aRangeWithoutASnapshotIsExpectedToBeAsLargeAsTheOthers() throws InterruptedException {
+    useMemory(70);
+    reconcile();
+    retry();
+
+    assertThat(journals.loads).isZero();
+  }
+
+  @Test
+  void aReplayReadsTheIdsOfManyEntriesConcurrently() throws InterruptedException {
+    writeIds(1, 60);
+    writeUntilSnapshot(61);
+    reopen(Long.MAX_VALUE, 1 << 30);
+    writeIds(1, 30);
+    reconcile();
+
+    assertThat(journals.mostConcurrentReads).isEqualTo(30);
+    assertThat(failOver(record())).isEqualTo("current");
   }
 
   @Test
@@ -323,7 +438,7 @@ final class StandbysTest {
     reconcile();
     write(0, 1);
     journals.pollGate = new CompletableFuture<>();
-    pass(Standbys.MIN_POLL_MILLIS);
+    pass(Standby.MIN_POLL_MILLIS);
     long epoch = record().getEpoch();
 
     OwnedRange standby = standbys.take(RANGE, record()).orElseThrow();
@@ -342,7 +457,7 @@ final class StandbysTest {
   void aTakeoverFailsIfAPollNeverEnds() throws InterruptedException {
     reconcile();
     journals.pollGate = new CompletableFuture<>();
-    pass(Standbys.MIN_POLL_MILLIS);
+    pass(Standby.MIN_POLL_MILLIS);
 
     OwnedRange standby = standbys.take(RANGE, record()).orElseThrow();
     var unused = standby.term().take(Optional.empty());
@@ -358,14 +473,14 @@ final class StandbysTest {
 
   private void pass(long millis) throws InterruptedException {
     for (long end = harness.now + millis; harness.now < end; ) {
-      harness.now += Standbys.MIN_POLL_MILLIS;
+      harness.now += Standby.MIN_POLL_MILLIS;
       standbys.maintain();
       settle();
     }
   }
 
   @Test
-  void outlivesItsOwnerButNotItsSnapshot() throws InterruptedException {
+  void outlivesItsOwnerButNotAnErasure() throws InterruptedException {
     writeIds(1, 20);
     reconcile();
     standbys.reconcile(view(STANDBY));
@@ -379,7 +494,8 @@ final class StandbysTest {
     assertThat(gauge("ready")).as("a deletion alone takes no snapshot").isOne();
 
     harness.now += ErasureSchedule.DELAY_MILLIS;
-    for (int step = 0; step < 2; step++) {
+    for (int step = 0; step < 3; step++) {
+      harness.now += 30_000;
       owner.term().maintain();
       harness.settle();
     }

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.engine;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -11,6 +13,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.FileRegion;
+import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.EventIdColumn;
 import org.tallyring.shardserver.engine.deduplication.EventId;
@@ -20,6 +24,7 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.StoredPart;
@@ -100,6 +105,13 @@ public final class EngineHistory {
     return mapped;
   }
 
+  /** The locations of the event id filters, for a snapshot's reference; none before format 6. */
+  public List<FileRegion> filterRegions() {
+    return format() < StorageFormat.V6
+        ? List.of()
+        : eventIds().flatMap(EventIds::filterRegions).toList();
+  }
+
   /** See {@link EventIds#runHits}. */
   public long eventIdRunHits() {
     return state.namespaces.total().runHits();
@@ -136,6 +148,49 @@ public final class EngineHistory {
       }
     }
     return lookup;
+  }
+
+  /**
+   * Prepares and registers the lookups for the next entries of a replay, as admission does for the
+   * batches in flight. The caller must run them before it applies those entries.
+   *
+   * @param entries only the last may be other than batches, because it can reassign slots
+   */
+  public List<EventIdLookup> lookAhead(List<JournalEntry> entries) {
+    List<EventIdLookup> prepared = new ArrayList<>();
+    BatchColumns columns = new BatchColumns();
+    for (JournalEntry entry : entries) {
+      for (AcceptedBatch batch : entry.getBatches().getBatchesList()) {
+        // In format 3, a new key can take a slot to which stored ids still refer.
+        if (format() >= StorageFormat.V4 && hasRuns(batch.getNamespaceUid())) {
+          try {
+            columns.read(batch.getBatch());
+          } catch (InvalidProtocolBufferException malformed) {
+            throw new IllegalStateException(
+                "the journal holds a batch that cannot be read", malformed);
+          }
+          EventIdLookup lookup = lookup(batch.getNamespaceUid(), columns);
+          if (lookup != null) {
+            expect(batch, lookup);
+            prepared.add(lookup);
+          }
+        }
+      }
+    }
+    return prepared;
+  }
+
+  /** Discards the registered lookups, so that apply reads the runs itself. */
+  public void discardLookups() {
+    lookups.clear();
+  }
+
+  /** Loads no namespace. */
+  private boolean hasRuns(long namespaceUid) {
+    HeldNamespace held = state.namespaces.find(namespaceUid);
+    NamespaceCounts namespace = held == null ? null : held.counts();
+    EventIds ids = namespace == null ? null : namespace.eventIds();
+    return ids != null && ids.lookup() != null;
   }
 
   /** Registers a finished lookup for use when this batch instance is applied. */

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.history;
 
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
 
 /** Reads immutable history files. All methods block, and are thread-safe. */
 public interface HistoryFiles {
@@ -27,5 +29,13 @@ public interface HistoryFiles {
    */
   default ByteBuffer map(long file, long offset, int length) {
     return ByteBuffer.wrap(read(file, offset, length));
+  }
+
+  /**
+   * Runs an independent read for each item, concurrently if the storage is remote. Returns when all
+   * have ended, and throws the exception of one that failed.
+   */
+  default <T> void readEach(List<T> items, Consumer<T> read) {
+    items.forEach(read);
   }
 }

@@ -97,6 +97,8 @@ final class BookieConfigurationKeys {
     // 16 MiB of index pages; the default allows a third of the heap.
     conf.setPageSize(8 << 10);
     conf.setPageLimit(2_048);
+    // With the default of 512 bytes, one block of a history file takes 128 system calls.
+    conf.setReadBufferBytes(16 << 10);
     conf.setEntryLogSizeLimit(64 * MIB);
     conf.setEntryLogFilePreAllocationEnabled(false);
     conf.setGcWaitTime(60_000);

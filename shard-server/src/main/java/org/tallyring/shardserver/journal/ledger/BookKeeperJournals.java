@@ -50,9 +50,6 @@ public final class BookKeeperJournals implements RangeJournals {
    */
   private static final int STALL_TIMEOUTS = 4;
 
-  /** Enough to saturate a bookie and the event loops. */
-  private static final int MAX_CONCURRENT_REPLAYS = 8;
-
   private final JournalSettings settings;
   private final RangeStore store;
   private final InstantSource clock;

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.bookkeeper.client.api.BKException;
+import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +25,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
+import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.journal.bookie.AcceptedLoss;
 import org.tallyring.shardserver.journal.ledger.ChunkedReader.Stretch;
 import org.tallyring.shardserver.journal.record.JournalLayout;
@@ -53,6 +55,9 @@ final class JournalRecovery {
    */
   private static final ConcurrencyLimiter SNAPSHOT_BYTES =
       new ConcurrencyLimiter(Runtime.getRuntime().maxMemory() / 16);
+
+  /** Enough event ids for concurrent reads. Their lookups take several times as much heap. */
+  private static final int GROUP_BYTES = 256 << 10;
 
   /**
    * The result of a recovery.
@@ -92,6 +97,11 @@ final class JournalRecovery {
   private final Set<Long> truncated = new HashSet<>();
   private final Map<Long, Long> lastEntries = new HashMap<>();
   private final Set<SnapshotReference> lost = new HashSet<>();
+
+  /** The entries after {@link #reached} that were read, and their size. */
+  private final List<StoredEntry> group = new ArrayList<>();
+
+  private int groupBytes;
   private Optional<SnapshotReference> snapshot = Optional.empty();
 
   /**
@@ -237,23 +247,13 @@ final class JournalRecovery {
         .follow(segment.getLedgerId())
         .thenCompose(
             ledger -> {
-              // Check before reading the LAC, which is final only if the ledger was already closed.
-              boolean ended = ledger.isClosed();
-              return ledger
-                  .readLastAddConfirmedAsync()
-                  .whenComplete(
-                      (last, failure) -> {
-                        if (failure != null) {
-                          ledger.closeAsync();
-                        }
-                      })
-                  .thenCompose(
-                      last -> {
-                        opened.add(new Opened(segment, ledger, last));
-                        return ended
-                            ? follow(range, index + 1, opened)
-                            : CompletableFuture.completedFuture(null);
-                      });
+              // Opening has read the LAC. The ledger may have been closed at a later entry since.
+              LedgerMetadata metadata = ledger.getLedgerMetadata();
+              long last = ledger.getLastAddConfirmed();
+              opened.add(new Opened(segment, ledger, last));
+              return metadata.isClosed() && metadata.getLastEntryId() == last
+                  ? follow(range, index + 1, opened)
+                  : CompletableFuture.completedFuture(null);
             });
   }
 
@@ -380,7 +380,10 @@ final class JournalRecovery {
         stretches.add(new Stretch(number, opened.ledger(), first, opened.last()));
       }
     }
-    return ChunkedReader.read(stretches, chunkBytes, executor, this::replay);
+    // A failed read may have left some.
+    takeGroup();
+    return ChunkedReader.read(stretches, chunkBytes, executor, this::replay)
+        .thenRunAsync(this::replayGroup, executor);
   }
 
   private void replay(Position position, byte[] entry) {
@@ -395,11 +398,12 @@ final class JournalRecovery {
     for (byte[] each : JoinedEntry.parts(entry)) {
       Position partPosition = new Position(position.segment(), position.entry(), part++);
       if (partPosition.compareTo(from()) > 0) {
-        bytes += each.length;
-        replay.replay(partPosition, each);
-        entries++;
-        reached = partPosition;
+        group.add(new StoredEntry(partPosition, each));
+        groupBytes += each.length;
       }
+    }
+    if (groupBytes >= GROUP_BYTES) {
+      replayGroup();
     }
   }
 
@@ -413,17 +417,34 @@ final class JournalRecovery {
   CompletableFuture<Long> replay(long segment, List<List<byte[]>> joined) {
     return CompletableFuture.supplyAsync(
         () -> {
-          long replayed = 0;
+          List<StoredEntry> tail = new ArrayList<>();
           for (int entry = 0; entry < joined.size(); entry++) {
             List<byte[]> parts = joined.get(entry);
             for (int part = 0; part < parts.size(); part++) {
-              replay.replay(new Position(segment, entry + 1L, part), parts.get(part));
-              replayed += parts.get(part).length;
+              tail.add(new StoredEntry(new Position(segment, entry + 1L, part), parts.get(part)));
             }
           }
-          return replayed;
+          replay.replay(tail);
+          return tail.stream().mapToLong(each -> each.bytes().length).sum();
         },
         executor);
+  }
+
+  private void replayGroup() {
+    bytes += groupBytes;
+    List<StoredEntry> taken = takeGroup();
+    if (!taken.isEmpty()) {
+      replay.replay(taken);
+      entries += taken.size();
+      reached = taken.get(taken.size() - 1).position();
+    }
+  }
+
+  private List<StoredEntry> takeGroup() {
+    List<StoredEntry> taken = List.copyOf(group);
+    group.clear();
+    groupBytes = 0;
+    return taken;
   }
 
   private void checkHeader(Position position, byte[] entry) {

@@ -2,6 +2,8 @@ package org.tallyring.shardserver.journal.ledger;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.primitives.Ints;
+import com.google.common.util.concurrent.Striped;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -17,8 +19,13 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.bookkeeper.client.BKException;
@@ -53,12 +60,31 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
   private static final int BLOCK_BYTES = BlockCache.BLOCK_BYTES;
   private static final int BLOCKS_PER_FETCH = 16;
   private static final int OPEN_LEDGERS = 4_096;
+  private static final int READ_THREADS = 16;
+
+  /** A filter is on the heap until it is mapped. */
+  private static final int MAX_LOADING_BYTES =
+      Ints.saturatedCast(Runtime.getRuntime().maxMemory() / 32);
 
   private final JournalSettings settings;
   private final ZonePlacement journalPlacement;
   private final BlockCache cache;
   private final ExecutorService queries = pool("history-query-");
   private final ExecutorService lookups = pool("history-lookup-");
+  private final ExecutorService readers =
+      new ThreadPoolExecutor(
+          0,
+          READ_THREADS,
+          1,
+          TimeUnit.MINUTES,
+          new SynchronousQueue<>(),
+          new ThreadFactoryBuilder().setNameFormat("history-read-%d").setDaemon(true).build(),
+          new ThreadPoolExecutor.DiscardPolicy());
+  private final Semaphore loadingBytes = new Semaphore(MAX_LOADING_BYTES, /* fair= */ true);
+
+  /** Concurrent lookups need the same filters, and only one should fetch each. */
+  private final Striped<Lock> loading = Striped.lock(256);
+
   private final LongAdder fetchedBytes = new LongAdder();
   private final LongAdder readFailures = new LongAdder();
   private final Cache<Long, OpenLedger> handles =
@@ -124,7 +150,16 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
   }
 
   @Override
+  public <T> void readEach(List<T> items, Consumer<T> read) {
+    ConcurrentReads.run(items, read, readers);
+  }
+
+  @Override
   public byte[] read(long file, long offset, int length) {
+    return read(file, offset, length, /* cacheBlocks= */ true);
+  }
+
+  private byte[] read(long file, long offset, int length, boolean cacheBlocks) {
     byte[] bytes = new byte[length];
     long lastBlock = (offset + length - 1) / BLOCK_BYTES;
     Deque<byte[]> fetched = new ArrayDeque<>();
@@ -140,7 +175,9 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
         if (start + part > entry.length) {
           throw failed(file, new EOFException("block " + block + " is too short"));
         }
-        cache.put(file, block, entry);
+        if (cacheBlocks) {
+          cache.put(file, block, entry);
+        }
         System.arraycopy(entry, start, bytes, done, part);
       }
       done += part;
@@ -151,14 +188,29 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
   @Override
   public ByteBuffer map(long file, long offset, int length) {
     Region region = new Region(file, offset, length);
-    ByteBuffer buffer = mappings.getIfPresent(region);
-    if (buffer == null) {
-      buffer = cache.map(read(file, offset, length));
+    Lock lock = loading.get(region);
+    lock.lock();
+    try {
+      ByteBuffer buffer = mappings.getIfPresent(region);
+      return buffer == null ? load(region) : buffer;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private ByteBuffer load(Region region) {
+    int bytes = Math.min(region.length, MAX_LOADING_BYTES);
+    loadingBytes.acquireUninterruptibly(bytes);
+    try {
+      ByteBuffer buffer =
+          cache.map(read(region.file, region.offset, region.length, /* cacheBlocks= */ false));
       if (buffer.isDirect()) {
         mappings.put(region, buffer);
       }
+      return buffer;
+    } finally {
+      loadingBytes.release(bytes);
     }
-    return buffer;
   }
 
   @Override
@@ -285,6 +337,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
     closed = true;
     queries.shutdownNow();
     lookups.shutdownNow();
+    readers.shutdownNow();
     cache.close();
     closeClient();
   }

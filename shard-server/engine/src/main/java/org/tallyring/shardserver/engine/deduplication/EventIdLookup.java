@@ -6,17 +6,42 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
  * Looks up the event ids of one batch in the runs that exist when the batch arrives.
  *
  * <p>The writer adds the ids, another thread calls {@link #run}, and the writer then uses the
- * result for admission and apply. The result only saves reads: without it, as in a replay, apply
- * reaches the same verdicts. Used by one thread at a time.
+ * result for admission and apply. The result only saves reads: without it, apply reaches the same
+ * verdicts. Used by one thread at a time.
  */
 public final class EventIdLookup {
 
   private record Probe(EventId id, int slot) {}
+
+  /** The search for an id in a run that may have it. */
+  private final class Search {
+    private final EventIdRun run;
+    private final Probe probe;
+    private final long hash;
+    private @Nullable KnownId known;
+
+    Search(EventIdRun run, Probe probe, long hash) {
+      this.run = run;
+      this.probe = probe;
+      this.hash = hash;
+    }
+
+    void find() {
+      known = run.find(hash, probe.id, probe.slot);
+    }
+
+    void report() {
+      if (known != null) {
+        found.put(probe, known);
+      }
+    }
+  }
 
   private final EventIds owner;
   private final List<EventIdRun> runs;
@@ -50,6 +75,34 @@ public final class EventIdLookup {
    * @throws org.tallyring.shardserver.history.HistoryException if a file cannot be read
    */
   public void run() {
+    runAll(List.of(this));
+  }
+
+  /** Runs several lookups of one range. The reads of all of them are concurrent. */
+  public static void runAll(List<EventIdLookup> lookups) {
+    List<Search> searches = new ArrayList<>();
+    lookups.forEach(lookup -> lookup.probe(searches));
+    List<Search> reads = new ArrayList<>();
+    HistoryFiles files = HistoryFiles.NONE;
+    for (Search search : searches) {
+      if (search.run instanceof StoredRun stored) {
+        files = stored.files();
+        reads.add(search);
+      } else {
+        search.find();
+      }
+    }
+    files.readEach(reads, Search::find);
+    searches.forEach(Search::report);
+  }
+
+  /** Loads the runs' filters, which the lookup otherwise does when it runs. Blocks. */
+  public void loadFilters() {
+    StoredRun.loadFilters(runs);
+  }
+
+  private void probe(List<Search> searches) {
+    loadFilters();
     long[] hashes = new long[probes.size()];
     Arrays.setAll(hashes, i -> EventIdSegment.hash(probes.get(i).id, probes.get(i).slot));
     boolean[] candidates = new boolean[hashes.length];
@@ -62,11 +115,7 @@ public final class EventIdLookup {
       }
       for (int i = 0; i < hashes.length; i++) {
         if (candidates[i]) {
-          Probe probe = probes.get(i);
-          KnownId known = run.find(hashes[i], probe.id, probe.slot);
-          if (known != null) {
-            found.put(probe, known);
-          }
+          searches.add(new Search(run, probes.get(i), hashes[i]));
         }
       }
     }

@@ -11,6 +11,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
+import org.tallyring.proto.internal.v1.FileRegion;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable.Verdict;
 import org.tallyring.shardserver.engine.key.Tombstone;
 import org.tallyring.shardserver.history.HistoryFiles;
@@ -270,12 +271,18 @@ public final class EventIds {
    * Loads the filters of those files, and adds the ones outside the heap to a map by file. Blocks.
    */
   public void loadFilters(Map<Long, ByteBuffer> mapped) {
+    StoredRun.loadFilters(runs);
     for (StoredRun run : storedRuns().toList()) {
       ByteBuffer filter = run.mapped();
       if (filter != null && filter.isDirect()) {
         mapped.put(run.reference().getFile(), filter);
       }
     }
+  }
+
+  /** The locations of those filters. */
+  public Stream<FileRegion> filterRegions() {
+    return storedRuns().map(StoredRun::filterRegion);
   }
 
   private Stream<StoredRun> storedRuns() {

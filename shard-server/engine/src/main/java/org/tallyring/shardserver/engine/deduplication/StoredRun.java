@@ -2,9 +2,12 @@ package org.tallyring.shardserver.engine.deduplication;
 
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
+import org.tallyring.proto.internal.v1.FileRegion;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
 
@@ -205,6 +208,35 @@ final class StoredRun implements EventIdRun {
     return ByteBuffer.wrap(files.read(reference.getFile(), count() * ENTRY_BYTES + offset, length));
   }
 
+  HistoryFiles files() {
+    return files;
+  }
+
+  /** The location of the filter and the index. */
+  FileRegion filterRegion() {
+    long offset = count() * ENTRY_BYTES;
+    return FileRegion.newBuilder()
+        .setFile(reference.getFile())
+        .setOffset(offset)
+        .setLength((int) (fileBytes() - offset))
+        .build();
+  }
+
+  /** Maps the missing filters of some runs concurrently. */
+  static void loadFilters(List<EventIdRun> runs) {
+    List<StoredRun> missing = new ArrayList<>();
+    for (EventIdRun run : runs) {
+      if (run instanceof StoredRun stored
+          && stored.filterAndIndex.get() == null
+          && stored.readsUntilNextAttempt <= 0) {
+        missing.add(stored);
+      }
+    }
+    if (!missing.isEmpty()) {
+      missing.get(0).files.readEach(missing, StoredRun::mapped);
+    }
+  }
+
   /** The filter and the index; null while there is no memory for them. */
   @Nullable ByteBuffer mapped() {
     ByteBuffer held = filterAndIndex.get();
@@ -212,8 +244,8 @@ final class StoredRun implements EventIdRun {
       return held;
     }
     // Two threads may both map it; one mapping is then collected.
-    long offset = count() * ENTRY_BYTES;
-    ByteBuffer mapped = files.map(reference.getFile(), offset, (int) (fileBytes() - offset));
+    FileRegion region = filterRegion();
+    ByteBuffer mapped = files.map(region.getFile(), region.getOffset(), region.getLength());
     readsUntilNextAttempt = READS_BETWEEN_ATTEMPTS * (1 + filterBytes() / BYTES_PER_SMALL_READ);
     if (!mapped.hasRemaining()) {
       return null;
