@@ -20,7 +20,7 @@ def acknowledge(line, future):
 
 with Client(sys.argv[1]) as client:
     # The client starts at a random server, but the fault must hit the one in use.
-    client._transport._current = 0
+    client._runtime.transport._current = 0
     for line in sys.stdin:
         metric, key, _ = line.split()
         client.record_async(metric, key).add_done_callback(partial(acknowledge, line))
