@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
+import com.google.common.collect.Streams;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -8,18 +9,27 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.memory.StateReservation;
+import org.tallyring.shardserver.ownership.RecoveryTimes.Milestone;
+import org.tallyring.shardserver.ownership.RecoveryTimes.Work;
 
 /**
  * Opens a range's journal and rebuilds its engine off the loop, which keeps serving other ranges.
@@ -33,6 +43,11 @@ final class RangeOpening {
    * @param applied the last entry whose effect is in the engine
    */
   record Opened(RangeEngine engine, RangeJournal journal, Position applied) {}
+
+  private static final Logger log = LoggerFactory.getLogger(RangeOpening.class);
+
+  /** A faster takeover logs its phases only at debug level. */
+  private static final long SLOW_MILLIS = 1_000;
 
   /** BookKeeper's client can lose a response. The range is then opened without its standby. */
   private static final Duration LAST_READ_TIMEOUT = Duration.ofSeconds(5);
@@ -57,6 +72,8 @@ final class RangeOpening {
   /** The last read of the followed journal. A takeover can arrive during a standby's read. */
   private CompletableFuture<?> lastRead = CompletableFuture.completedFuture(null);
 
+  private volatile RecoveryTimes times;
+  private final AtomicLong replayedBytes = new AtomicLong();
   private RangeEngine engine;
   private Position applied = Position.START;
 
@@ -82,6 +99,7 @@ final class RangeOpening {
     this.leases = shard.leases();
     this.surrenderedEpoch = leases.endedEpochs().applyAsLong(rangeId);
     this.engine = new RangeEngine(rangeId);
+    this.times = new RecoveryTimes(environment::nanos);
   }
 
   /** See {@link JournalReplay#knownEpoch}. */
@@ -107,6 +125,17 @@ final class RangeOpening {
     return afterLastRead(() -> withInitialRanking(followed().advance()));
   }
 
+  /** Like {@link #advance}, but completes with the size of the new entries. */
+  CompletableFuture<Long> poll() {
+    long before = replayedBytes.get();
+    return advance().thenApply(entries -> replayedBytes.get() - before);
+  }
+
+  /** See {@link RecoveryTimes#historyMillis}. A takeover resets it. */
+  long historyMillis() {
+    return times.historyMillis();
+  }
+
   /** Loads the event id filters after an advance. Completes with the mapped ones, by file. */
   CompletableFuture<Map<Long, ByteBuffer>> loadFilters() {
     return afterLastRead(
@@ -128,7 +157,7 @@ final class RangeOpening {
 
   /** Takes over the followed journal, as {@link #open} does. */
   CompletableFuture<Opened> take() {
-    return opened(afterLastRead(followed()::take));
+    return takeAfterLastRead(followed()::take);
   }
 
   /** Takes the followed journal again, while this shard serves reads under the given lease. */
@@ -140,7 +169,13 @@ final class RangeOpening {
   /** Takes over the followed journal after the owner of an epoch has stopped serving it. */
   CompletableFuture<Opened> takeHandedOff(long epoch) {
     surrenderedEpoch = epoch;
-    return opened(afterLastRead(followed()::takeHandedOff));
+    return takeAfterLastRead(followed()::takeHandedOff);
+  }
+
+  private CompletableFuture<Opened> takeAfterLastRead(
+      Supplier<CompletableFuture<RangeJournal>> take) {
+    times = new RecoveryTimes(environment::nanos);
+    return opened(afterLastRead(take));
   }
 
   /** Stops following, and discards what was prepared. */
@@ -163,6 +198,9 @@ final class RangeOpening {
                     + rangeId
                     + ": the owner deleted history files while this shard was catching up");
           }
+          long millis = times.elapsedMillis();
+          log.atLevel(millis >= SLOW_MILLIS && open.epoch() > 1 ? Level.INFO : Level.DEBUG)
+              .log("range {}: recovered in {} ms: {}", rangeId, millis, times);
           return new Opened(engine, open, applied);
         });
   }
@@ -195,6 +233,7 @@ final class RangeOpening {
 
     @Override
     public void claimed(long epoch) {
+      times.reach(Milestone.CLAIMED);
       ReadLease lease = ownLease;
       if (lease != null) {
         lease.claimed(epoch);
@@ -203,6 +242,7 @@ final class RangeOpening {
 
     @Override
     public CompletableFuture<Void> fenced(long epoch) {
+      times.reach(Milestone.FENCED);
       return epoch == surrenderedEpoch + 1
           ? CompletableFuture.completedFuture(null)
           : leases.awaitExpiry();
@@ -214,19 +254,67 @@ final class RangeOpening {
       discards.forEach(engine::apply);
       snapshots.restored(chunks);
       reservation.measure(engine, environment.clock().millis());
+      times.reach(Milestone.RESTORED);
+      if (follower != null) {
+        // Otherwise the first writes after a hand-off would wait for them.
+        prefetch(Work.FILTERS, engine.history()::loadFilters);
+      }
     }
 
     @Override
     public void replay(Position position, byte[] entry) {
+      replay(List.of(new StoredEntry(position, entry)));
+    }
+
+    @Override
+    public void replay(List<StoredEntry> entries) {
+      List<JournalEntry> parsed = entries.stream().map(this::parse).toList();
+      int start = 0;
+      for (int end = 1; end <= parsed.size(); end++) {
+        if (end == parsed.size() || !parsed.get(end - 1).hasBatches()) {
+          replay(entries.subList(start, end), parsed.subList(start, end));
+          start = end;
+        }
+      }
+      times.replayed(entries.size());
+    }
+
+    private void replay(List<StoredEntry> stored, List<JournalEntry> parsed) {
+      List<EventIdLookup> lookups = engine.history().lookAhead(parsed);
+      if (!lookups.isEmpty()
+          && prefetch(Work.FILTERS, () -> lookups.forEach(EventIdLookup::loadFilters))) {
+        prefetch(Work.LOOKUPS, () -> EventIdLookup.runAll(lookups));
+      }
+      times.time(
+          Work.APPLY, () -> Streams.forEachPair(stored.stream(), parsed.stream(), this::apply));
+    }
+
+    /** Returns false if a file is unreadable. Apply may not need it, and reports it if it does. */
+    private boolean prefetch(Work work, Runnable reads) {
       try {
-        JournalEntry parsed = JournalEntry.parseFrom(entry);
-        engine.apply(parsed);
-        applied = position;
-        snapshots.replayed(position, parsed);
-        reservation.replayed(engine, parsed, environment.clock().millis());
+        times.time(work, reads);
+        return true;
+      } catch (HistoryException e) {
+        log.debug("range {}: cannot read event ids ahead of the replay", rangeId, e);
+        engine.history().discardLookups();
+        return false;
+      }
+    }
+
+    private void apply(StoredEntry stored, JournalEntry entry) {
+      engine.apply(entry);
+      applied = stored.position();
+      replayedBytes.addAndGet(stored.bytes().length);
+      snapshots.replayed(applied, entry);
+      reservation.replayed(engine, entry, environment.clock().millis());
+    }
+
+    private JournalEntry parse(StoredEntry entry) {
+      try {
+        return JournalEntry.parseFrom(entry.bytes());
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException(
-            "journal of range " + rangeId + " at " + position + ": malformed entry", e);
+            "journal of range " + rangeId + " at " + entry.position() + ": malformed entry", e);
       }
     }
   }
