@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalDouble;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.credential.Credentials;
 
@@ -49,6 +51,12 @@ public final class MetricsPages implements Supplier<ServerFigures> {
   @Override
   public ServerFigures get() {
     return figures(pages.stream().map(this::page).toList());
+  }
+
+  /** Scrapes all endpoints, and returns the sum of each metric by its name; 0 if none has it. */
+  public ToDoubleFunction<String> sums() {
+    String all = pages.stream().map(this::page).collect(Collectors.joining("\n"));
+    return name -> sum(all, name).orElse(0);
   }
 
   /** CPU time is known only if every process reports it. Only shards report the other figures. */

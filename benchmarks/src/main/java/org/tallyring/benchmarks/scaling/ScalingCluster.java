@@ -1,0 +1,258 @@
+package org.tallyring.benchmarks.scaling;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.tallyring.benchmarks.process.ServerProcesses;
+import org.tallyring.client.channel.ShardChannels;
+import org.tallyring.load.MetricsPages;
+import org.tallyring.load.process.ServerProcess;
+import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.RangeOwnership;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
+import picocli.CommandLine.Option;
+
+/** Runs the processes of {@code tally init cluster} on loopback, with any number of shards. */
+final class ScalingCluster implements AutoCloseable {
+
+  /** The options that both benchmarks have. */
+  static final class Options {
+    @Option(
+        names = "--tally",
+        paramLabel = "FILE",
+        description = "The launcher of the build to measure.")
+    Path tally = Path.of(System.getProperty("tally.command", "deploy/bin/tally"));
+
+    @Option(names = "--ranges", paramLabel = "N", description = "The number of ranges.")
+    int ranges = 64;
+
+    @Option(
+        names = "--port",
+        paramLabel = "P",
+        description = "The base port; ports up to P+402 are used.")
+    int port = 17_600;
+
+    @Option(
+        names = "--data",
+        paramLabel = "DIR",
+        description = "The parent of the temporary directory.")
+    Path data = Path.of(System.getProperty("java.io.tmpdir"));
+
+    @Option(
+        names = {"-h", "--help"},
+        usageHelp = true,
+        description = "Shows this help.")
+    boolean help;
+  }
+
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  private static final long POLL_MILLIS = 250;
+  private static final int SHARD_METRICS_OFFSET = 300;
+
+  private final Options options;
+  private final Function<String, List<String>> environment;
+  private final Path directory;
+  private final ServerProcesses servers;
+  private final ShardChannels channels = new ShardChannels();
+  private final Map<String, Process> running = new TreeMap<>();
+  private volatile boolean keepLogs = true;
+
+  /**
+   * Starts nothing yet.
+   *
+   * @param environment the variables of each role, as {@code NAME=value}
+   */
+  ScalingCluster(Options options, Function<String, List<String>> environment) throws IOException {
+    this.options = options;
+    this.environment = environment;
+    directory = ServerProcess.directory(options.data);
+    servers = new ServerProcesses(options.tally, directory);
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close));
+  }
+
+  /** The names of the first shards. */
+  static List<String> shards(int count) {
+    return IntStream.rangeClosed(1, count).mapToObj(number -> "shard-" + number).toList();
+  }
+
+  static String role(String name) {
+    return name.substring(0, name.indexOf('-'));
+  }
+
+  /** Starts an empty cluster, in place of the current one. */
+  void create(int shards) throws IOException, InterruptedException {
+    kill(List.copyOf(running.keySet()));
+    delete(file("cluster"));
+    ServerProcesses.run(
+        List.of(
+            options.tally.toString(),
+            "init",
+            "cluster",
+            file("cluster").toString(),
+            "--port=" + options.port,
+            "--ranges=" + options.ranges,
+            "--shards=" + shards));
+    start(List.of("zookeeper-1"));
+    start(List.of("bookie-1", "bookie-2", "bookie-3"));
+    start(Stream.concat(shards(shards).stream(), Stream.of("aggregator-1")).toList());
+    awaitBalanced();
+  }
+
+  /** Starts processes concurrently, and waits until they are ready. */
+  void start(List<String> names) throws IOException, InterruptedException {
+    for (String name : names) {
+      List<String> command = new ArrayList<>(List.of("env"));
+      command.addAll(environment.apply(role(name)));
+      Collections.addAll(
+          command,
+          options.tally.toString(),
+          role(name).replace("shard", "shard-server"),
+          "--config=" + file("cluster").resolve(name + ".conf"));
+      running.put(name, servers.launch(name, command));
+    }
+    for (String name : names) {
+      servers.awaitReady(requireNonNull(running.get(name)));
+    }
+  }
+
+  /** Sends SIGKILL to those of the processes that run. */
+  void kill(List<String> names) {
+    List<Process> victims = names.stream().map(running::remove).filter(Objects::nonNull).toList();
+    victims.forEach(Process::destroyForcibly);
+    victims.forEach(process -> process.onExit().join());
+  }
+
+  /** Stops a process with SIGTERM. */
+  void stop(String name) throws InterruptedException {
+    Process process = requireNonNull(running.remove(name));
+    process.destroy();
+    process.waitFor();
+  }
+
+  /** Runs a client command that must succeed. */
+  void tally(String... arguments) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(List.of(options.tally.toString()));
+    Collections.addAll(command, arguments);
+    command.add("--server=" + address());
+    ServerProcesses.run(command);
+  }
+
+  /** Waits until the running shards serve all ranges, and each has its share. */
+  void awaitBalanced() throws IOException, InterruptedException {
+    long started = System.nanoTime();
+    while (!isBalanced()) {
+      if (!running.values().stream().allMatch(Process::isAlive)
+          || System.nanoTime() - started > TIMEOUT.toNanos()) {
+        throw new IOException("the cluster did not become balanced: " + running);
+      }
+      Thread.sleep(POLL_MILLIS);
+    }
+  }
+
+  private boolean isBalanced() {
+    List<String> shards = runningShards();
+    try {
+      List<String> owners =
+          TopologyServiceGrpc.newBlockingStub(channels.channel(address()))
+              .withDeadlineAfter(5, TimeUnit.SECONDS)
+              .getTopology(GetTopologyRequest.getDefaultInstance())
+              .getTopology()
+              .getRangesList()
+              .stream()
+              .filter(range -> range.getServing() && range.getOwner().equals(range.getAssigned()))
+              .map(RangeOwnership::getOwner)
+              .filter(shards::contains)
+              .toList();
+      return owners.size() == options.ranges
+          && shards.stream()
+              .allMatch(
+                  shard -> Collections.frequency(owners, shard) >= options.ranges / shards.size());
+    } catch (StatusRuntimeException unavailable) {
+      return false;
+    }
+  }
+
+  private List<String> runningShards() {
+    return running.keySet().stream().filter(name -> role(name).equals("shard")).toList();
+  }
+
+  /** Scrapes the shards; see {@link MetricsPages#sums}. */
+  ToDoubleFunction<String> shardMetrics() {
+    List<URI> pages =
+        runningShards().stream()
+            .map(
+                name ->
+                    options.port
+                        + SHARD_METRICS_OFFSET
+                        + Integer.parseInt(name.replace("shard-", "")))
+            .map(port -> URI.create("http://127.0.0.1:" + port + "/metrics"))
+            .toList();
+    return new MetricsPages(pages, Credentials.NONE).sums();
+  }
+
+  /** The address of the aggregator. */
+  String address() {
+    return "127.0.0.1:" + options.port;
+  }
+
+  Map<String, Process> processes() {
+    return Map.copyOf(running);
+  }
+
+  List<Path> logs() {
+    return servers.logs();
+  }
+
+  /** A path for data that is deleted even after a failure, because it can fill a disk. */
+  Path file(String name) {
+    return directory.resolve("files").resolve(name);
+  }
+
+  /** Lets {@link #close} delete the logs too. */
+  void discardLogs() {
+    keepLogs = false;
+  }
+
+  @Override
+  public synchronized void close() {
+    servers.close();
+    channels.close();
+    if (delete(keepLogs ? file("") : directory) && keepLogs) {
+      System.err.println("the logs are in " + directory);
+    }
+  }
+
+  /** Returns whether the directory existed. */
+  private static boolean delete(Path tree) {
+    if (!Files.exists(tree)) {
+      return false;
+    }
+    try {
+      MoreFiles.deleteRecursively(tree, RecursiveDeleteOption.ALLOW_INSECURE);
+      return true;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Measures how a cluster of separate processes scales with its shards and its keys. */
+@NullMarked
+package org.tallyring.benchmarks.scaling;
+
+import org.jspecify.annotations.NullMarked;
