@@ -34,8 +34,8 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /**
- * Injects random faults for a configurable time. Run by the Maven profile {@code soak}, with the
- * properties in {@code docs/internals/fault-testing.md}.
+ * Injects every fault once, and then random ones until a configurable time is over. Run by the
+ * Maven profile {@code soak}, with the properties in {@code docs/internals/fault-testing.md}.
  */
 @Tag(Tier.SOAK)
 final class LongChaosIT {
@@ -43,6 +43,12 @@ final class LongChaosIT {
   private static final String NAMESPACE = "shop";
   private static final Duration COMPARISON_INTERVAL = Duration.ofMinutes(5);
   private static final Duration GAP_MARGIN = Duration.ofSeconds(10);
+
+  /**
+   * The ranges of three machines recover instead of those of one. Before that, a new controller can
+   * wait 5 s for missing shards, and a range that found too few bookies 5 s for its retry.
+   */
+  private static final Duration RESTART_GAP_MARGIN = GAP_MARGIN.multipliedBy(3).plusSeconds(5 + 5);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -82,23 +88,24 @@ final class LongChaosIT {
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
       run.quietPeriod(quietPeriod);
-      run.gapMargin(GAP_MARGIN);
+      run.gapMargins(GAP_MARGIN, RESTART_GAP_MARGIN);
       long end = System.nanoTime() + duration.toNanos();
-      BooleanSupplier continues = () -> System.nanoTime() < end && run.faults() < count;
+      BooleanSupplier continues =
+          () -> (System.nanoTime() < end || !run.missing(faults).isEmpty()) && run.faults() < count;
       String first = System.getProperty("chaos.first", "");
       if (!first.isEmpty()) {
         Fault.parse(first).stream()
             .takeWhile(next -> continues.getAsBoolean())
             .forEach(run::inject);
       }
+      long comparedAt = System.nanoTime();
       while (continues.getAsBoolean()) {
-        Duration left = Duration.ofNanos(end - System.nanoTime());
-        run.inject(
-            faults, left.compareTo(COMPARISON_INTERVAL) < 0 ? left : COMPARISON_INTERVAL, count);
-        if (continues.getAsBoolean()) {
+        if (System.nanoTime() - comparedAt >= COMPARISON_INTERVAL.toNanos()) {
           run.compare("during the run");
           load.start();
+          comparedAt = System.nanoTime();
         }
+        run.injectAny(faults);
       }
       List<String> differences = run.finish();
       assertAll(

@@ -53,6 +53,8 @@ public final class ChaosRun implements AutoCloseable {
   /** The default allows for a machine that other tests saturate. */
   private Duration gapMargin = Duration.ofMinutes(1);
 
+  private Duration restartGapMargin = gapMargin;
+
   private final List<String> differences = new ArrayList<>();
 
   /** The maximum over all comparisons. */
@@ -95,9 +97,14 @@ public final class ChaosRun implements AutoCloseable {
     quietPeriod = time;
   }
 
-  /** Sets the time by which a write gap may exceed the duration of its fault. */
-  public void gapMargin(Duration margin) {
+  /**
+   * Sets the time by which a write gap may exceed the duration of its fault.
+   *
+   * @param afterRestart applies instead if the fault restarts most machines
+   */
+  public void gapMargins(Duration margin, Duration afterRestart) {
     gapMargin = margin;
+    restartGapMargin = afterRestart;
   }
 
   /** Waits until the shards are balanced, and then for the quiet period. */
@@ -130,7 +137,8 @@ public final class ChaosRun implements AutoCloseable {
     }
     WriteGaps.Gap gap = load.gaps().takeWorst();
     faultStats.computeIfAbsent(fault, first -> new FaultStats()).gapsMillis.add(gap.millis());
-    long bound = stage.takeFaultDuration().plus(gapMargin).toMillis();
+    Duration margin = fault.restartsMostMachines() ? restartGapMargin : gapMargin;
+    long bound = stage.takeFaultDuration().plus(margin).toMillis();
     if (gap.millis() > bound) {
       report(
           "%s at %s: write gap of %s (expected: at most %d ms)"
@@ -188,27 +196,28 @@ public final class ChaosRun implements AutoCloseable {
     shuffled.forEach(this::inject);
   }
 
-  /**
-   * Injects random faults, by weight, until the time is up or the limit is reached.
-   *
-   * @param maxFaults the limit on faults, including earlier ones
-   */
-  public void inject(List<Fault> faults, Duration time, int maxFaults) {
-    List<Fault> possible = faults.stream().filter(stage::allows).toList();
+  /** Those of the faults that are possible here, and have not been injected yet. */
+  public List<Fault> missing(List<Fault> faults) {
+    return faults.stream()
+        .filter(fault -> stage.allows(fault) && !faultStats.containsKey(fault))
+        .toList();
+  }
+
+  /** Injects a random fault, by weight. No fault is repeated while another one is missing. */
+  public void injectAny(List<Fault> faults) {
+    List<Fault> missing = missing(faults);
+    List<Fault> possible =
+        missing.isEmpty() ? faults.stream().filter(stage::allows).toList() : missing;
     if (possible.isEmpty()) {
       throw new IllegalArgumentException("faults: " + faults + " (expected: some possible here)");
     }
-    int weights = possible.stream().mapToInt(Fault::weight).sum();
-    long end = load.now() + time.toNanos();
-    while (load.now() < end && faults() < maxFaults) {
-      int draw = random.nextInt(weights);
-      int next = 0;
-      while (draw >= possible.get(next).weight()) {
-        draw -= possible.get(next).weight();
-        next++;
-      }
-      inject(possible.get(next));
+    int draw = random.nextInt(possible.stream().mapToInt(Fault::weight).sum());
+    int next = 0;
+    while (draw >= possible.get(next).weight()) {
+      draw -= possible.get(next).weight();
+      next++;
     }
+    inject(possible.get(next));
   }
 
   /**
@@ -260,6 +269,12 @@ public final class ChaosRun implements AutoCloseable {
             Figures.print(
                 "%s: happened %d times, write gaps %s ms",
                 fault.text(), stats.times(), stats.gapsMillis.stream().sorted().toList()));
+    Figures.print(
+        "not injected: %s",
+        Arrays.stream(Fault.values())
+            .filter(fault -> !faultStats.containsKey(fault))
+            .map(Fault::text)
+            .toList());
     Figures.print(
         "reads: %d succeeded, %d failed; %d direct reads from shards succeeded",
         load.successfulReads(), load.failedReads(), load.successfulShardReads());

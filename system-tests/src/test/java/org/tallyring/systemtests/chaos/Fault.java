@@ -280,6 +280,19 @@ public enum Fault {
     return weight;
   }
 
+  /** Whether the fault can restart most machines, after which all ranges recover at once. */
+  boolean restartsMostMachines() {
+    return switch (this) {
+      case KILL_CLUSTER,
+          KILL_CLUSTER_AND_STALE_DISK,
+          KILL_BOOKIES_BUT_ONE,
+          KILL_BOOKIES_BUT_ONE_20S,
+          DISK_FULL ->
+          true;
+      default -> false;
+    };
+  }
+
   void inject(Stage stage) {
     action.accept(stage);
   }

@@ -3,13 +3,17 @@ package org.tallyring.systemtests.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.EvictingQueue;
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -20,6 +24,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.GetTopKResponse;
+import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
@@ -29,19 +34,27 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Figures;
 
 /**
- * Writes to so many small namespaces that ranges pack them, and that aggregators collect rankings
+ * Writes to so many small namespaces that ranges evict them, and that aggregators collect rankings
  * only on demand. A ranking that claims to be complete and fresh must equal the writes.
  *
  * <p>The first tenant is always in demand at every aggregator. The others take turns: each is
- * active for long enough that collection replaces its scans, and then idle for minutes.
+ * active for long enough that collection replaces its scans, and then idle for over four minutes,
+ * in which its ranges take snapshots.
+ *
+ * <p>Every increment has an event id, and each request resends earlier ones under a new request id.
+ * They count twice if a range misses the ids of a tenant that it has evicted.
  */
 public final class IdleTenants implements AutoCloseable {
 
   private static final int TENANTS = 40;
 
-  /** Enough for each of 64 ranges to hold more than 16 tenants, above which it packs them. */
+  /** Enough for each of 64 ranges to hold most of the tenants. */
   private static final int KEYS = 64;
 
+  /** A tenant resends only its latest increments, which are well within the event id horizon. */
+  private static final int RESENDABLE = 256;
+
+  private static final int RESENT_PER_REQUEST = 4;
   private static final String METRIC = "clicks";
   private static final int STEPS_PER_TURN = 7;
   private static final long DEADLINE_SECONDS = 3;
@@ -56,6 +69,7 @@ public final class IdleTenants implements AutoCloseable {
   // Confined to the thread while it runs, like the tenants.
   private int steps;
   private int requests;
+  private int eventIds;
   private int compared;
 
   public IdleTenants(List<ClusterApi> aggregators, long seed) {
@@ -67,7 +81,7 @@ public final class IdleTenants implements AutoCloseable {
               NamespaceDefinition.newBuilder()
                   .setName(tenant.name)
                   .addMetrics(MetricDefinition.newBuilder().setName(METRIC)));
-      tenant.prepare(IntStream.range(0, KEYS));
+      tenant.prepare(IntStream.range(0, KEYS), 0);
       await("the keys of " + tenant.name).until(() -> tenant.send(aggregator(0)));
     }
     running = thread.scheduleWithFixedDelay(this::step, 0, 1, TimeUnit.SECONDS);
@@ -86,6 +100,7 @@ public final class IdleTenants implements AutoCloseable {
   private final class Tenant {
     private final String name;
     private final Map<ByteString, Long> expected = new HashMap<>();
+    private final Queue<Increment> latest = EvictingQueue.create(RESENDABLE);
     private @Nullable RecordRequest pending;
     private Instant acknowledgedAt = Instant.MIN;
 
@@ -95,21 +110,35 @@ public final class IdleTenants implements AutoCloseable {
 
     void visit(ClusterApi aggregator) {
       if (pending == null) {
-        compare(aggregator);
-        prepare(random.ints(2, 0, KEYS));
+        // Otherwise a read would always load an evicted tenant before a write has to.
+        if (random.nextBoolean()) {
+          compare(aggregator);
+        }
+        prepare(random.ints(2, 0, KEYS), RESENT_PER_REQUEST);
       }
       send(aggregator);
     }
 
-    void prepare(IntStream keys) {
+    /** Prepares a request with new increments of some keys, and a number of earlier increments. */
+    void prepare(IntStream keys, int resent) {
       RecordRequest.Builder request =
           RecordRequest.newBuilder()
               .setNamespace(name)
               .setRequestId(ByteString.copyFromUtf8("%016x".formatted(requests++)));
+      List<Increment> earlier = new ArrayList<>(latest);
+      Collections.shuffle(earlier, random);
+      earlier.stream().limit(resent).forEach(request::addIncrements);
       keys.mapToObj(key -> ByteString.copyFromUtf8("key-" + key))
           .forEach(
               key -> {
-                request.addIncrementsBuilder().setMetric(METRIC).setKey(key).setDelta(1);
+                latest.add(
+                    request
+                        .addIncrementsBuilder()
+                        .setMetric(METRIC)
+                        .setKey(key)
+                        .setDelta(1)
+                        .setEventId(ByteString.copyFromUtf8("event-" + eventIds++))
+                        .build());
                 expected.merge(key, 1L, Long::sum);
               });
       pending = request.build();
@@ -169,14 +198,21 @@ public final class IdleTenants implements AutoCloseable {
     }
   }
 
-  /** Ends the writes, and compares every tenant. The cluster must be healthy. */
+  /**
+   * Ends the writes, resends the latest ones, and compares every tenant. The cluster must be
+   * healthy.
+   */
   public void finish() {
     assertThat(running.cancel(false)).as("the tenants were still writing").isTrue();
     CompletableFuture.runAsync(() -> {}, thread).join();
     Figures.print("tenants: %d requests, %d rankings compared", requests, compared);
     for (Tenant tenant : tenants) {
-      await("a fresh ranking of " + tenant.name)
-          .until(() -> tenant.send(aggregator(0)) && tenant.compare(aggregator(0)));
+      await("the last write of " + tenant.name).until(() -> tenant.send(aggregator(0)));
+      tenant.prepare(IntStream.empty(), RESENDABLE);
+      await("the resends of " + tenant.name).until(() -> tenant.send(aggregator(0)));
+    }
+    for (Tenant tenant : tenants) {
+      await("a fresh ranking of " + tenant.name).until(() -> tenant.compare(aggregator(0)));
     }
     assertThat(differences.first()).isEmpty();
   }
