@@ -1,5 +1,6 @@
 package org.tallyring.benchmarks.failover;
 
+import com.google.common.collect.Maps;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.Socket;
@@ -71,7 +72,7 @@ public final class GeneratedCluster implements AutoCloseable {
   }
 
   /** Writes the configuration, unless it exists, and starts all processes. */
-  public void start() throws IOException, InterruptedException {
+  public void start(String... initOptions) throws IOException, InterruptedException {
     List<String> init =
         new ArrayList<>(
             List.of(tally.toString(), "init", "cluster", configs.toString(), "--port=" + port));
@@ -80,6 +81,7 @@ public final class GeneratedCluster implements AutoCloseable {
       Collections.addAll(
           init, layout == Layout.NODES ? "--nodes" : "--hosts", hosts, "--no-secure");
     }
+    Collections.addAll(init, initOptions);
     if (!Files.exists(configs)) {
       ServerProcesses.run(init);
     }
@@ -108,6 +110,18 @@ public final class GeneratedCluster implements AutoCloseable {
     for (String name : names) {
       servers.awaitReady(process(name));
     }
+  }
+
+  /** Stops a process with SIGTERM, and starts it again. */
+  public void restart(String name) throws IOException, InterruptedException {
+    process(name).destroy();
+    process(name).waitFor();
+    start(List.of(name));
+  }
+
+  /** The process ids by name. */
+  public Map<String, Long> pids() {
+    return Maps.transformValues(processes, Process::pid);
   }
 
   void kill(List<String> names) {

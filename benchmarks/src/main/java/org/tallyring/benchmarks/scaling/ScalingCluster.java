@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
 /** Runs the processes of {@code tally init cluster} on loopback, with any number of shards. */
 final class ScalingCluster implements AutoCloseable {
 
-  /** The options that both benchmarks have. */
+  /** The options that all scaling benchmarks have. */
   static final class Options {
     @Option(
         names = "--tally",
@@ -244,7 +244,7 @@ final class ScalingCluster implements AutoCloseable {
   }
 
   /** Returns whether the directory existed. */
-  private static boolean delete(Path tree) {
+  static boolean delete(Path tree) {
     if (!Files.exists(tree)) {
       return false;
     }
