@@ -74,12 +74,6 @@ public final class SizeRun implements Callable<Integer> {
       description = "Seconds of undisturbed traffic, for the latency of rankings.")
   private int seconds = 20;
 
-  @Option(
-      names = "--failure-timeout",
-      paramLabel = "TIME",
-      description = "The shards' shard.failure-timeout. Sharing cores prolongs their GC pauses.")
-  private String failureTimeout = "3s";
-
   @Mixin private ScalingCluster.Options options = new ScalingCluster.Options();
 
   private final long startedNanos = System.nanoTime();
@@ -133,13 +127,7 @@ public final class SizeRun implements Callable<Integer> {
       return List.of("TALLY_HEAP=384m");
     }
     // Only _JAVA_OPTIONS overrides the launcher's logging flags without replacing its others.
-    // Much of a range that is being loaded survives a young GC, so the young size bounds the pause.
-    return List.of(
-        "TALLY_HEAP=" + heap,
-        "TALLY_SHARD_STANDBYS=false",
-        "TALLY_SHARD_FAILURE_TIMEOUT=" + failureTimeout,
-        "_JAVA_OPTIONS=-Xlog:gc -XX:MaxNewSize=128m "
-            + System.getenv().getOrDefault("_JAVA_OPTIONS", ""));
+    return List.of("TALLY_HEAP=" + heap, "_JAVA_OPTIONS=-Xlog:gc");
   }
 
   private static TallyringClient client(ScalingCluster cluster) {
