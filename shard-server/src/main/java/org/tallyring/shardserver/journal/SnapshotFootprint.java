@@ -35,6 +35,7 @@ public record SnapshotFootprint(
         .setErasurePending(erasurePending)
         .addAllFilters(
             filters.stream()
+                .filter(region -> historyFiles.contains(region.getFile()))
                 .sorted(Comparator.comparingInt(FileRegion::getLength).reversed())
                 .limit(MAX_LISTED_FILTERS)
                 .toList())

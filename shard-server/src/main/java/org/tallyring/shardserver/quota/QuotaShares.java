@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.quota;
 
-
 /** Divides a limit among shards by their demand. */
 final class QuotaShares {
 

@@ -87,6 +87,9 @@ final class FakeLedgers {
                           .withWriteQuorumSize(1)
                           .withAckQuorumSize(1)
                           .newEnsembleEntry(0, List.of(BookieId.parse("bookie")))
+                          .withClosedState()
+                          .withLastEntryId(entries.size() - 1L)
+                          .withLength(entries.stream().mapToLong(entry -> entry.length).sum())
                           .build();
                   case "getLastAddConfirmed" -> entries.size() - 1L;
                   case "readLastAddConfirmedAsync" ->

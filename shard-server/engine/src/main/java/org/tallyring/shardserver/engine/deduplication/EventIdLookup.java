@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
  * Looks up the event ids of one batch in the runs that exist when the batch arrives.
@@ -83,16 +82,16 @@ public final class EventIdLookup {
     List<Search> searches = new ArrayList<>();
     lookups.forEach(lookup -> lookup.probe(searches));
     List<Search> reads = new ArrayList<>();
-    HistoryFiles files = HistoryFiles.NONE;
     for (Search search : searches) {
-      if (search.run instanceof StoredRun stored) {
-        files = stored.files();
+      if (search.run instanceof StoredRun) {
         reads.add(search);
       } else {
         search.find();
       }
     }
-    files.readEach(reads, Search::find);
+    if (!reads.isEmpty()) {
+      ((StoredRun) reads.get(0).run).files().readEach(reads, Search::find);
+    }
     searches.forEach(Search::report);
   }
 
