@@ -139,7 +139,7 @@ public final class RepairCommand implements Callable<Integer> {
           damage.getFile(),
           damage.getNamespace(),
           damage.getMetric().isEmpty()
-              ? "event ids"
+              ? (damage.hasEndMillis() ? "event ids" : "all")
               : damage.getByLabel() ? "counts by label" : "counts",
           damage.getMetric(),
           damage.hasStartMillis() ? Instant.ofEpochMilli(damage.getStartMillis()).toString() : "",

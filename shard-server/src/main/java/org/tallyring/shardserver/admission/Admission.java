@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.admission;
 
+import org.tallyring.shardserver.engine.Prefetch;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Supplier;
@@ -29,7 +30,7 @@ public final class Admission {
 
   private final RangeEngine engine;
   private final WritePipeline pipeline;
-  private final InstantSource clock;
+  private final BatchValidator validator; private final InstantSource clock;
   private final PendingDefinitions definitions;
   private final FinalRejections finalRejections;
   private final SessionCheck sessions;
@@ -48,7 +49,7 @@ public final class Admission {
       Quotas quotas) {
     this.engine = engine;
     this.pipeline = pipeline;
-    this.clock = clock;
+    this.validator = validator; this.clock = clock;
     changed = engine.stats().watch();
     DryRun dryRun = engine.dryRun();
     RateCheck rate = new RateCheck(quotas);
@@ -64,9 +65,9 @@ public final class Admission {
             sessions,
             this::checkSize,
             rate,
-            new RowCheck(validator, dryRun, memory::checkRejection),
+            batch -> batch.prefetch.load(batch.namespace.getUid()) ? null : new Verdict.AwaitPrefetch(), new RowCheck(validator, dryRun, memory::checkRejection),
             new QuotaCheck(pipeline),
-            new EventIdLookupCheck(engine.history()),
+            new PrefetchCheck(engine.history()),
             memory,
             // A definition can change counts, as a restore does, so it precedes the checks of
             // counts.
@@ -81,9 +82,9 @@ public final class Admission {
   /**
    * Checks a batch. It may queue control entries, which the caller must flush.
    *
-   * @param lookup the finished lookup, after {@link Verdict.AwaitLookup}
+   * @param prefetch the same for each attempt. The caller must release it unless the batch is admitted
    */
-  public Verdict submit(Submission received, @Nullable EventIdLookup lookup) {
+  public Verdict submit(Submission received, Prefetch prefetch) {
     BatchViolation malformed =
         BatchValidator.validateSession(received.sessionId(), received.batch().sequence());
     if (malformed != null) {
@@ -96,15 +97,7 @@ public final class Admission {
     }
     Submission submission = sessions.scoped(finalRejections.watched(present));
     Candidate batch =
-        new Candidate(
-            submission,
-            definitions,
-            clock.millis(),
-            engine.journalTimeMillis(),
-            pipeline.format(),
-            lookup,
-            columns);
-    for (int i = 0; i < checks.size(); i++) {
+        candidate(submission, prefetch);for (int i = 0; i < checks.size(); i++) {
       Verdict verdict = checks.get(i).check(batch);
       if (verdict != null) {
         checks.subList(0, i).forEach(passed -> passed.withdrawn(batch));
@@ -120,6 +113,17 @@ public final class Admission {
     return new Verdict.Admit(
         submission, batch.accepted(), () -> checks.forEach(check -> check.applied(batch)));
   }
+
+/** Advances the prefetch of a batch that waits behind others; false if it must run. */
+public boolean prefetch(Submission received, Prefetch prefetch) {
+NamespaceDefinition namespace = definitions.present(received.namespace());
+if (!prefetch.load(namespace.getUid())) { return false; }
+if (!prefetch.needsRows(namespace.getUid())) { return true; }
+Candidate batch = candidate(received.in(namespace), prefetch);
+return validator.validate(batch.accepted().getBatch(), columns, batch.inEffect, batch.nowMillis) != null || prefetch.prepare(batch.accepted(), columns, batch.inEffect);
+}
+
+private Candidate candidate(Submission submission, Prefetch prefetch) { return new Candidate(submission, definitions, clock.millis(), engine.journalTimeMillis(), pipeline.format(), prefetch, columns); }
 
   private @Nullable Verdict checkSize(Candidate batch) {
     // A shard looks up a request id with an empty batch, which no limit should delay.
@@ -145,13 +149,11 @@ public final class Admission {
     return null;
   }
 
-  /** Journals a newer definition of a namespace, if the range holds that namespace. */
-  public void redefine(NamespaceDefinition namespace) {
-    if (definitions.concerns(namespace.getUid())) {
-      define(namespace);
-      keyLimit.reportKeys(namespace);
-    }
-  }
+/** Whether the range holds a namespace, and has neither applied nor queued this revision. */
+public boolean lacks(NamespaceDefinition namespace) { return definitions.concerns(namespace.getUid()) && definitions.isNewer(namespace); }
+
+/** Updates the key quota of a namespace, if the range holds it. */
+public void reportKeys(NamespaceDefinition namespace) { if (definitions.concerns(namespace.getUid())) { keyLimit.reportKeys(namespace); } }
 
   /** Updates the key quotas after deletions, expiry and restores, which pass no check. */
   public void reportKeys() {

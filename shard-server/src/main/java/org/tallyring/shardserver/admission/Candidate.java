@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.admission;
 
+import org.tallyring.shardserver.engine.Prefetch;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -24,8 +25,7 @@ final class Candidate {
   /** The owner's clock. The acceptance time is later if the journal's time is. */
   final long nowMillis;
 
-  /** The finished lookup of the batch's event ids; null before {@link Verdict.AwaitLookup}. */
-  final @Nullable EventIdLookup lookup;
+  final Prefetch prefetch;
 
   /** The rows, once {@link RowCheck} has passed. The next candidate overwrites them. */
   final BatchColumns columns;
@@ -36,13 +36,13 @@ final class Candidate {
       long nowMillis,
       long journalTimeMillis,
       int format,
-      @Nullable EventIdLookup lookup,
+      Prefetch prefetch,
       BatchColumns columns) {
     this.submission = submission;
     this.namespace = submission.namespace();
     this.inEffect = definitions.inEffect(namespace);
     this.nowMillis = nowMillis;
-    this.lookup = lookup;
+    this.prefetch = prefetch;
     this.columns = columns;
     this.accepted =
         AcceptedBatch.newBuilder()

@@ -80,7 +80,7 @@ final class EventIdCheck implements Check {
       InFlight known = inFlight.get(event);
       boolean conflicting =
           known == null
-              ? dryRun.conflicts(uid, row, accepted.getAcceptedAtMillis(), batch.lookup)
+              ? dryRun.conflicts(uid, row, accepted.getAcceptedAtMillis(), batch.prefetch.lookup())
               : known.payload != row.payload();
       if (conflicting) {
         conflicts.add(conflict(row.row()));

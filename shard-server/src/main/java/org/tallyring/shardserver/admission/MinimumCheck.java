@@ -69,7 +69,7 @@ final class MinimumCheck implements Check {
         return new Verdict.AwaitIdle();
       }
       List<RowViolation> below =
-          simulation.violations(batch.accepted().getAcceptedAtMillis(), batch.lookup);
+          simulation.violations(batch.accepted().getAcceptedAtMillis(), batch.prefetch.lookup());
       if (!below.isEmpty()) {
         return batch.reject(BatchViolation.of(below));
       }

@@ -25,8 +25,8 @@ public sealed interface Verdict {
   /** The outcome depends on writes in flight. Submit the batch again once there are none. */
   record AwaitIdle() implements Verdict {}
 
-  /** The batch's event ids may be in history files. Run the lookup, then submit it again. */
-  record AwaitLookup(EventIdLookup lookup) implements Verdict {}
+  /** The batch needs history files. Run its prefetch, then submit it again. */
+record AwaitPrefetch() implements Verdict {}
 
   /** The batch has its response, or gets it once its rejection is durable. */
   record Handled() implements Verdict {}

@@ -61,8 +61,8 @@ public final class StateMemory {
   /** Percent of the limit from which ranges flush and expire early. */
   private static final int PRESSURE_PERCENT = 90;
 
-  /** Percent of the limit from which small namespaces are packed before they are idle. */
-  private static final int UNPACKED_PERCENT = 60;
+  /** Percent of the limit from which small namespaces are evicted before they are idle. */
+  private static final int LOADED_PERCENT = 60;
 
   /** The divisor for a part of the reserve that is too small to endanger the process. */
   private static final int NEGLIGIBLE_DIVISOR = 8;
@@ -251,11 +251,14 @@ public final class StateMemory {
     return perRange(Math.max(limitBytes - usedBytes, reserveBytes / NEGLIGIBLE_DIVISOR));
   }
 
-  /** By how much the unpacked namespaces of one range may grow; negative if they should shrink. */
+  /** By how much the small loaded namespaces of one range may grow; negative if they should shrink. */
   long spareBytes(boolean standby) {
-    int percent = standby ? UNPACKED_PERCENT / 2 : UNPACKED_PERCENT;
+    int percent = standby ? LOADED_PERCENT / 2 : LOADED_PERCENT;
     return perRange(limitBytes / 100 * percent - usedBytes - standbyBytes);
   }
+
+/** By how much one range may grow until the process is under pressure; negative if it is. */
+long freeBytes() { return perRange(limitBytes / 100 * PRESSURE_PERCENT - usedBytes); }
 
   /** One range's equal share. */
   public long perRange(long bytes) {

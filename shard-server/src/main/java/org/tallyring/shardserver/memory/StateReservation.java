@@ -127,14 +127,14 @@ public final class StateReservation {
     }
   }
 
-  /** Packs idle namespaces, and measures those that have changed since they were last measured. */
+  /** Evicts idle namespaces, and measures those that have changed since they were last measured. */
   public synchronized void measure(RangeEngine engine, long nowMillis) {
     if (ended) {
       return;
     }
     measuredAtMillis = nowMillis;
     replayedBytes = 0;
-    engine.pack(memory.spareBytes(standby), nowMillis);
+    engine.evict(memory.spareBytes(standby), memory.freeBytes(), nowMillis);
 
     Quotas charged = quotas;
     if (charged != null) {

@@ -23,9 +23,9 @@ final class HistoryQueries {
 
   /**
    * A query usually takes two attempts. It takes more when one result decides what is read next, or
-   * when a flush replaces layers in between.
+   * when a flush replaces layers in between. Each of 64 metrics can also need two archives.
    */
-  private static final int MAX_ATTEMPTS = 32;
+  private static final int MAX_ATTEMPTS = 160;
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
+import java.util.Comparator;
+import java.util.function.Supplier;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
 import java.util.ArrayList;
@@ -54,7 +56,7 @@ public final class HistoryRepair {
     List<StoredPart> parts =
         ranges
             .apply(rangeId)
-            .map(range -> range.read(engine -> engine.history().storedParts()).join())
+            .map(range -> range.read(engine -> engine.history().storedParts()).join()).map(Supplier::get)
             .orElseGet(() -> partsOfSnapshot(rangeId));
     return parts.stream()
         .collect(Collectors.groupingBy(StoredPart::file, TreeMap::new, Collectors.toList()));
@@ -67,8 +69,7 @@ public final class HistoryRepair {
           : RangeEngine.restore(
                   rangeId, stored.snapshot(stored.snapshots().get(0)).join(), journals.history())
               .history()
-              .storedParts();
-    }
+              .storedParts().get(); }
   }
 
   /** Reads one file of a range from the bookies, and returns the parts that failed. */
@@ -107,7 +108,7 @@ public final class HistoryRepair {
    */
   public void discard(int rangeId, List<StoredPart> parts, Runnable beforeRetry) {
     List<JournalEntry> entries =
-        Lists.partition(parts, PARTS_PER_ENTRY).stream()
+        Lists.partition(parts.stream().sorted(Comparator.comparing(StoredPart::kind)).toList(), PARTS_PER_ENTRY).stream()
             .map(
                 some ->
                     JournalEntry.newBuilder()

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
+import io.grpc.StatusRuntimeException;
 import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.Collection;
@@ -203,7 +204,7 @@ public final class OwnedRange implements EventSource {
               .whenComplete(
                   (applied, failure) -> {
                     try {
-                      result.complete(failure == null ? reader.apply(open.engine()) : null);
+                      if (failure instanceof StatusRuntimeException rejected) { throw rejected; } result.complete(failure == null ? reader.apply(open.engine()) : null);
                     } catch (RuntimeException | Error error) {
                       result.completeExceptionally(error);
                     }
@@ -288,8 +289,7 @@ public final class OwnedRange implements EventSource {
   public CompletableFuture<@Nullable Publication> published(RankingFloors floors) {
     return dispatcher.dispatch(
         open ->
-            CompletableFuture.completedFuture(
-                new Publication(open.epoch(), open.published(floors))));
+            open.query(engine -> new Publication(open.epoch(), open.published(floors))));
   }
 
   @Override

@@ -1,5 +1,12 @@
 package org.tallyring.shardserver.ownership;
 
+import java.util.TreeMap;
+import org.tallyring.proto.internal.v1.NamespaceDefined;
+import java.util.Comparator;
+import java.util.Map;
+import io.grpc.StatusRuntimeException;
+import java.util.function.BinaryOperator;
+import org.tallyring.shardserver.ownership.PrefetchQueue.Attempt;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -34,7 +41,7 @@ import org.tallyring.topology.window.Elapsed;
  * The write path of a serving range: passes batches through {@link Admission} to {@link
  * GroupAppend}, and responds. Confined to the range's loop.
  *
- * <p>While a batch waits for a lookup or for the writes in flight, later batches wait behind it, so
+ * <p>While a batch waits for its prefetch or for the writes in flight, later batches wait behind it in a {@link PrefetchQueue}, so
  * that batches are admitted in the order of their arrival.
  *
  * <p>Losing the journal is terminal. Appended batches are reported as in doubt, and queued ones are
@@ -48,17 +55,17 @@ final class RangeIntake implements WritePipeline {
   private final RangeEngine engine;
   private final RangeJournal journal;
   private final InstantSource clock;
-  private final Executor loop;
+  
   private final Consumer<Throwable> onLost;
   private final GroupAppend groupAppend;
   private final Admission admission;
-  private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
+  private final PrefetchQueue waiting;
   private final List<CompletableFuture<Void>> drains = new ArrayList<>();
 
-  /** The batch whose event ids are being looked up. */
-  private @Nullable Submission lookingUp;
+  /** By uid, the definitions whose namespaces could not be loaded. */
+private final Map<Long, NamespaceDefinition> unapplied = new TreeMap<>();
 
-  private long lastClockEntryMillis;
+private long lastClockEntryMillis;
 
   RangeIntake(
       int rangeId,
@@ -77,7 +84,7 @@ final class RangeIntake implements WritePipeline {
     this.engine = engine;
     this.journal = journal;
     this.clock = clock;
-    this.loop = loop;
+    
     this.onLost = onLost;
     this.groupAppend =
         new GroupAppend(
@@ -90,30 +97,30 @@ final class RangeIntake implements WritePipeline {
             this::acknowledge,
             this::onIdle,
             this::lose);
-    this.admission = new Admission(engine, this, validator, clock, reservation, quotas);
+    this.admission = new Admission(engine, this, validator, clock, reservation, quotas); this.waiting = new PrefetchQueue(loop, journal.history().lookups(), groupAppend, this::completeDrains);
   }
 
   /** Admits or rejects a batch. The response goes to the submission's callback. */
   void submit(Submission submission) {
-    if (groupAppend.isLost()) {
-      submission.respond(BatchResponses.recovering(rangeId));
-    } else if (lookingUp != null || !waiting.isEmpty()) {
-      waiting.add(submission);
-    } else {
-      admit(submission, null);
-      flush();
-    }
-  }
+    waiting.add(new WaitingBatch(submission)); }
 
-  /**
+/**
    * Journals a control entry. Completes when it is applied. Fails if the range is lost, in which
-   * case the entry may still be in the journal.
+   * case the entry may still be in the journal. Fails with a status if the state that it changes cannot be read.
    */
   CompletableFuture<Void> append(JournalEntry control) {
-    CompletableFuture<Void> applied = enqueue(control);
-    flush();
-    return applied;
-  }
+    return appendUnstamped(stamped(control)); }
+
+/** A control entry overtakes waiting batches, unless it must wait itself. */
+private CompletableFuture<Void> appendUnstamped(JournalEntry control) {
+WaitingControl write = new WaitingControl(control);
+if (write.prefetch.shouldWait() || write.admit() != Attempt.DONE) {
+// It pins its namespaces again in its turn.
+write.prefetch.release();
+waiting.add(write); }
+flush();
+return write.applied;
+}
 
   /**
    * Journals an entry that changes nothing, not even journal time. Completes as {@link #append}.
@@ -141,11 +148,18 @@ final class RangeIntake implements WritePipeline {
 
   /** Journals newer definitions of the namespaces that the range holds. */
   void redefineNamespaces(Collection<NamespaceDefinition> namespaces) {
-    if (!groupAppend.isLost()) {
-      namespaces.forEach(admission::redefine);
-      flush();
-    }
-  }
+    if (groupAppend.isLost()) { return; }
+for (NamespaceDefinition namespace : namespaces) {
+if (admission.lacks(namespace)) {
+var unused = append(JournalEntry.newBuilder().setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace)).build()).exceptionally(failure -> {
+unapplied.merge(namespace.getUid(), namespace, BinaryOperator.maxBy(Comparator.comparingLong(NamespaceDefinition::getRevision)));
+return null; });
+}
+admission.reportKeys(namespace);
+} }
+
+/** Repeats {@link #redefineNamespaces} where it has failed. */
+void retryDefinitions() { List<NamespaceDefinition> failed = List.copyOf(unapplied.values()); unapplied.clear(); redefineNamespaces(failed); }
 
   /** See {@link Admission#reportKeys}. */
   void reportKeys() {
@@ -177,8 +191,9 @@ final class RangeIntake implements WritePipeline {
 
   @Override
   public CompletableFuture<Void> enqueue(JournalEntry control) {
-    return enqueueUnstamped(control.toBuilder().setAcceptedAtMillis(clock.millis()).build());
-  }
+    return enqueueUnstamped(stamped(control)); }
+
+private JournalEntry stamped(JournalEntry control) { return control.toBuilder().setAcceptedAtMillis(clock.millis()).build(); }
 
   private CompletableFuture<Void> enqueueUnstamped(JournalEntry control) {
     if (groupAppend.isLost()) {
@@ -199,51 +214,16 @@ final class RangeIntake implements WritePipeline {
       lastClockEntryMillis = now;
       JournalEntry time = engine.clockEntry(now);
       if (time != null) {
-        var unused = enqueueUnstamped(time);
-        flush();
+        var unused = appendUnstamped(time);
       }
     }
   }
 
-  private void admit(Submission submission, @Nullable EventIdLookup lookup) {
-    Verdict verdict = admission.submit(submission, lookup);
-    if (verdict instanceof Verdict.Admit admit) {
-      groupAppend.add(new PendingWrite.Batch(admit));
-    } else if (verdict instanceof Verdict.AwaitOriginal duplicate) {
-      groupAppend.add(new PendingWrite.Duplicate(duplicate.submission()));
-    } else if (verdict instanceof Verdict.AwaitIdle) {
-      waiting.add(submission);
-    } else if (verdict instanceof Verdict.AwaitLookup await) {
-      lookingUp = submission;
-      var unused =
-          CompletableFuture.runAsync(await.lookup()::run, journal.history().lookups())
-              .whenCompleteAsync((done, failure) -> lookedUp(await.lookup(), failure), loop);
-    }
-  }
 
-  private void lookedUp(EventIdLookup lookup, @Nullable Throwable failure) {
-    Submission submission = lookingUp;
-    if (submission == null) {
-      // The range was lost meanwhile.
-      return;
-    }
-    lookingUp = null;
-    List<Submission> later = takeWaiting();
-    if (failure == null) {
-      admit(submission, lookup);
-    } else {
-      String cause = "event ids were not checked: " + Errors.unwrap(failure).getMessage();
-      submission.respond(BatchResponses.refused(HistoryQueries.unavailable(cause)));
-    }
-    later.forEach(this::submit);
-    flush();
-  }
 
-  private List<Submission> takeWaiting() {
-    List<Submission> taken = List.copyOf(waiting);
-    waiting.clear();
-    return taken;
-  }
+
+
+
 
   private void flush() {
     groupAppend.flush();
@@ -252,8 +232,7 @@ final class RangeIntake implements WritePipeline {
 
   private void onIdle() {
     admission.idle();
-    takeWaiting().forEach(this::submit);
-    completeDrains();
+    waiting.idle();
   }
 
   /** Acknowledges an applied group, while the engine still has the outcomes of its rows. */
@@ -281,12 +260,7 @@ final class RangeIntake implements WritePipeline {
 
   private void lose(Throwable cause) {
     groupAppend.abandon(pending -> abandon(pending, true), pending -> abandon(pending, false));
-    if (lookingUp != null) {
-      waiting.addFirst(lookingUp);
-      lookingUp = null;
-    }
-    takeWaiting().forEach(submission -> submission.respond(BatchResponses.recovering(rangeId)));
-    completeDrains();
+    waiting.advance();completeDrains();
     onLost.accept(cause);
   }
 
@@ -306,10 +280,53 @@ final class RangeIntake implements WritePipeline {
   }
 
   private void completeDrains() {
-    if (groupAppend.isLost() || (groupAppend.isIdle() && lookingUp == null && waiting.isEmpty())) {
+    if (groupAppend.isLost() || (groupAppend.isIdle() &&  waiting.isEmpty())) {
       List<CompletableFuture<Void>> done = List.copyOf(drains);
       drains.clear();
       done.forEach(drain -> drain.complete(null));
     }
   }
+
+private final class WaitingBatch extends PrefetchQueue.Write {
+private final Submission submission;
+
+WaitingBatch(Submission submission) { super(engine.history().prefetch()); this.submission = submission; }
+
+@Override boolean prepare() { return admission.prefetch(submission, prefetch); }
+
+@Override Attempt admit() {
+Verdict verdict = admission.submit(submission, prefetch);
+if (verdict instanceof Verdict.Admit admit) { groupAppend.add(new PendingWrite.Batch(admit)); return Attempt.DONE; }
+else if (verdict instanceof Verdict.AwaitIdle) { return Attempt.NEEDS_IDLE; }
+else if (verdict instanceof Verdict.AwaitPrefetch) { return Attempt.NEEDS_READS; }
+else if (verdict instanceof Verdict.AwaitOriginal duplicate) { groupAppend.add(new PendingWrite.Duplicate(duplicate.submission())); }
+prefetch.release();
+return Attempt.DONE;
+}
+
+@Override void reject(StatusRuntimeException error) { submission.respond(BatchResponses.refused(error)); }
+
+@Override void abandon() { submission.respond(BatchResponses.recovering(rangeId)); }
+}
+
+private final class WaitingControl extends PrefetchQueue.Write {
+private final JournalEntry control;
+private final CompletableFuture<Void> applied = new CompletableFuture<>();
+
+WaitingControl(JournalEntry control) { super(engine.history().prefetch()); this.control = control; }
+
+@Override boolean prepare() { return prefetch.prepare(control); }
+
+@Override Attempt admit() {
+if (!prepare()) { return Attempt.NEEDS_READS; }
+var unused = enqueueUnstamped(control).whenComplete((done, failure) -> {
+prefetch.release();
+if (failure == null) { applied.complete(null); } else { applied.completeExceptionally(failure); } });
+return Attempt.DONE;
+}
+
+@Override void reject(StatusRuntimeException error) { applied.completeExceptionally(error); }
+
+@Override void abandon() { applied.completeExceptionally(new JournalLostException("range " + rangeId + ": lost")); }
+}
 }

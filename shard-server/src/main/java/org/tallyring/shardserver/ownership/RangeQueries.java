@@ -90,7 +90,7 @@ final class RangeQueries {
     return queries.run(() -> query.apply(engine));
   }
 
-  /** See {@link OwnedRange#published}. */
+  /** See {@link OwnedRange#published}. Inside a {@link #query}, it blocks for no evicted namespace. */
   PublishedRankings published(RankingFloors floors) {
     long now = clock.millis();
 
@@ -100,10 +100,10 @@ final class RangeQueries {
         && floors.isServedBy(latestFloors)) {
       return known;
     }
-    latestFloors = floors;
+    
     PublishedRankings fresh =
         engine.reads().publish(now, PUBLISHED_K, floors, publishedBytes).asOf(now);
-    latest = fresh;
+    latestFloors = floors; latest = fresh;
     return fresh;
   }
 

@@ -34,7 +34,7 @@ import org.tallyring.topology.window.Elapsed;
  *
  * <p>Finally, a snapshot is due after many duplicates of flushed event ids. They do not grow the
  * head, but a replay on another shard would read a block from a bookie for each. The same goes for
- * writes to many packed namespaces, and for a state that has shrunk, if its replay would no longer
+ * writes to many evicted namespaces, and for a state that has shrunk, if its replay would no longer
  * fit in the heap.
  */
 final class SnapshotSchedule {
@@ -155,10 +155,10 @@ final class SnapshotSchedule {
     }
   }
 
-  /** The cumulative bytes that a replay would read from history files, or pack. */
+  /** The cumulative bytes that a replay would read from history files, or evict. */
   private static long replayWork(RangeEngine engine) {
     return engine.history().eventIdRunHits() * REPLAY_BYTES_PER_RUN_HIT
-        + engine.stats().packedBytes();
+        + engine.stats().evictedBytes();
   }
 
   /**

@@ -18,7 +18,7 @@ final class IdleTenantsTest {
 
   /** Format 4 packs no namespace. */
   @ParameterizedTest
-  @ValueSource(ints = {StorageFormat.V4, StorageFormat.V5})
+  @ValueSource(ints = {StorageFormat.V4, StorageFormat.V5, StorageFormat.V6})
   void writesAndMaintenanceTouchNoIdleNamespace(int format) {
     assertThat(visits(format, 200)).isEqualTo(visits(format, 20));
   }

@@ -32,7 +32,7 @@ final class FaultSimulationTest {
             Producer.REJECTIONS,
             SimulatedJournals.FILES,
             SimulatedJournals.FILE_QUERIES,
-            SimulatedJournals.LOOKUPS,
+            SimulatedJournals.LOOKUPS, Workload.EVICTIONS,
             Reader.WITHHELD,
             Reader.WITHOUT_ZOOKEEPER,
             Reader.RANKINGS,

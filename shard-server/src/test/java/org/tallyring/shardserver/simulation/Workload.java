@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.simulation;
 
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.shardserver.engine.RangeEngine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMillis;
 
@@ -20,7 +22,9 @@ import org.tallyring.topology.range.RangeTable;
  * they find a stale owner sooner than clients that follow the topology.
  */
 final class Workload {
-  private enum Operation {
+  static final String EVICTIONS = "evictions";
+
+private enum Operation {
     READ_RANKING,
     READ_COUNT,
     CONSUME_QUOTA,
@@ -32,7 +36,7 @@ final class Workload {
   private static final int PRODUCERS_PER_RANGE = 3;
 
   private final Timeline timeline;
-  private final Reader reader;
+  private final SimulatedThread thread; private final Reader reader;
   private final List<Producer> producers = new ArrayList<>();
   private final List<KeyHistory> keys = new ArrayList<>();
   private final List<RangeHistory> ranges = new ArrayList<>();
@@ -47,7 +51,7 @@ final class Workload {
 
   Workload(SimulatedCluster cluster, int keysPerRange) {
     timeline = cluster.timeline;
-    SimulatedThread thread = new SimulatedProcess(timeline, "clients").newThread();
+    thread = new SimulatedProcess(timeline, "clients").newThread();
     reader = new Reader(cluster, thread);
     for (int rangeId = 0; rangeId < cluster.rangeCount; rangeId++) {
       ranges.add(new RangeHistory(timeline, rangeId));
@@ -102,6 +106,17 @@ final class Workload {
   void stop() {
     generation++;
   }
+
+/** Evicts the namespace from random ranges for the rest of the run, as if it had many neighbours. */
+void keepEvicting(SimulatedCluster cluster) {
+repeat(() -> {
+int rangeId = timeline.oneOf(ranges).id;
+for (SimulatedShard holder : cluster.holders(rangeId)) {
+var unused = holder.call(thread, shard -> shard.ranges().find(rangeId).map(range -> range.read(this::evict)).orElseGet(() -> CompletableFuture.completedFuture(false)));
+} }, () -> true, ofMillis(300));
+}
+
+private boolean evict(RangeEngine engine) { timeline.trace.count(EVICTIONS); engine.evictAll(); return true; }
 
   /** Reads a range for a while, often enough that its owner keeps renewing the lease. */
   void keepReading(int rangeId, Duration time) {

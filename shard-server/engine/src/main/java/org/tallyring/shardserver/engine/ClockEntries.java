@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine;
 
+import java.util.Comparator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
@@ -36,6 +37,8 @@ final class ClockEntries {
       Stream.concat(
               state.deletedNamespaceUids.stream().map(uid -> emptyBatch(uid, "", nowMillis)),
               state.namespaces.all().stream()
+// A loaded one needs no read.
+.sorted(Comparator.comparing(each -> each.counts() == null))
                   .map(each -> emptyBatch(each.uid(), each.name(), nowMillis)))
           .findFirst()
           .ifPresent(batches::addBatches);

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine;
 
+import org.tallyring.shardserver.engine.state.StoredParts;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -84,10 +85,8 @@ public final class EngineHistory {
     return state.historyFiles();
   }
 
-  /** The layers and event id runs in those files. */
-  public List<StoredPart> storedParts() {
-    return HistoryDiscards.storedParts(state);
-  }
+/** The contents of those files; see {@link StoredParts#capture}. */
+public Supplier<List<StoredPart>> storedParts() { return StoredParts.capture(state); }
 
   /**
    * Loads the event id filters, which lookups otherwise do on first use. Blocks.
@@ -106,13 +105,16 @@ public final class EngineHistory {
   }
 
   private Stream<EventIds> eventIds() {
-    return state.unpacked().stream().map(NamespaceCounts::eventIds).filter(Objects::nonNull);
+    return state.loaded().stream().map(NamespaceCounts::eventIds).filter(Objects::nonNull);
   }
 
   /** See {@link History#attempt}. */
   public <T> T attempt(DeferredReads reads, Supplier<T> query) {
     return state.history.attempt(reads, query);
   }
+
+/** Starts the prefetch of one write. */
+public Prefetch prefetch() { return new Prefetch(state, this); }
 
   /** Prepares the lookup of a batch's event ids; null if all known ids are in the head. */
   public @Nullable EventIdLookup lookup(long namespaceUid, BatchColumns columns) {

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine;
 
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
@@ -66,8 +67,8 @@ public final class EngineSnapshots {
    * @param maxChunkBytes as for {@link #capture}
    */
   public @Nullable CapturedSnapshot captureNamespace(long namespaceUid, int maxChunkBytes) {
-    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null ? null : SnapshotWriter.cut(namespace, maxChunkBytes);
+    HeldNamespace namespace = state.namespaces.find(namespaceUid);
+    return namespace == null ? null : SnapshotWriter.cutPortable(state, namespace, maxChunkBytes);
   }
 
   /**
@@ -75,9 +76,9 @@ public final class EngineSnapshots {
    * {@link RangeEngine#restore} reads it. Returns null if the range has no state for the namespace.
    */
   public @Nullable CapturedSnapshot captureWithReferences(long namespaceUid, int maxChunkBytes) {
-    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    HeldNamespace namespace = state.namespaces.find(namespaceUid);
     return namespace == null
         ? null
-        : new Checkpoint(state, namespace, maxChunkBytes, /* withHead= */ true).cut();
+        : new Checkpoint(state, namespace, maxChunkBytes).cut();
   }
 }

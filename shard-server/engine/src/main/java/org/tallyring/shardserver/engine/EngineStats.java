@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine;
 
+import org.tallyring.shardserver.engine.state.MetricSummary;
+import org.tallyring.shardserver.history.Blob;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -65,8 +67,7 @@ public final class EngineStats {
   }
 
   /**
-   * The heap and disk of a namespace by metric and kind, without empty kinds. A packed one has only
-   * keys and requests. Slow.
+   * The heap and disk of a namespace by metric and kind, without empty kinds. The heap of an evicted one is under keys and requests. Slow.
    */
   public List<StateUsage> usage(long uid) {
     HeldNamespace held = state.namespaces.find(uid);
@@ -76,11 +77,13 @@ public final class EngineStats {
     }
     NamespaceCounts namespace = held.counts();
     long keyBytes = held.bytes() + (namespace == null ? 0 : namespace.keyBytes());
-    usage.add(new StateUsage("", StateKind.KEYS, keyBytes, 0));
+    Blob record = held.unloadedRecord(); long recordBytes = record == null || record.location() == null ? 0 : record.length(); usage.add(new StateUsage("", StateKind.KEYS, keyBytes, recordBytes));
     usage.add(new StateUsage("", StateKind.REQUESTS, requestBytes(uid), 0));
     if (namespace != null) {
       addUsage(namespace, usage);
-    }
+    } else {
+usage.add(new StateUsage("", StateKind.EVENT_IDS, 0, Math.max(0, held.report().eventIdDiskBytes())));
+for (MetricSummary metric : held.report().summaries()) { usage.add(new StateUsage(metric.metric(), StateKind.COUNTS, 0, metric.stats().diskBytes())); } }
     usage.removeIf(each -> each.heapBytes() == 0 && each.diskBytes() == 0);
     return usage;
   }
@@ -164,9 +167,9 @@ public final class EngineStats {
     return state.namespaces.watch();
   }
 
-  /** The bytes of namespaces that were ever packed. */
-  public long packedBytes() {
-    return state.namespaces.packedBytes();
+  /** The bytes that evictions have ever serialized. */
+  public long evictedBytes() {
+    return state.namespaces.evictedBytes();
   }
 
   /** Counts accesses to namespaces, as a measure of work that does not depend on the host. */

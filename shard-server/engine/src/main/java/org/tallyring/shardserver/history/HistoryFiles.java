@@ -28,4 +28,7 @@ public interface HistoryFiles {
   default ByteBuffer map(long file, long offset, int length) {
     return ByteBuffer.wrap(read(file, offset, length));
   }
+
+/** The reader that a reference to a file should retain: its {@link Blob}, if it is one. */
+default HistoryFiles resolve(long file) { return this; }
 }

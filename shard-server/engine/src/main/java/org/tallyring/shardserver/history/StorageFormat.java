@@ -19,7 +19,7 @@ public final class StorageFormat {
   /** Adds deletions of keys from one metric. */
   public static final int V5 = 5;
 
-  /** Changes how retries, rejected batches and sliding quotas apply. */
+  /** Changes how retries, rejected batches and sliding quotas apply, and adds blobs. */
   public static final int V6 = 6;
 
   /** The oldest format that this release writes. Every supported live shard reads it. */

@@ -43,7 +43,7 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Runs random sequences of all namespace operations on ranges that flush and crash, and compares
+ * Runs random sequences of all namespace operations on ranges that flush, evict and crash, and compares
  * counts, duplicates and expiries with {@link ModelCounts}. Add each new operation to {@link
  * Run#operations}. The seed is fixed, and {@code -Djqwik.tries.default=1000} explores more runs.
  * Retries of requests pass through a whole shard, so {@code RetryModelTest} covers them.
@@ -119,9 +119,7 @@ class AllOperationsModelTest {
     Run(long seed) {
       random = new Random(seed);
       cluster = new ModelCluster(1 << random.nextInt(2), StorageFormat.LATEST, seed);
-      if (seed % 3 == 0) {
-        cluster.addNeighbours();
-      }
+      cluster.evict(pick(List.of(FlushingEngine.Eviction.values())));
       METRICS.forEach(name -> definition.addMetricsBuilder().setName(name));
       metric("users").setDistinct(Distinct.getDefaultInstance());
       if (random.nextBoolean()) {
@@ -459,10 +457,11 @@ class AllOperationsModelTest {
         return;
       }
       long file = pick(List.copyOf(owner.engine.history().files()));
-      owner.files.damage(file);
+      // The model cannot lose a whole namespace. EvictedNamespacesTest covers that.
+if (owner.engine.history().storedParts().get().stream().anyMatch(part -> part.file() == file && part.kind() == StoredPart.Kind.RECORD)) { return; } owner.files.damage(file);
       owner.flush();
       List<StoredPart> lost =
-          owner.engine.history().storedParts().stream()
+          owner.engine.history().storedParts().get().stream()
               .filter(part -> part.file() == file)
               .toList();
       cluster.apply(
@@ -473,9 +472,9 @@ class AllOperationsModelTest {
       owner.flush();
       for (StoredPart part : lost) {
         inexact.add(part.metric());
-        if (part.bucket() == null) {
-          model.forgetIds(key -> cluster.rangeOf(key) == range, part.acceptedBeforeMillis());
-          idsDiscardedBefore = Math.max(idsDiscardedBefore, part.acceptedBeforeMillis());
+        if (part.kind() == StoredPart.Kind.EVENT_IDS) {
+          model.forgetIds(key -> cluster.rangeOf(key) == range, part.endMillis());
+          idsDiscardedBefore = Math.max(idsDiscardedBefore, part.endMillis());
         }
       }
       now += MINUTE;

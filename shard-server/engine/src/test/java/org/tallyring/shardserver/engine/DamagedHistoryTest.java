@@ -58,7 +58,7 @@ class DamagedHistoryTest {
   }
 
   private List<StoredPart> damage(Predicate<StoredPart> which) {
-    List<StoredPart> parts = owner.engine.history().storedParts().stream().filter(which).toList();
+    List<StoredPart> parts = owner.engine.history().storedParts().get().stream().filter(which).toList();
     parts.forEach(part -> owner.files.damage(part.file()));
     return parts;
   }
@@ -83,7 +83,7 @@ class DamagedHistoryTest {
 
     owner.flush();
 
-    assertThat(owner.engine.history().storedParts()).containsAll(damaged);
+    assertThat(owner.engine.history().storedParts().get()).containsAll(damaged);
     assertThat(owner.engine.history().headBytes()).isZero();
     assertThat(count(hours(3, 2))).isEqualTo(1);
     assertThatThrownBy(() -> count(hours(5, 4))).isInstanceOf(HistoryException.class);
@@ -102,7 +102,7 @@ class DamagedHistoryTest {
       owner.flush();
     }
 
-    assertThat(owner.engine.history().storedParts().stream().filter(part -> part.bucket() == null))
+    assertThat(owner.engine.history().storedParts().get().stream().filter(part -> part.bucket() == null))
         .hasSize(2)
         .containsAll(damaged);
     assertThat(sell("lamp", 0, "id-0")).containsExactly(0);
@@ -115,7 +115,7 @@ class DamagedHistoryTest {
     owner.flush();
 
     discard(
-        owner.engine.history().storedParts().stream()
+        owner.engine.history().storedParts().get().stream()
             .filter(part -> hours(12, 11).equals(part.bucket()))
             .toList());
 

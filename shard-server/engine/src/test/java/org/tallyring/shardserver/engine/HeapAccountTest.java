@@ -255,14 +255,14 @@ final class HeapAccountTest {
   }
 
   @Test
-  void packedNamespaces() {
+  void evictedNamespaces() {
     for (int uid = 1; uid <= 5_000; uid++) {
       apply(IdleNamespacesTest.filled(uid).entry());
     }
-    range.pack();
-    range.pack();
+    range.evictIdle();
+    range.evictIdle();
 
-    assertThat(range.engine.stats().size().bytes() / 5_000).isLessThan(2_200);
+    assertThat(range.engine.stats().size().bytes() / 5_000).isLessThan(2_400);
     assertAccounted(StateKind.KEYS);
   }
 

@@ -18,7 +18,7 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Tests a range with many small namespaces, most of which are packed. */
+/** Tests a range with many small namespaces in storage format 5, which packs them on the heap. */
 final class IdleNamespacesTest {
 
   private static final long HOUR = 3_600_000;
@@ -40,14 +40,16 @@ final class IdleNamespacesTest {
   }
 
   private void apply(JournalEntry entry) {
-    range.apply(FlushingEngine.withHistory(entry));
+    range.apply(inFormat5(entry));
   }
+
+private static JournalEntry inFormat5(JournalEntry entry) { return entry.toBuilder().setStorageFormat(StorageFormat.V5).build(); }
 
   @Test
   void packingChangesNoSnapshotAndNoEvent() {
     Random random = new Random(Seed.get());
     RangeEngine unpacked = new RangeEngine(FlushingEngine.RANGE);
-    unpacked.pack(1L << 40, 0);
+    unpacked.evict(1L << 40, 1L << 40, 0);
     long now = NOON;
     for (int i = 0; i < 1_500; i++) {
       int uid = 1 + random.nextInt(TENANTS);
@@ -66,17 +68,17 @@ final class IdleNamespacesTest {
                   .eventId("id" + i)
                   .entry();
       apply(entry);
-      unpacked.apply(FlushingEngine.withHistory(entry));
+      unpacked.apply(inFormat5(entry));
       if (i % 400 == 0) {
         range.engine =
             RangeEngine.restore(
                 FlushingEngine.RANGE, range.engine.history().view(4_096).cut().write());
       }
-      range.pack();
+      range.evictIdle();
       assertThat(range.engine.reads().eventCount()).isEqualTo(unpacked.reads().eventCount());
     }
 
-    assertThat(unpacked.stats().packedBytes()).isZero();
+    assertThat(unpacked.stats().evictedBytes()).isZero();
     assertThat(range.engine.stats().size(1).bytes())
         .isLessThan(unpacked.stats().size(1).bytes() / 4);
     assertThat(range.engine.stats().keys()).isEqualTo(unpacked.stats().keys());
@@ -95,7 +97,7 @@ final class IdleNamespacesTest {
       for (int uid = 1; uid <= TENANTS; uid++) {
         state.namespaces.forWriting(uid, "t" + uid).metricForWriting("m");
       }
-      state.namespaces.pack(0, round * HOUR);
+      state.namespaces.evict(0, 0, round * HOUR);
       versions.add(
           state.namespace(1).metrics().get(0).reads().version(Interval.window(WindowLevel.ALL, 0)));
     }
@@ -109,7 +111,7 @@ final class IdleNamespacesTest {
       apply(filled(uid).eventId("id").entry());
     }
     range.flush();
-    range.pack();
+    range.evictIdle();
 
     assertThat(range.files.files()).isEmpty();
     assertThat(range.engine.clockEntry(NOON + 60_000)).isNull();
@@ -141,8 +143,8 @@ final class IdleNamespacesTest {
 
     RangeEngine restored = RangeEngine.restore(FlushingEngine.RANGE, stored);
 
-    assertThat(restored.stats().packedBytes()).isZero();
-    assertThat(restored.stats().size().bytes()).isLessThan(1_000 * 2_200);
+    assertThat(restored.stats().evictedBytes()).isZero();
+    assertThat(restored.stats().size().bytes()).isLessThan(1_000 * 2_400);
     assertThat(restored.history().view(1 << 16).cut().write()).containsExactlyElementsOf(stored);
   }
 }

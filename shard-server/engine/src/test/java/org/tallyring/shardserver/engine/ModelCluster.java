@@ -41,18 +41,7 @@ final class ModelCluster {
     }
   }
 
-  /**
-   * Adds empty namespaces, so that owners pack the namespace while it is small, and do not flush
-   * it.
-   */
-  void addNeighbours() {
-    for (int i = 0; i < RangeNamespaces.FEW; i++) {
-      applyEverywhere(
-          Batches.definition(
-              NamespaceDefinition.newBuilder().setUid(1_000 + i).setName("neighbour" + i)),
-          0);
-    }
-  }
+void evict(FlushingEngine.Eviction eviction) { owners.forEach(owner -> owner.eviction = eviction); }
 
   int ranges() {
     return table.rangeCount();
@@ -87,15 +76,10 @@ final class ModelCluster {
     IntStream.range(0, ranges()).forEach(range -> apply(range, entry, nowMillis));
   }
 
-  /** Admits and applies a batch, and returns its duplicate rows. Only the owner has a lookup. */
+  /** Admits and applies a batch, and returns its duplicate rows. Only the owner prefetches. */
   List<Integer> record(int range, AcceptedBatch batch) {
     RangeEngine engine = owner(range).engine;
-    EventIdLookup lookup = engine.history().lookup(Batches.UID, Batches.columns(batch));
-    if (lookup != null) {
-      lookup.run();
-      engine.history().expect(batch, lookup);
-    }
-    owner(range).apply(Batches.entry(batch));
+    owner(range).prefetch(batch).release();owner(range).apply(Batches.entry(batch));
     replicas.get(range).apply(Batches.entry(batch));
     assertThat(replicas.get(range).duplicateRows(0))
         .as("duplicates in a replay")
@@ -119,7 +103,7 @@ final class ModelCluster {
       int pieces,
       Consumer<FlushingEngine> interruption) {
     ModelCluster target = new ModelCluster(ranges, format, nowMillis);
-    JournalEntry defined = Rows.defined(definition);
+    target.evict(owner(0).eviction); JournalEntry defined = Rows.defined(definition);
     long[] sequences = new long[ranges];
     NamespaceSplit split =
         new NamespaceSplit(

@@ -68,7 +68,7 @@ final class StoredSketchesTest {
           .isEqualTo(results(all.get(1), time, key))
           .isEqualTo(results(all.get(2), time, key));
     }
-    assertThat(all.get(1).owner(0).engine.history().storedParts())
+    assertThat(all.get(1).owner(0).engine.history().storedParts().get())
         .extracting(StoredPart::metric)
         .containsAll(METRICS);
     all.forEach(ModelCluster::assertOwnersEqualReplicas);
@@ -156,7 +156,7 @@ final class StoredSketchesTest {
     owner.flush();
 
     assertThat(owner.engine.history().headBytes()).isZero();
-    assertThat(owner.engine.history().storedParts())
+    assertThat(owner.engine.history().storedParts().get())
         .extracting(part -> part.length() / keys.size())
         .containsExactly(8, 8);
     assertThat(keys)
@@ -191,7 +191,7 @@ final class StoredSketchesTest {
     ModelCluster cluster = cluster(StorageFormat.V5, 1);
     METRICS.forEach(metric -> visit(cluster, metric, List.of("lost")));
     cluster.owner(0).flush();
-    List<StoredPart> lost = cluster.owner(0).engine.history().storedParts();
+    List<StoredPart> lost = cluster.owner(0).engine.history().storedParts().get();
     cluster.apply(
         0,
         JournalEntry.newBuilder().setHistoryDiscarded(HistoryDiscards.entryFor(lost)).build(),
@@ -265,7 +265,7 @@ final class StoredSketchesTest {
       cluster.record(0, batch.accepted());
       cluster.owner(0).flush();
     }
-    assertThat(cluster.owner(0).engine.history().storedParts())
+    assertThat(cluster.owner(0).engine.history().storedParts().get())
         .anyMatch(part -> part.length() > 48 << 10);
     cluster.assertOwnersEqualReplicas();
   }

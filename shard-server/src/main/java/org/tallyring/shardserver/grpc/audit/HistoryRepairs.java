@@ -129,7 +129,7 @@ public final class HistoryRepairs {
             .setByLabel(part.labelled());
     Interval bucket = part.bucket();
     if (bucket == null) {
-      return message.setEndMillis(part.acceptedBeforeMillis());
+      return part.kind() == StoredPart.Kind.RECORD ? message : message.setEndMillis(part.endMillis());
     }
     return bucket.level() == WindowLevel.ALL
         ? message

@@ -194,7 +194,7 @@ public final class ExactStore {
   }
 
   long entries() {
-    return head.size() + layers.stream().mapToLong(Layer::cells).sum();
+    long entries = head.size(); for (Layer layer : layers) { entries += layer.cells(); } return entries;
   }
 
   long bytes() {

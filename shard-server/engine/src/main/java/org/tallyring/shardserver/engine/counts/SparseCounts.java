@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
+import com.google.common.primitives.Ints;
 import java.util.Arrays;
 import java.util.BitSet;
 
@@ -182,7 +183,7 @@ final class SparseCounts implements ExactCounts, CountPage {
 
   /** The highest slot, or -1. */
   int highestSlot() {
-    return Arrays.stream(entries).max().orElse(0) - 1;
+    return Ints.max(entries) - 1;
   }
 
   /** The index of a slot's entry, or of the free entry where it would go, whose count is 0. */

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.deduplication;
 
+import org.tallyring.shardserver.history.Blob;
 import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hasher128;
 import com.dynatrace.hash4j.hashing.Hashing;
@@ -265,6 +266,17 @@ public final class EventIds {
   public long diskBytes() {
     return storedRuns().mapToLong(StoredRun::fileBytes).sum();
   }
+
+/** The blobs among those files. */
+public List<Blob> blobs() { return StoredRun.blobsOf(runs); }
+
+public boolean hasRuns() { return !runs.isEmpty(); }
+
+/** Whether a run awaits a flush. */
+public boolean hasFrozenRun() { return hasRuns() && runs.get(runs.size() - 1) instanceof FrozenRun; }
+
+/** The number of ids in the head. */
+public long headSize() { return head.size(); }
 
   /**
    * Loads the filters of those files, and adds the ones outside the heap to a map by file. Blocks.

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.deduplication;
 
+import org.tallyring.shardserver.history.Blob;
 import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,6 +67,9 @@ public final class FrozenEventIds {
         .map(run -> ((StoredRun) run).reference())
         .toList();
   }
+
+/** The blobs among those files. */
+public List<Blob> blobs() { return StoredRun.blobsOf(runs); }
 
   /** Writes the runs that are on the heap to a file. Blocks. */
   public void flush(HistoryFiles files, Supplier<HistoryFileWriter> newFile) {

@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.engine.deduplication;
 
+import java.util.ArrayList;
+import org.tallyring.shardserver.history.Blob;
+import java.util.List;
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
@@ -40,7 +43,7 @@ final class StoredRun implements EventIdRun {
     if (reference.getCount() <= 0 || reference.getFilterBlocks() <= 0) {
       throw new IllegalArgumentException("the snapshot has an empty run of event ids");
     }
-    this.files = files;
+    this.files = files.resolve(reference.getFile());
     this.reference = reference;
     this.generation = generation;
   }
@@ -90,6 +93,13 @@ final class StoredRun implements EventIdRun {
   long fileBytes() {
     return count() * ENTRY_BYTES + filterBytes() + (long) blocks() * Long.BYTES;
   }
+
+/** The blobs among the files of some runs. */
+static List<Blob> blobsOf(List<EventIdRun> runs) {
+List<Blob> blobs = new ArrayList<>();
+for (EventIdRun run : runs) { if (run instanceof StoredRun stored && stored.files instanceof Blob blob) { blobs.add(blob); } }
+return blobs;
+}
 
   @Override
   public long generation() {

@@ -3,13 +3,13 @@ package org.tallyring.shardserver.engine.deduplication;
 import java.nio.ByteBuffer;
 
 /** Reads and writes unsigned LEB128 integers at a buffer's position. */
-final class Varints {
+public final class Varints {
 
-  static final int MAX_BYTES = 10;
+  public static final int MAX_BYTES = 10;
 
   private Varints() {}
 
-  static void put(ByteBuffer out, long value) {
+  public static void put(ByteBuffer out, long value) {
     long rest = value;
     for (; rest >>> 7 != 0; rest >>>= 7) {
       out.put((byte) (rest | 0x80));
@@ -17,7 +17,7 @@ final class Varints {
     out.put((byte) rest);
   }
 
-  static long get(ByteBuffer in) {
+  public static long get(ByteBuffer in) {
     long value = 0;
     for (int shift = 0; ; shift += 7) {
       byte next = in.get();

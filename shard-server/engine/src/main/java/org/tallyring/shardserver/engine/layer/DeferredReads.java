@@ -80,6 +80,8 @@ public final class DeferredReads implements HistoryReads {
         && sketches.values().stream().allMatch(bucket -> bucket.wanted.isEmpty());
   }
 
+boolean has(Object key) { return results.containsKey(key); }
+
   /**
    * Runs the deferred tasks. Blocks.
    *

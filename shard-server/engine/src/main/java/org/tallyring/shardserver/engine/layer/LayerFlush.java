@@ -19,11 +19,10 @@ import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Writes the in-memory layers of a range to files, and compacts layers and files on the way.
+ * Writes the in-memory layers of a namespace (before storage format 6, of a range) to files, and compacts layers and files on the way.
  *
  * <p>A new layer absorbs those layers of its bucket that are at most twice as large, so a bucket
- * has a logarithmic number of layers. A file is rewritten when half of it is dead, or when enough
- * files of its size exist. Buckets of similar lifetime share files, so that retention mostly frees
+ * has a logarithmic number of layers. {@link Compaction} chooses the files to rewrite. Buckets of similar lifetime share files, so that retention mostly frees
  * whole files. A layer with cells of deleted keys is rewritten without them.
  *
  * <p>Layers that cannot be read stay as they are, so that a damaged file never blocks a flush.
@@ -32,13 +31,6 @@ import org.tallyring.topology.window.WindowLevel;
  * {@link #apply}.
  */
 public final class LayerFlush {
-
-  private static final long FILE_BYTES = 16 << 20;
-
-  /** Upper bounds of the size tiers. Larger files are not rewritten for their size. */
-  private static final long[] TIER_BYTES = {256 << 10, 2 << 20, FILE_BYTES / 2};
-
-  private static final int FILES_PER_TIER = 8;
 
   /** Only folding buckets into longer ones leaves a bucket with more layers. */
   private static final int MAX_LAYERS = 24;
@@ -59,7 +51,10 @@ public final class LayerFlush {
   /** A failed read can take seconds, so each file gets one per flush. */
   private final Set<Long> unreadableFiles = new HashSet<>();
 
-  private boolean purge;
+  /** By file, the live bytes of other flushes. */
+private final Map<Long, Long> foreignBytes = new HashMap<>();
+
+private boolean purge;
 
   /** Also rewrites every file that has any dead bytes, which may be counts of deleted keys. */
   public void purge() {
@@ -71,6 +66,9 @@ public final class LayerFlush {
     return !unreadableFiles.isEmpty();
   }
 
+/** Whether the files hold only the live layers of this flush, after {@link #write}. */
+public boolean hasPurged() { return purge && !skippedFiles(); }
+
   /** Adds the layers of a bucket. */
   public void add(WindowLevel level, List<Layer> layers) {
     if (!layers.isEmpty()) {
@@ -78,6 +76,18 @@ public final class LayerFlush {
       buckets.computeIfAbsent(lifetime, absent -> new ArrayList<>()).add(layers);
     }
   }
+
+/** Lets flushes count each other's layers as live. Before storage format 6 namespaces shared their files, and the first flush afterwards would otherwise rewrite all of them. */
+public static void shareLiveBytes(List<LayerFlush> flushes) {
+Map<Long, Long> total = new HashMap<>();
+for (LayerFlush flush : flushes) {
+flush.buckets.values().stream().flatMap(List::stream).flatMap(List::stream).flatMap(layer -> Stream.ofNullable(baseOf(layer).reference())).forEach(stored -> {
+total.merge(stored.getFile(), (long) stored.getLength(), Long::sum);
+flush.foreignBytes.merge(stored.getFile(), (long) -stored.getLength(), Long::sum);
+});
+}
+flushes.forEach(flush -> flush.foreignBytes.replaceAll((file, minusOwn) -> total.getOrDefault(file, 0L) + minusOwn));
+}
 
   /** Writes the files. Blocks. */
   public void write(HistoryFiles files, Supplier<HistoryFileWriter> newFile) {
@@ -201,33 +211,12 @@ public final class LayerFlush {
     return inputs;
   }
 
-  private Set<Long> toRewrite(List<StoredLayer> layers) {
-    Map<Long, Long> liveBytes = new HashMap<>();
-    for (StoredLayer layer : layers) {
-      liveBytes.merge(layer.reference().getFile(), (long) layer.reference().getLength(), Long::sum);
-    }
-    Set<Long> rewritten = new HashSet<>();
-    for (StoredLayer layer : layers) {
-      LayerReference reference = layer.reference();
-      if ((purge ? 1 : 2) * liveBytes.getOrDefault(reference.getFile(), 0L)
-          < reference.getFileBytes()) {
-        rewritten.add(reference.getFile());
-      }
-    }
-    for (int tier = 0; tier < TIER_BYTES.length; tier++) {
-      long from = tier == 0 ? 0 : TIER_BYTES[tier - 1];
-      long to = TIER_BYTES[tier];
-      List<Long> ofTier =
-          liveBytes.entrySet().stream()
-              .filter(file -> file.getValue() >= from && file.getValue() < to)
-              .map(Map.Entry::getKey)
-              .toList();
-      if (ofTier.size() >= FILES_PER_TIER) {
-        rewritten.addAll(ofTier);
-      }
-    }
-    return rewritten;
-  }
+private Set<Long> toRewrite(List<StoredLayer> layers) {
+Compaction compaction = new Compaction();
+for (StoredLayer layer : layers) { LayerReference reference = layer.reference(); compaction.add(reference.getFile(), reference.getFileBytes(), reference.getLength()); }
+if (!purge) { compaction.addToEach(file -> foreignBytes.getOrDefault(file, 0L)); }
+return compaction.choose(purge);
+}
 
   /** Writes layers to a sequence of files. */
   private final class Output {
@@ -267,7 +256,7 @@ public final class LayerFlush {
     }
 
     private HistoryFileWriter open() {
-      if (file != null && file.size() >= FILE_BYTES) {
+      if (file != null && file.size() >= Compaction.FILE_BYTES) {
         finish();
       }
       if (file == null) {
@@ -285,7 +274,7 @@ public final class LayerFlush {
                 replacements.put(
                     input,
                     List.of(
-                        new StoredLayer(files, reference.setFileBytes(finished.size()).build()))));
+                        new StoredLayer(files, reference.setFile(finished.id()).setFileBytes(finished.size()).build()))));
         written.clear();
         file = null;
       }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.layer;
 
+import org.tallyring.shardserver.history.Blob;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
@@ -104,6 +105,8 @@ public final class PrunedLayer implements Layer {
   public Layer copy() {
     return new PrunedLayer(base.copy(), before, deletions);
   }
+
+@Override public @Nullable Blob blob() { return base.blob(); }
 
   @Override
   public void forEach(CellConsumer consumer) {

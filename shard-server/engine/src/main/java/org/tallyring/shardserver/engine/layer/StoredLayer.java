@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.layer;
 
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.history.Blob;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import org.tallyring.proto.internal.v1.LayerReference;
@@ -21,7 +23,7 @@ public final class StoredLayer implements Layer {
   private final LayerReference reference;
 
   public StoredLayer(HistoryFiles files, LayerReference reference) {
-    this.files = files;
+    this.files = files.resolve(reference.getFile());
     this.reference = reference;
     if (reference.getCells() <= 0
         || reference.getOffset() < 0
@@ -106,6 +108,8 @@ public final class StoredLayer implements Layer {
   public Layer copy() {
     return new StoredLayer(files, reference);
   }
+
+@Override public @Nullable Blob blob() { return files instanceof Blob blob ? blob : null; }
 
   @Override
   public ValueRule rule() {

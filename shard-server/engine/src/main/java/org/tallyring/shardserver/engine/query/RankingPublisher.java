@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.query;
 
+import java.util.stream.Stream;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -56,7 +58,7 @@ public final class RankingPublisher {
   /** Ranks the largest namespaces, whose first publication would otherwise be slow. */
   public void prepare(long nowMillis, int k) {
     List<NamespaceCounts> largest =
-        state.unpacked().stream()
+        state.loaded().stream()
             .sorted(Comparator.comparingInt(namespace -> -namespace.keys().size()))
             .limit(MAX_EAGER_NAMESPACES)
             .toList();
@@ -73,6 +75,12 @@ public final class RankingPublisher {
    * @return the previous instance if the content is unchanged
    */
   public PublishedRankings publish(long nowMillis, int k, RankingFloors floors, long maxBytes) {
+Set<RankingKey> selected = floors.selected();
+Stream<HeldNamespace> needed = selected == null ? state.namespaces.all().stream() : selected.stream().flatMap(key -> Stream.ofNullable(state.namespaces.find(key.namespaceUid())));
+return state.history.afterFetching(needed.flatMap(held -> Stream.ofNullable(held.unloadedRecord())).toList(), () -> publishFetched(nowMillis, k, floors, maxBytes));
+}
+
+private PublishedRankings publishFetched(long nowMillis, int k, RankingFloors floors, long maxBytes) {
     long next = last == null ? 1 : last.version() + 1;
     Map<WindowKey, Scanned> open = new HashMap<>();
     List<PublishedRanking> rankings = new ArrayList<>();

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,20 +40,20 @@ final class BucketPieces {
   private final List<Layer> layers;
   private final boolean labelled;
   private final boolean valued;
-  private final @Nullable Checkpoint checkpoint;
+  private final @Nullable NamespaceFlush flush;
   private final int maxContentBytes;
 
   /**
    * Freezes a bucket.
    *
    * @param sets maps the head's slots to keys and combinations; null to write the slots unchanged
-   * @param checkpoint null to inline the contents of history files
+   * @param flush null to inline the contents of history files
    */
   BucketPieces(
       int metricIndex,
       BucketCounts bucket,
       @Nullable LabelSetStore sets,
-      @Nullable Checkpoint checkpoint,
+      @Nullable NamespaceFlush flush,
       int maxContentBytes) {
     this.header =
         SnapshotBucket.newBuilder()
@@ -63,18 +64,15 @@ final class BucketPieces {
             .build();
     this.head = bucket.frozenHead(sets);
     Summary summary = bucket.summary();
-    boolean compact = checkpoint != null && checkpoint.writesCompactSketches();
+    boolean compact = flush != null && flush.writesCompactSketches();
     this.codec = summary == null ? null : compact ? summary.compactCodec() : summary.emptied();
-    this.layers = bucket.exact().layers();
+    this.layers = flush == null ? bucket.exact().layers() : flush.add(bucket);
     this.labelled = sets != null;
     this.valued =
-        Stream.concat(Stream.of(head), layers.stream())
-            .anyMatch(layer -> layer.rule() != ValueRule.VALUE_RULE_NONE);
-    this.checkpoint = checkpoint;
+        head.rule() != ValueRule.VALUE_RULE_NONE || Iterables.any(layers, layer -> layer.rule() != ValueRule.VALUE_RULE_NONE);
+    this.flush = flush;
     this.maxContentBytes = maxContentBytes;
-    if (checkpoint != null) {
-      checkpoint.add(bucket);
-    }
+    
   }
 
   /**
@@ -148,22 +146,20 @@ final class BucketPieces {
   }
 
   private List<Layer> inline() {
-    List<Layer> inline = new ArrayList<>(checkpoint == null ? layers : checkpoint.flushed(layers));
-    inline.removeIf(layer -> checkpoint != null && layer.reference() != null);
+    List<Layer> inline = new ArrayList<>(flush == null ? layers : flush.flushed(layers));
+    inline.removeIf(layer -> flush != null && layer.reference() != null);
     inline.add(head);
     return inline;
   }
 
   private void writeReferences(Consumer<SnapshotPiece> pieces) {
-    if (checkpoint == null) {
-      return;
-    }
+    if (flush == null || layers.isEmpty()) { return; }
     List<LayerReference> references = new ArrayList<>();
-    for (Layer layer : checkpoint.flushed(layers)) {
+    for (Layer layer : flush.flushed(layers)) {
       LayerReference reference = layer.reference();
       if (reference != null) {
         references.add(reference);
-        checkpoint.name(reference.getFile());
+        flush.name(reference.getFile());
       }
     }
     for (List<LayerReference> group :

@@ -1,5 +1,12 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import org.tallyring.shardserver.engine.layer.BlobFlush;
+import java.util.function.Function;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
+import com.google.common.collect.Iterables;
+import org.tallyring.shardserver.engine.state.DirectoryEntry;
+import org.tallyring.shardserver.history.Blob;
+import java.util.function.Consumer;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
@@ -33,115 +40,113 @@ import org.tallyring.topology.name.KeyRules;
  */
 public final class Checkpoint {
 
-  private final EngineState state;
-  private final LayerFlush layers = new LayerFlush();
-  private final List<FrozenEventIds> eventIds = new ArrayList<>();
 
-  private final CapturedSnapshot.Parts parts = new CapturedSnapshot.Parts();
-  private final CapturedSnapshot cut;
+/** With more namespaces, a ledger for each of their small files would slow flushes down. */
+private static final int MAX_UNSHARED_NAMESPACES = 4;
 
-  /** The number of each namespace's deletions that the flush applies; empty without a flush. */
-  private final Map<DeletedKeys, Integer> applied = new HashMap<>();
+private final EngineState state;
+private final List<NamespaceFlush> namespaces = new ArrayList<>();
+private final List<LayerFlush> layers = new ArrayList<>();
+private final List<Supplier<DirectoryEntry>> entries = new ArrayList<>();
+private final List<Runnable> onInstall = new ArrayList<>();
 
-  /**
-   * Cuts a state.
-   *
-   * @param newFile null to write no file, and to put frozen heads into the snapshot itself
-   */
-  public Checkpoint(
-      EngineState state, int maxChunkBytes, @Nullable Supplier<HistoryFileWriter> newFile) {
-    this.state = state;
-    if (newFile != null) {
-      state
-          .buckets()
-          .forEach(buckets -> buckets.sorted().forEach(bucket -> bucket.exact().unshareLayers()));
-      state.unpacked().forEach(each -> applied.put(each.deletedKeys(), each.deletedKeys().count()));
-      HistoryFiles stored = state.history.files();
-      parts.later(
-          pieces -> {
-            layers.write(stored, newFile);
-            eventIds.forEach(ids -> ids.flush(stored, newFile));
-          });
-    }
-    cut = SnapshotWriter.cut(state, maxChunkBytes, parts, this);
-  }
+/** Null if no file is written. */
+private final @Nullable BlobFlush blobs;
 
-  /** Cuts one namespace of a state, and writes no file. */
-  public Checkpoint(
-      EngineState state, NamespaceCounts namespace, int maxChunkBytes, boolean withHead) {
-    this.state = state;
-    cut = SnapshotWriter.cut(state, namespace, maxChunkBytes, parts, this, withHead);
-  }
+/** Returns null for a blob whose bytes go into the snapshot. */
+private final Function<Blob, Blob.@Nullable Location> locations;
 
-  boolean writesCompactSketches() {
-    return state.history.isAtLeast(StorageFormat.V5);
-  }
+private final CapturedSnapshot.Parts parts = new CapturedSnapshot.Parts();
+private final CapturedSnapshot cut;
+private boolean purge;
 
-  /** See {@link LayerFlush#purge}. To be called before the snapshot is written. */
-  public void purge() {
-    layers.purge();
-  }
+/**
+ * Cuts a state.
+ *
+ * @param newFile null to write no file, and to put frozen heads into the snapshot itself
+ */
+public Checkpoint(EngineState state, int maxChunkBytes, @Nullable Supplier<HistoryFileWriter> newFile) {
+this.state = state;
+if (newFile == null) { blobs = null; locations = Blob::location; } else {
+BlobFlush flush = new BlobFlush(state.history, newFile);
+boolean shares = state.history.isPaging() || (state.history.isAtLeast(StorageFormat.V6) && state.namespaces.all().size() > MAX_UNSHARED_NAMESPACES);
+blobs = flush;
+locations = flush::locationOf;
+parts.later(pieces -> flush(flush, shares ? flush::newFile : newFile));
+}
+cut = SnapshotWriter.cut(state, maxChunkBytes, parts, this, held -> true);
+}
 
-  /** See {@link LayerFlush#skippedFiles}. Known after the snapshot was written. */
-  public boolean skippedFiles() {
-    return layers.skippedFiles();
-  }
+/** Cuts one namespace of a state, and writes no file. It holds its blobs, whose files are shared. */
+public Checkpoint(EngineState state, HeldNamespace held, int maxChunkBytes) {
+this.state = state;
+blobs = null;
+locations = blob -> null;
+cut = SnapshotWriter.cutWithHead(state, held, maxChunkBytes, parts, this);
+}
 
-  /** The snapshot, to be written once. */
-  public CapturedSnapshot cut() {
-    return cut;
-  }
+private void flush(BlobFlush shared, Supplier<HistoryFileWriter> newFile) {
+if (layers.size() > 1) { LayerFlush.shareLiveBytes(layers); }
+layers.forEach(each -> each.write(shared.files(), newFile));
+List<Blob> records = new ArrayList<>();
+List<Blob> others = new ArrayList<>();
+for (NamespaceFlush namespace : namespaces) {
+FrozenEventIds ids = namespace.eventIds();
+if (ids != null) { ids.flush(shared.files(), newFile); }
+others.addAll(namespace.blobs());
+}
+for (Supplier<DirectoryEntry> entry : entries) { records.add(entry.get().record()); others.addAll(entry.get().blobs()); }
+shared.write(records, others, purge);
+}
 
-  /** The files that the snapshot names. Known after it was written. */
-  public Set<Long> files() {
-    return cut.files();
-  }
+/** See {@link LayerFlush#purge}. To be called before the snapshot is written. */
+public void purge() { purge = true; layers.forEach(LayerFlush::purge); }
 
-  /** Replaces the frozen heads with the files that were written, which frees their heap. */
-  public void install() {
-    state.namespaces.invalidateLarge();
-    state.buckets().forEach(buckets -> buckets.install(layers));
-    eventIds.forEach(FrozenEventIds::install);
-    if (!skippedFiles()) {
-      applied.forEach(DeletedKeys::dropNames);
-    }
-  }
+/** See {@link LayerFlush#skippedFiles}. Known after the snapshot was written. */
+public boolean skippedFiles() { return layers.stream().anyMatch(LayerFlush::skippedFiles) || (blobs != null && blobs.skippedFiles()); }
 
-  /** Writes the keys that a metric's layers still hide. An erasure requires omitting all others. */
-  void addDeletedNames(int metricIndex, List<DeletedNames> names, int maxContentBytes) {
-    int perPiece = maxContentBytes / (KeyRules.MAX_LENGTH + 3);
-    parts.later(
-        pieces -> {
-          if (!applied.isEmpty() && !skippedFiles()) {
-            return;
-          }
-          for (DeletedNames deleted : names) {
-            SnapshotPiece.Builder piece = SnapshotPiece.newBuilder();
-            SnapshotLayers.Builder content = piece.getLayersBuilder().setMetricIndex(metricIndex);
-            content.setDeleted(deleted.toBuilder().clearKeys());
-            pieces.accept(piece.build());
-            for (List<ByteString> keys : Lists.partition(deleted.getKeysList(), perPiece)) {
-              content.setDeleted(
-                  DeletedNames.newBuilder().setNumber(deleted.getNumber()).addAllKeys(keys));
-              pieces.accept(piece.build());
-            }
-          }
-        });
-  }
+/** The snapshot, to be written once. */
+public CapturedSnapshot cut() { return cut; }
 
-  void add(BucketCounts bucket) {
-    layers.add(bucket.level(), bucket.exact().layers());
-  }
+/** The files that the snapshot names. Known after it was written. */
+public Set<Long> files() { return cut.files(); }
 
-  void add(FrozenEventIds ids) {
-    eventIds.add(ids);
-  }
+/** Replaces the frozen heads with the files that were written, which frees their heap. */
+public void install() {
+if (blobs != null) { blobs.install(); }
+namespaces.forEach(each -> each.install(state.namespaces));
+onInstall.forEach(Runnable::run);
+state.namespaces.measureEntries();
+}
 
-  List<Layer> flushed(List<Layer> before) {
-    return layers.apply(before);
-  }
+/** Adds a namespace whose pieces follow. */
+NamespaceFlush add(NamespaceCounts namespace, int maxContentBytes) {
+if (layers.isEmpty() || state.history.isAtLeast(StorageFormat.V6)) { layers.add(new LayerFlush()); }
+NamespaceFlush added = new NamespaceFlush(namespace, Iterables.getLast(layers), blobs != null, parts);
+namespaces.add(added);
+parts.later(pieces -> added.blobs().forEach(blob -> write(blob, maxContentBytes, pieces)));
+return added;
+}
 
-  void name(long file) {
-    parts.files.add(file);
-  }
+/** Adds a namespace to the directory; false if the snapshot must hold its pieces instead. */
+boolean addToDirectory(HeldNamespace held, int maxContentBytes) {
+DirectoryEntry unchanged = held.entry();
+Supplier<DirectoryEntry> source = unchanged != null ? () -> unchanged : blobs == null ? null : state.namespaces.captureEntry(held, onInstall::add);
+if (source == null) { return false; }
+entries.add(source);
+parts.later(pieces -> {
+DirectoryEntry entry = source.get();
+write(entry.record(), maxContentBytes, pieces);
+entry.blobs().forEach(blob -> write(blob, maxContentBytes, pieces));
+parts.files.addAll(entry.ledgers());
+pieces.accept(DirectoryPieces.write(entry));
+});
+return true;
+}
+
+private void write(Blob blob, int maxContentBytes, Consumer<SnapshotPiece> pieces) {
+Blob.Location location = locations.apply(blob);
+if (location != null) { parts.files.add(location.file()); }
+BlobPieces.write(blob, location, maxContentBytes, pieces);
+}
 }

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import java.util.function.LongFunction;
+import org.tallyring.shardserver.history.StorageFormat;
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 
 import java.util.ArrayList;
@@ -56,10 +58,21 @@ final class EventPieces {
       long sealedUntil = held.sealing().untilMillis();
       steps.add(pieces -> pieces.addSealing(uid, sealedUntil));
       NamespaceCounts namespace = held.counts();
-      if (namespace == null) {
-        // A namespace with threshold state is never packed.
-        continue;
-      }
+// Format 5 evicts no namespace with threshold state.
+if (namespace != null && !state.history.isAtLeast(StorageFormat.V6)) { captureFired(namespace, steps); }
+}
+return writer(steps, maxContentBytes);
+}
+
+/** Captures a namespace's threshold state, which follows its counts from storage format 6 on. */
+static Consumer<Consumer<SnapshotEvents>> cutFired(NamespaceCounts namespace, int maxContentBytes) {
+List<Consumer<EventPieces>> steps = new ArrayList<>();
+captureFired(namespace, steps);
+return writer(steps, maxContentBytes);
+}
+
+private static void captureFired(NamespaceCounts namespace, List<Consumer<EventPieces>> steps) {
+long uid = namespace.uid();
       namespace
           .thresholds()
           .windows()
@@ -82,7 +95,9 @@ final class EventPieces {
                 steps.add(
                     pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
               });
-    }
+}
+
+private static Consumer<Consumer<SnapshotEvents>> writer(List<Consumer<EventPieces>> steps, int maxContentBytes) {
     return write -> {
       EventPieces pieces = new EventPieces(maxContentBytes, write);
       steps.forEach(step -> step.accept(pieces));
@@ -179,8 +194,11 @@ final class EventPieces {
     for (SnapshotSealing sealing : piece.getSealingsList()) {
       held(state, sealing.getNamespaceUid()).sealing().restore(sealing.getSealedUntilMillis());
     }
-    for (SnapshotFired fired : piece.getFiredList()) {
-      NamespaceCounts namespace = namespace(state, fired.getNamespaceUid());
+    readFired(piece, uid -> namespace(state, uid)); }
+
+/** Restores only the threshold state in a piece. */
+static void readFired(SnapshotEvents piece, LongFunction<NamespaceCounts> namespaces) { for (SnapshotFired fired : piece.getFiredList()) {
+      NamespaceCounts namespace = namespaces.apply(fired.getNamespaceUid());
       for (int slot : fired.getSlotsList()) {
         require(
             slot >= 0 && slot < namespace.keys().size(),
@@ -190,7 +208,7 @@ final class EventPieces {
           .restore(fired.getStartMillis(), fired.getSlotsList());
     }
     for (SnapshotToldSpans firedSpans : piece.getToldSpansList()) {
-      NamespaceCounts namespace = namespace(state, firedSpans.getNamespaceUid());
+      NamespaceCounts namespace = namespaces.apply(firedSpans.getNamespaceUid());
       SpanEvaluator evaluator = evaluator(namespace.thresholds().spans(), firedSpans.getRule());
       require(
           firedSpans.getSlotsCount() == firedSpans.getEndsMillisCount(),

@@ -7,16 +7,13 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
 
-/** Produces the snapshot pieces of a packed namespace. Immutable. */
+/** Produces the snapshot pieces in a namespace's record. Immutable. */
 final class PackedPieces implements Consumer<Consumer<SnapshotPiece>> {
 
   private final byte[] packed;
   private final @Nullable NamespaceDefinition definition;
 
-  PackedPieces(HeldNamespace held) {
-    this.packed = Objects.requireNonNull(held.packed());
-    this.definition = held.definition();
-  }
+PackedPieces(byte[] packed, @Nullable NamespaceDefinition definition) { this.packed = packed; this.definition = definition; }
 
   @Override
   public void accept(Consumer<SnapshotPiece> pieces) {

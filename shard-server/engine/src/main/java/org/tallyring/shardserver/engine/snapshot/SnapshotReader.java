@@ -1,5 +1,10 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import org.tallyring.shardserver.history.BlobTable;
+import com.google.protobuf.ByteString;
+import org.tallyring.shardserver.engine.state.DirectoryEntry;
+import org.tallyring.shardserver.history.Blob;
+import org.tallyring.proto.internal.v1.SnapshotPages;
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.requireEqual;
 
@@ -40,16 +45,22 @@ import org.tallyring.topology.window.WindowLevel;
 public final class SnapshotReader {
 
   private final EngineState state;
-  private boolean headRead;
+  private final BlobPieces nextBlobs;
+private boolean headRead;
   private @Nullable NamespaceCounts namespace;
 
+/** Resolves the references of the current namespace. */
+private BlobTable files;
+
+private ByteString partialPages = ByteString.EMPTY;
+
   /**
-   * Collects the bytes of the current namespace while they are few, so that packing reuses them.
+   * In storage format 5, collects the bytes of the current namespace for its record while they are few.
    */
   private @Nullable ChunkWriter packed;
 
   private SnapshotReader(EngineState state) {
-    this.state = state;
+    this.state = state; this.nextBlobs = new BlobPieces(state.history); this.files = new BlobTable(state.history.files(), List.of());
   }
 
   /**
@@ -60,20 +71,20 @@ public final class SnapshotReader {
   public static EngineState read(int rangeId, List<byte[]> chunks, HistoryFiles files) {
     SnapshotReader reader =
         new SnapshotReader(new EngineState(rangeId, files, new NamespaceCodec()));
-    chunks.forEach(reader::readChunk);
+    reader.state.namespaces.readSnapshot(() -> chunks.forEach(reader::readChunk));
     require(reader.headRead, "the snapshot has no header");
     return reader.state;
   }
 
-  /** Restores a packed namespace, without adding it to the state. */
-  static NamespaceCounts unpack(EngineState state, PackedPieces packed) {
+  /** Restores a namespace from its record, without adding it to the state. */
+  static NamespaceCounts load(EngineState state, PackedPieces packed, List<Blob> blobs) {
     SnapshotReader reader = new SnapshotReader(state);
-    reader.headRead = true;
+    reader.headRead = true; blobs.forEach(reader.files::add);
     packed.accept(
         piece -> {
           if (piece.hasNamespace()) {
             reader.namespace = reader.readNamespace(piece.getNamespace());
-          } else {
+          } else if (piece.hasEvents()) { EventPieces.readFired(piece.getEvents(), uid -> reader.currentNamespace()); } else {
             reader.read(piece);
           }
         });
@@ -119,7 +130,7 @@ public final class SnapshotReader {
               piece.getResults().getSequence(),
               piece.getResults().getResults());
       case REJECTION -> state.rejections.add(piece.getRejection());
-      case NAMESPACE -> addNamespace(piece);
+      case NAMESPACE -> addNamespace(piece); case BLOB -> nextBlobs.read(piece.getBlob()); case DIRECTORY_ENTRY -> addEntry(DirectoryPieces.read(piece.getDirectoryEntry(), nextBlobs.take())); case PAGES -> readPages(currentNamespace(), piece.getPages());
       case KEYS -> KeyPieces.read(currentNamespace(), piece.getKeys(), state.ttlStartMillis());
       case METRIC_DELETIONS -> KeyPieces.read(currentNamespace(), piece.getMetricDeletions());
       case EVENT_IDS -> readEventIds(currentNamespace(), piece.getEventIds());
@@ -140,7 +151,7 @@ public final class SnapshotReader {
       case EVENT_ID_RUN ->
           currentNamespace()
               .eventIdsForWriting()
-              .restore(state.history.files(), piece.getEventIdRun());
+              .restore(files, piece.getEventIdRun());
       case EVENTS -> EventPieces.read(state, piece.getEvents());
       case CONTENT_NOT_SET ->
           throw new IllegalArgumentException("the snapshot has a piece of an unknown type");
@@ -173,7 +184,7 @@ public final class SnapshotReader {
     restored.restore(
         header.hasDefinition() ? header.getDefinition() : null, header.getWatermarkMillis());
     restored.deletedKeys().restoreCount(header.getDeletions());
-    restored.restoreValueOrder(header.getNextValueOrder());
+    if (header.hasPurgedDeletions()) { restored.files().setPurgedDeletions(header.getPurgedDeletions()); } restored.restoreValueOrder(header.getNextValueOrder());
     for (int i = 0; i < RetentionCutoffs.LEVELS.length; i++) {
       restored.edges().restore(RetentionCutoffs.LEVELS[i], header.getKeptFromMillis(i));
     }
@@ -191,20 +202,38 @@ public final class SnapshotReader {
 
   private void addNamespace(SnapshotPiece piece) {
     SnapshotNamespace header = piece.getNamespace();
-    namespace = readNamespace(header);
+    namespace = readNamespace(header); files = new BlobTable(state.history.files(), nextBlobs.take());
     if (header.hasRestore()) {
       state.restores.restore(new NamespaceRestores.Restore(namespace, header.getRestore()));
     } else {
       require(
           state.namespaces.find(header.getUid()) == null, "the snapshot has a duplicate namespace");
       state.namespaces.put(namespace);
-      packed =
+      if (state.history.format() == StorageFormat.V5) { packed =
           new ChunkWriter(
               SnapshotWriter.MAX_PIECE_BYTES,
-              bytes -> state.namespaces.packAs(currentNamespace(), bytes));
-      packed.write(NamespaceCodec.withoutDefinition(piece));
+              bytes -> state.namespaces.evictAs(currentNamespace(), bytes));
+      packed.write(NamespaceCodec.withoutDefinition(piece)); }
     }
   }
+
+private void addEntry(DirectoryEntry entry) {
+require(state.namespaces.find(entry.uid()) == null, "the snapshot has a duplicate namespace");
+namespace = null;
+state.namespaces.restore(entry);
+}
+
+private void readPages(NamespaceCounts namespace, SnapshotPages piece) {
+partialPages = partialPages.concat(piece.getData());
+if (!piece.getContinued()) {
+state.history.markCrowded();
+counts(namespace, piece.getMetricIndex(), piece.getLabelled()).buckets().restorePages(partialPages.toByteArray(), files);
+partialPages = ByteString.EMPTY;
+} }
+
+private static MetricCounts counts(NamespaceCounts namespace, int metricIndex, boolean labelled) {
+return labelled ? LabelPieces.labelled(namespace, metricIndex).counts() : metric(namespace, metricIndex);
+}
 
   private static void readEventIds(NamespaceCounts namespace, SnapshotEventIds piece) {
     int count = piece.getSlotsCount();
@@ -280,11 +309,7 @@ public final class SnapshotReader {
   }
 
   private void readLayers(NamespaceCounts namespace, SnapshotLayers piece) {
-    MetricCounts metric =
-        piece.getLabelled()
-            ? LabelPieces.labelled(namespace, piece.getMetricIndex()).counts()
-            : metric(namespace, piece.getMetricIndex());
-    if (piece.hasDeleted()) {
+    MetricCounts metric = counts(namespace, piece.getMetricIndex(), piece.getLabelled());if (piece.hasDeleted()) {
       namespace.deletedKeys().addNames(metric.name(), piece.getDeleted());
       return;
     }
@@ -300,8 +325,7 @@ public final class SnapshotReader {
           reference.hasDeletionsBefore() ? reference.getDeletionsBefore() : deletions.count();
       require(before >= 0 && before <= deletions.count(), "the snapshot has an unknown deletion");
       Layer stored =
-          new StoredLayer(
-              state.history.files(), reference.toBuilder().clearDeletionsBefore().build());
+          new StoredLayer(files, reference.toBuilder().clearDeletionsBefore().build());
       require(
           bucket.summary() == null
               ? reference.getGeneration() == 0 && reference.getRule() == metric.valueRule()

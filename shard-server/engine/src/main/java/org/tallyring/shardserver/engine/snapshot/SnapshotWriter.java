@@ -1,5 +1,16 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import org.tallyring.shardserver.engine.state.EvictionCost;
+import java.util.Objects;
+import org.tallyring.shardserver.engine.counts.BucketPages;
+import com.google.protobuf.UnsafeByteOperations;
+import org.tallyring.shardserver.engine.state.DirectoryEntry;
+import java.util.function.Supplier;
+import java.util.function.Predicate;
+import org.tallyring.shardserver.engine.layer.LayerFlush;
+import org.tallyring.shardserver.engine.state.NamespaceFiles;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.proto.internal.v1.SnapshotPages;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Set;
@@ -81,58 +92,54 @@ public final class SnapshotWriter {
    * maxChunkBytes}. The bytes do not depend on when the state was flushed.
    */
   public static CapturedSnapshot cut(EngineState state, int maxChunkBytes) {
-    return cut(state, maxChunkBytes, new CapturedSnapshot.Parts(), null);
+    return cut(state, maxChunkBytes, new CapturedSnapshot.Parts(), null, held -> true);
   }
 
   static CapturedSnapshot cut(
       EngineState state,
       int maxChunkBytes,
       CapturedSnapshot.Parts parts,
-      @Nullable Checkpoint checkpoint) {
-    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
+      @Nullable Checkpoint checkpoint, Predicate<HeldNamespace> included) { SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
     writer.writeHead(state, state.deletedNamespaceUids);
     writer.parts.later(new SessionPieces(state, writer.maxContentBytes)::write);
     for (BatchRejected rejection : state.rejections.all()) {
       writer.parts.now(SnapshotPiece.newBuilder().setRejection(rejection).build());
     }
-    state.namespaces.all().forEach(each -> writer.writeHeld(state, each, maxChunkBytes));
+    state.namespaces.all().stream().filter(included).forEach(each -> writer.writeHeld(state, each, maxChunkBytes));
     state
         .restores
         .all()
         .forEach(restore -> writer.writeNamespace(restore.counts(), restore.stored()));
-    Consumer<Consumer<SnapshotEvents>> events = EventPieces.cut(state, writer.maxContentBytes);
-    writer.parts.later(
-        pieces ->
-            events.accept(
-                piece -> pieces.accept(SnapshotPiece.newBuilder().setEvents(piece).build())));
-    return new CapturedSnapshot(writer.parts, maxChunkBytes);
+    writer.writeEvents(EventPieces.cut(state, writer.maxContentBytes));return new CapturedSnapshot(writer.parts, maxChunkBytes);
   }
 
-  /** Captures one namespace as a part of its range, optionally after the range's header. */
-  static CapturedSnapshot cut(
-      EngineState state,
-      NamespaceCounts namespace,
-      int maxChunkBytes,
-      CapturedSnapshot.Parts parts,
-      @Nullable Checkpoint checkpoint,
-      boolean withHead) {
-    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
-    if (withHead) {
-      writer.writeHead(state, Set.of());
-    }
-    writer.writeNamespace(namespace, null);
-    return new CapturedSnapshot(parts, maxChunkBytes);
-  }
+  /** Captures a range that has only one of its namespaces. */
+static CapturedSnapshot cutWithHead(EngineState state, HeldNamespace held, int maxChunkBytes, CapturedSnapshot.Parts parts, Checkpoint checkpoint) {
+SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
+writer.writeHead(state, Set.of());
+writer.writeHeld(state, held, maxChunkBytes);
+return new CapturedSnapshot(parts, maxChunkBytes);
+}
 
-  /** Captures one namespace, without the range's header. */
-  public static CapturedSnapshot cut(NamespaceCounts namespace, int maxChunkBytes) {
-    SnapshotWriter writer =
-        new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, false);
-    writer.writeNamespace(namespace, null);
-    return new CapturedSnapshot(writer.parts, maxChunkBytes);
-  }
+/** Captures one namespace for any number of ranges, without the range's header. */
+public static CapturedSnapshot cutPortable(EngineState state, HeldNamespace held, int maxChunkBytes) {
+SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, false);
+writer.writeHeld(state, held, maxChunkBytes);
+return new CapturedSnapshot(writer.parts, maxChunkBytes);
+}
 
-  private void writeHead(EngineState state, Set<Long> deletedUids) {
+/** Captures the record of a namespace, as one chunk. */
+static CapturedSnapshot cutRecord(NamespaceCounts namespace) {
+SnapshotWriter writer = new SnapshotWriter(Integer.MAX_VALUE, new CapturedSnapshot.Parts(), null, true);
+writer.writeNamespace(namespace, SnapshotNamespace.newBuilder(), new NamespaceFlush(namespace, new LayerFlush(), /* flushes= */ false, writer.parts));
+return new CapturedSnapshot(writer.parts, Integer.MAX_VALUE);
+}
+
+private void writeEvents(Consumer<Consumer<SnapshotEvents>> events) {
+parts.later(pieces -> events.accept(piece -> pieces.accept(SnapshotPiece.newBuilder().setEvents(piece).build())));
+}
+
+private void writeHead(EngineState state, Set<Long> deletedUids) {
     parts.now(
         SnapshotPiece.newBuilder()
             .setHead(
@@ -148,48 +155,44 @@ public final class SnapshotWriter {
             .build());
   }
 
-  private void writeHeld(EngineState state, HeldNamespace held, int maxChunkBytes) {
-    byte[] packed = held.packed();
-    if (packed == null) {
-      writeNamespace(state.namespaces.peek(held), null);
-    } else if (checkpoint != null && maxChunkBytes >= Math.min(packed.length, MAX_PIECE_BYTES)) {
-      parts.later(new PackedPieces(held));
-    } else {
-      // Unpacked one at a time and off the writer, because all of them may not fit in the heap.
-      PackedPieces source = new PackedPieces(held);
-      int format = state.history.format();
-      parts.later(
-          pieces -> {
-            EngineState scratch = new EngineState(0, HistoryFiles.NONE, new NamespaceCodec());
-            scratch.history.upgrade(format);
-            cut(
-                    scratch,
-                    SnapshotReader.unpack(scratch, source),
-                    maxChunkBytes,
-                    new CapturedSnapshot.Parts(),
-                    null,
-                    /* withHead= */ false)
-                .forEachPiece(pieces);
-          });
-    }
-  }
+private void writeHeld(EngineState state, HeldNamespace held, int maxChunkBytes) {
+if (checkpoint != null && state.history.isPaging() && checkpoint.addToDirectory(held, maxContentBytes)) { return; }
+DirectoryEntry entry = held.entry();
+NamespaceCounts counts = held.counts();
+if (checkpoint != null && entry != null && maxChunkBytes >= Math.min(entry.record().length(), MAX_PIECE_BYTES)) {
+parts.later(new PackedPieces(entry.record().readAll(), entry.definition()));
+} else if (counts != null && (checkpoint != null || counts.files().pages().isEmpty() || counts.size().bytes() > EvictionCost.MAX_BYTES)) {
+writeNamespace(counts, null);
+} else {
+// Loaded one at a time and off the writer, because all of them may not fit in the heap.
+Supplier<NamespaceCounts> copy = state.namespaces.copy(held);
+parts.later(pieces -> {
+SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, wholeRange);
+writer.writeNamespace(copy.get(), null);
+new CapturedSnapshot(writer.parts, maxChunkBytes).forEachPiece(pieces);
+}); } }
 
   private void writeNamespace(NamespaceCounts namespace, @Nullable SnapshotRestore restore) {
     SnapshotNamespace.Builder header =
-        SnapshotNamespace.newBuilder()
+        SnapshotNamespace.newBuilder();
+if (namespace.definitionRevision() != NamespaceCounts.UNDEFINED) { header.setDefinition(namespace.definition()); }
+if (restore != null) { header.setRestore(restore); }
+writeNamespace(namespace, header, checkpoint == null ? null : checkpoint.add(namespace, maxContentBytes));
+}
+
+/** Without a flush, it writes the contents of files and pages instead of references. */
+private void writeNamespace(NamespaceCounts namespace, SnapshotNamespace.Builder header, @Nullable NamespaceFlush flush) {
+if (flush == null) { namespace.buckets().forEach(MetricBuckets::pageIn); }
+header
             .setUid(namespace.uid())
             .setName(namespace.name())
             .setWatermarkMillis(namespace.watermarkMillis())
             .setNextValueOrder(namespace.nextValueOrder());
-    if (namespace.definitionRevision() != NamespaceCounts.UNDEFINED) {
-      header.setDefinition(namespace.definition());
-    }
+    
     if (wholeRange && namespace.history().isAtLeast(StorageFormat.V5)) {
       header.setDeletions(namespace.deletedKeys().count());
     }
-    if (restore != null) {
-      header.setRestore(restore);
-    }
+    
     for (WindowLevel level : RetentionCutoffs.LEVELS) {
       header.addKeptFromMillis(namespace.edges().of(level));
     }
@@ -200,38 +203,45 @@ public final class SnapshotWriter {
           .addLateIncrements(metric.lateIncrements())
           .addBeyondRetention(metric.beyondRetention());
     }
-    parts.now(SnapshotPiece.newBuilder().setNamespace(header).build());
+    parts.later(pieces -> {
+if (flush != null && flush.purgedDeletions() != NamespaceFiles.NEVER_PURGED) { header.setPurgedDeletions(flush.purgedDeletions()); }
+pieces.accept(SnapshotPiece.newBuilder().setNamespace(header).build()); });
     writeSources(namespace.sources().stored());
     KeyPieces keys = new KeyPieces(namespace, !wholeRange);
     parts.later(pieces -> keys.write(maxContentBytes, pieces));
     EventIds eventIds = namespace.eventIds();
     if (eventIds != null) {
-      FrozenEventIds frozenIds = eventIds.frozen();
-      if (checkpoint != null) {
-        checkpoint.add(frozenIds);
-      }
-      parts.later(pieces -> writeEventIds(frozenIds, keys, pieces));
+      FrozenEventIds frozenIds = flush == null ? eventIds.frozen() : Objects.requireNonNull(flush.eventIds());
+      parts.later(pieces -> writeEventIds(frozenIds, keys, flush, pieces));
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
       MetricCounts metric = namespace.metrics().get(i);
       StrategyWriter strategy = new StrategyWriter(i, maxContentBytes, parts);
       strategy.writeMetric(metric);
-      if (checkpoint != null) {
-        checkpoint.addDeletedNames(
+      if (flush != null) {
+        flush.addDeletedNames(
             i, namespace.deletedKeys().namesOf(metric.name()), maxContentBytes);
       }
-      metric.buckets().sorted().forEach(bucket -> strategy.writeBucket(bucket, checkpoint));
+      metric.buckets().unpaged().forEach(bucket -> strategy.writeBucket(bucket, flush));
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
       LabelledCounts labelled = namespace.labelled(namespace.metrics().get(i).name());
       if (labelled != null) {
-        writeLabelled(i, labelled, namespace.history().isEnabled(), restore != null);
-      }
-    }
+        writeLabelled(i, labelled, namespace.history().isEnabled(), header.hasRestore(), flush); writePages(i, true, labelled.counts().buckets().pages()); }
+writePages(i, false, namespace.metrics().get(i).buckets().pages()); }
+if (wholeRange && namespace.history().isAtLeast(StorageFormat.V6) && namespace.definition().getRulesCount() > 0) { writeEvents(EventPieces.cutFired(namespace, maxContentBytes)); }
+}
+
+private void writePages(int metricIndex, boolean labelled, @Nullable BucketPages pages) {
+byte[] bytes = pages == null ? new byte[0] : pages.serialize();
+for (int start = 0; start < bytes.length; start += maxContentBytes) {
+int length = Math.min(maxContentBytes, bytes.length - start);
+parts.now(SnapshotPiece.newBuilder().setPages(SnapshotPages.newBuilder().setMetricIndex(metricIndex).setLabelled(labelled).setData(UnsafeByteOperations.unsafeWrap(bytes, start, length)).setContinued(start + length < bytes.length)).build());
+}
   }
 
   private void writeLabelled(
-      int metricIndex, LabelledCounts labelled, boolean withHistory, boolean restoring) {
+      int metricIndex, LabelledCounts labelled, boolean withHistory, boolean restoring, @Nullable NamespaceFlush flush) {
     LabelSets.Frozen sets = labelled.sets().frozen();
     if ((withHistory || labelled.counts().cellStrategy() != null) && wholeRange) {
       parts.later(LabelPieces.dictionary(metricIndex, sets, labelled.limits(), maxContentBytes));
@@ -242,10 +252,10 @@ public final class SnapshotWriter {
     if (bySet) {
       parts.later(pieces -> LabelPieces.writeSets(metricIndex, sets, maxContentBytes, pieces));
     }
-    for (BucketCounts bucket : labelled.counts().buckets().sorted()) {
+    for (BucketCounts bucket : labelled.counts().buckets().unpaged()) {
       BucketPieces counts =
           new BucketPieces(
-              metricIndex, bucket, bySet ? null : sets.store(), checkpoint, maxContentBytes);
+              metricIndex, bucket, bySet ? null : sets.store(), flush, maxContentBytes);
       parts.later(
           bySet
               ? pieces -> counts.writeBySlot(SnapshotPiece.Builder::setLabelledBucket, pieces)
@@ -275,17 +285,17 @@ public final class SnapshotWriter {
   }
 
   /** Writes at least one piece, because the expiry tick is part of the state. */
-  private void writeEventIds(FrozenEventIds table, KeyPieces keys, Consumer<SnapshotPiece> pieces) {
-    if (checkpoint != null) {
+  private void writeEventIds(FrozenEventIds table, KeyPieces keys, @Nullable NamespaceFlush flush, Consumer<SnapshotPiece> pieces) {
+    if (flush != null) {
       for (EventIdRunReference run : table.references()) {
-        checkpoint.name(run.getFile());
+        flush.name(run.getFile());
         pieces.accept(SnapshotPiece.newBuilder().setEventIdRun(run).build());
       }
     }
     ByteString.Output ids = ByteString.newOutput();
     SnapshotEventIds.Builder piece = SnapshotEventIds.newBuilder();
     table.forEach(
-        checkpoint == null,
+        flush == null,
         (id, slot, payload, tick) -> {
           if ((piece.getSlotsCount() + 1) * EVENT_ID_BYTES > maxContentBytes) {
             writeEventIds(table, piece, ids, pieces);

@@ -1,5 +1,9 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import java.util.stream.Stream;
+import java.util.Optional;
+import org.tallyring.shardserver.engine.state.DirectoryEntry;
+import org.tallyring.shardserver.history.Blob;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
@@ -56,8 +60,8 @@ public final class StateComparison {
   /** Returns the differences between two states, listing at most {@code maxDifferences}. */
   public static StateDifferences compare(
       EngineState stored, EngineState replayed, int maxDifferences) {
-    List<Digest> storedPieces = digests(stored);
-    List<Digest> replayedPieces = digests(replayed);
+    List<Digest> storedPieces = digests(stored, replayed);
+    List<Digest> replayedPieces = digests(replayed, stored);
     if (storedPieces.equals(replayedPieces)) {
       return StateDifferences.NONE;
     }
@@ -71,18 +75,28 @@ public final class StateComparison {
     return new StateDifferences(comparison.count, List.copyOf(comparison.first));
   }
 
-  /** Reads all history files, holding one piece in memory at a time. */
-  private static List<Digest> digests(EngineState state) {
-    List<Digest> digests = new ArrayList<>();
-    SnapshotWriter.cut(state, CHUNK_BYTES)
-        .forEachPiece(
-            piece ->
-                digests.add(
-                    new Digest(
-                        piece.getContentCase(),
-                        Hashing.xxh3_64().hashBytesToLong(piece.toByteArray()))));
-    return digests;
-  }
+/** Reads the history files, holding one piece in memory at a time. Consecutive pieces of one kind share a digest, because a range can have millions of buckets. */
+private static List<Digest> digests(EngineState state, EngineState other) {
+List<Digest> digests = new ArrayList<>();
+SnapshotWriter.cut(state, CHUNK_BYTES, new CapturedSnapshot.Parts(), null, held -> !hasSameRecord(held, other)).forEachPiece(piece -> {
+int last = digests.size() - 1;
+long before = last >= 0 && digests.get(last).kind() == piece.getContentCase() ? digests.remove(last).hash() : 0;
+digests.add(new Digest(piece.getContentCase(), 31 * before + Hashing.xxh3_64().hashBytesToLong(piece.toByteArray())));
+});
+return digests;
+}
+
+/** Whether both states have a namespace as the same stored bytes, which then need not be read. */
+private static boolean hasSameRecord(HeldNamespace held, EngineState other) {
+HeldNamespace counterpart = other.namespaces.find(held.uid());
+DirectoryEntry one = held.entry();
+DirectoryEntry two = counterpart == null ? null : counterpart.entry();
+return one != null && two != null && one.record().location() != null && locations(one).equals(locations(two)) && DirectoryPieces.write(one).equals(DirectoryPieces.write(two));
+}
+
+private static List<Optional<Blob.Location>> locations(DirectoryEntry entry) {
+return Stream.concat(Stream.of(entry.record()), entry.blobs().stream()).map(blob -> Optional.ofNullable(blob.location())).toList();
+}
 
   /** The kind of the first piece that differs, for example {@code events}. */
   private static String firstDifference(List<Digest> one, List<Digest> other) {
@@ -127,11 +141,10 @@ public final class StateComparison {
 
   private void compareNamespaces() {
     for (HeldNamespace namespace : stored.namespaces.all()) {
-      NamespaceCounts other = replayed.namespaces.get(namespace.uid());
+      HeldNamespace other = replayed.namespaces.find(namespace.uid());
       if (other == null) {
         compare("namespace", namespace.name(), "", 1, 0);
-      } else {
-        compare(stored.namespaces.peek(namespace), other);
+      } else if (!hasSameRecord(namespace, replayed)) { compare(stored.namespaces.peek(namespace), replayed.namespaces.peek(other));
       }
     }
     for (HeldNamespace other : replayed.namespaces.all()) {

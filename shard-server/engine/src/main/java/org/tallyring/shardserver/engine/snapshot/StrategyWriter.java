@@ -80,7 +80,7 @@ final class StrategyWriter {
   }
 
   /** Writes a bucket's error, and its summary or exact counts. */
-  void writeBucket(BucketCounts bucket, @Nullable Checkpoint checkpoint) {
+  void writeBucket(BucketCounts bucket, @Nullable NamespaceFlush flush) {
     CountQuality inherited = bucket.inheritedQuality();
     BucketState.Builder state =
         BucketState.newBuilder()
@@ -89,7 +89,7 @@ final class StrategyWriter {
             .setRevision(bucket.revision())
             .setMaxError(inherited.maxError())
             .setStandardError(inherited.standardError());
-    BucketPieces counts = new BucketPieces(metricIndex, bucket, null, checkpoint, maxContentBytes);
+    BucketPieces counts = new BucketPieces(metricIndex, bucket, null, flush, maxContentBytes);
     if (bucket.summary() != null) {
       parts.later(
           pieces -> {

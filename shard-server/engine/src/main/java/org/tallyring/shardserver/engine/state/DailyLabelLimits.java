@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
+import com.google.common.primitives.Ints;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
@@ -96,13 +97,9 @@ public final class DailyLabelLimits {
   public void restore(long dayStartMillis, int label, List<Integer> values) {
     SnapshotChecks.require(label >= 0 && label < labels, "the snapshot has an unknown label");
     int[][] day = day(dayStartMillis);
-    day[label] =
-        IntStream.concat(Arrays.stream(day[label]), values.stream().mapToInt(Integer::intValue))
-            .sorted()
-            .toArray();
-  }
+    day[label] = Ints.concat(day[label], Ints.toArray(values)); Arrays.sort(day[label]); }
 
-  long bytes() {
+long bytes() {
     long[] bytes = {64L * days.size()};
     forEach((start, label, values) -> bytes[0] += (long) Integer.BYTES * values.length);
     return bytes[0];

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.state;
 
+import org.tallyring.shardserver.history.Blob;
+import java.util.function.Consumer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -66,41 +68,27 @@ public final class EngineState {
     return history.isAtLeast(StorageFormat.V4) ? journalTimeMillis : Long.MIN_VALUE;
   }
 
-  /** The served namespaces that are not packed, then those that are being restored. */
-  public List<NamespaceCounts> unpacked() {
+  /** The served namespaces that are loaded, then those that are being restored. */
+  public List<NamespaceCounts> loaded() {
     List<NamespaceCounts> all = new ArrayList<>();
     namespaces.all().stream().map(HeldNamespace::counts).filter(Objects::nonNull).forEach(all::add);
     restores.all().forEach(restore -> all.add(restore.counts()));
     return all;
   }
 
-  /** The buckets of all unpacked metrics, and of their labels. */
-  public List<MetricBuckets> buckets() {
-    List<MetricBuckets> buckets = new ArrayList<>();
-    for (NamespaceCounts namespace : unpacked()) {
-      for (MetricCounts metric : namespace.metrics()) {
-        buckets.add(metric.buckets());
-        LabelledCounts labelled = namespace.labelled(metric.name());
-        if (labelled != null) {
-          buckets.add(labelled.counts().buckets());
-        }
-      }
-    }
-    return buckets;
-  }
 
-  /** The history files that the state refers to. */
-  public Set<Long> historyFiles() {
-    Set<Long> files = new TreeSet<>();
-    buckets().forEach(each -> each.storedLayers().forEach(layer -> files.add(layer.getFile())));
-    for (NamespaceCounts namespace : unpacked()) {
-      EventIds ids = namespace.eventIds();
-      if (ids != null) {
-        ids.references().forEach(run -> files.add(run.getFile()));
-      }
-    }
-    return files;
-  }
+
+/** The history files that the state refers to. */
+public Set<Long> historyFiles() {
+Set<Long> files = new TreeSet<>();
+Consumer<Blob> addFileOf = blob -> { Blob.Location location = blob.location(); if (location != null) { files.add(location.file()); } };
+for (NamespaceCounts namespace : loaded()) { files.addAll(namespace.files().ledgers()); namespace.files().blobs().forEach(addFileOf); }
+for (HeldNamespace held : namespaces.all()) {
+DirectoryEntry entry = held.entry();
+if (entry != null) { files.addAll(entry.ledgers()); addFileOf.accept(entry.record()); entry.blobs().forEach(addFileOf); }
+}
+return files;
+}
 
   /**
    * The namespace that a query reads, or null if the range holds none. If a restore has replaced

@@ -1,5 +1,9 @@
 package org.tallyring.shardserver.engine.state;
 
+import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import java.util.Objects;
+import org.tallyring.proto.internal.v1.DiscardedArchive;
+import org.tallyring.shardserver.engine.strategy.StrategySwap.CountedSince;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -16,7 +20,7 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Lists the state that is in history files, and discards the parts that an operator has abandoned.
+ * Discards the {@link StoredParts} that an operator has abandoned.
  *
  * <p>A discard empties whole buckets, and expires all event ids up to a time. Dropping only the
  * unreadable layers would lose less, but the result would depend on when the range was flushed, and
@@ -26,90 +30,33 @@ public final class HistoryDiscards {
 
   private HistoryDiscards() {}
 
-  /** The stored parts of all namespaces. */
-  public static List<StoredPart> storedParts(EngineState state) {
-    List<StoredPart> parts = new ArrayList<>();
-    for (NamespaceCounts namespace : state.unpacked()) {
-      for (MetricCounts metric : namespace.metrics()) {
-        addLayers(namespace, metric, false, parts);
-        LabelledCounts labelled = namespace.labelled(metric.name());
-        if (labelled != null) {
-          addLayers(namespace, labelled.counts(), true, parts);
-        }
-      }
-      EventIds ids = namespace.eventIds();
-      if (ids != null) {
-        ids.references()
-            .forEach(
-                run ->
-                    parts.add(
-                        new StoredPart(
-                            run.getFile(),
-                            0,
-                            0,
-                            namespace.uid(),
-                            namespace.name(),
-                            "",
-                            false,
-                            null,
-                            run.getNewestTick())));
-      }
-    }
-    return parts;
-  }
 
-  private static void addLayers(
-      NamespaceCounts namespace, MetricCounts counts, boolean labelled, List<StoredPart> parts) {
-    for (BucketCounts bucket : counts.buckets().sorted()) {
-      for (Layer layer : bucket.exact().layers()) {
-        LayerReference stored = layer.reference();
-        if (stored != null) {
-          parts.add(
-              new StoredPart(
-                  stored.getFile(),
-                  stored.getOffset(),
-                  stored.getLength(),
-                  namespace.uid(),
-                  namespace.name(),
-                  counts.name(),
-                  labelled,
-                  bucket.interval(),
-                  0));
-        }
-      }
-    }
-  }
+
+
 
   /** The journal entry that discards some parts. */
   public static HistoryDiscarded entryFor(List<StoredPart> parts) {
     HistoryDiscarded.Builder entry = HistoryDiscarded.newBuilder();
     for (StoredPart part : parts) {
       long uid = part.namespaceUid();
-      Interval bucket = part.bucket();
-      if (bucket == null) {
-        entry.putEventIdsUntil(
-            uid, Math.max(part.newestTick(), entry.getEventIdsUntilOrDefault(uid, 0)));
-      } else {
-        entry
-            .addBucketsBuilder()
-            .setNamespaceUid(uid)
-            .setMetric(part.metric())
-            .setLabelled(part.labelled())
-            .setWindow(SnapshotFormat.numberOf(bucket.level()))
-            .setStartMillis(bucket.startMillis());
-      }
-    }
-    return entry.build();
+      switch (part.kind()) {
+case RECORD -> entry.addNamespaceUids(uid);
+case ARCHIVE -> entry.addArchivesBuilder().setNamespaceUid(uid).setMetric(part.metric()).setEndMillis(part.endMillis());
+case LAYER -> { Interval bucket = Objects.requireNonNull(part.bucket());
+entry .addBucketsBuilder() .setNamespaceUid(uid) .setMetric(part.metric()) .setLabelled(part.labelled()) .setWindow(SnapshotFormat.numberOf(bucket.level())) .setStartMillis(bucket.startMillis()); }
+case EVENT_IDS -> entry.putEventIdsUntil(uid, Math.max(EventIdTable.tickOf(part.endMillis() - 1), entry.getEventIdsUntilOrDefault(uid, 0)));
+} }
+return entry.build();
   }
 
   /**
-   * Applies a discard. It reads no file, and skips state that has expired or was deleted.
+   * Applies a discard. It reads none of its parts, and skips state that has expired or was deleted.
    *
    * @param batch an unused batch number
    */
   public static void apply(EngineState state, HistoryDiscarded entry, long batch) {
-    Set<Long> affected = new HashSet<>(entry.getEventIdsUntilMap().keySet());
-    entry.getBucketsList().forEach(bucket -> affected.add(bucket.getNamespaceUid()));
+    entry.getNamespaceUidsList().forEach(uid -> reset(state, uid)); Set<Long> affected = new HashSet<>(entry.getEventIdsUntilMap().keySet());
+    entry.getArchivesList().forEach(archive -> affected.add(archive.getNamespaceUid())); entry.getBucketsList().forEach(bucket -> affected.add(bucket.getNamespaceUid()));
     for (HeldNamespace held : state.namespaces.all()) {
       if (affected.contains(held.uid())) {
         apply(state, state.namespaces.forWriting(held.uid(), held.name()), entry, batch);
@@ -124,13 +71,38 @@ public final class HistoryDiscards {
     if (ids != null && entry.containsEventIdsUntil(namespace.uid())) {
       ids.expireUntil(entry.getEventIdsUntilOrThrow(namespace.uid()));
     }
-    for (DiscardedBucket bucket : entry.getBucketsList()) {
+    for (DiscardedArchive archive : entry.getArchivesList()) {
+MetricCounts metric = archive.getNamespaceUid() == namespace.uid() ? namespace.metric(archive.getMetric()) : null;
+if (metric != null) {
+metric.discardUntil(archive.getEndMillis());
+LabelledCounts labelled = namespace.labelled(metric.name());
+if (labelled != null) { labelled.counts().discardUntil(archive.getEndMillis()); }
+} }
+for (DiscardedBucket bucket : entry.getBucketsList()) {
       if (bucket.getNamespaceUid() == namespace.uid()) {
         discard(state, namespace, bucket, batch);
       }
     }
     namespace.afterFreeze();
   }
+
+/** Empties a namespace. Its results then report that they lack the counts up to now. */
+private static void reset(EngineState state, long uid) {
+HeldNamespace held = state.namespaces.find(uid);
+if (held == null) { return; }
+NamespaceReport lost = held.briefReport();
+long since = Math.max(state.journalTimeMillis, lost.watermarkMillis()) + 1;
+NamespaceCounts empty = new NamespaceCounts(uid, held.name(), state.history);
+empty.restore(held.definition(), lost.watermarkMillis());
+for (MetricCounters counters : lost.counters()) {
+MetricCounts metric = empty.metricForWriting(counters.metric());
+metric.restoreStrategy(new CountedSince(since, since), counters.hits(), counters.pruned());
+// Aggregators drop cached results when the number of corrections rises. The old one is lost, but far lower than a time.
+metric.restore(state.journalTimeMillis, counters.lateIncrements(), counters.beyondRetention());
+}
+state.namespaces.put(empty);
+state.redefinitions++;
+}
 
   private static void discard(
       EngineState state, NamespaceCounts namespace, DiscardedBucket lost, long batch) {
@@ -158,4 +130,6 @@ public final class HistoryDiscards {
         Namespaces.latenessMillis(namespace.definition()),
         state.events);
   }
+
+
 }

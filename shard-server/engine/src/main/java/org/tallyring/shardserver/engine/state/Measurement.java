@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.counts.StateSize;
 
 /**
@@ -29,7 +30,19 @@ public record Measurement(
         runHits - before.runHits + after.runHits);
   }
 
-  Measurement withBytes(long bytes) {
-    return new Measurement(new StateSize(bytes, 0), 0, keys, lateIncrements, beyondRetention, 0);
-  }
+static Measurement of(NamespaceCounts counts, StateSize size, long headBytes) {
+long late = 0; long beyond = 0;
+for (MetricCounts metric : counts.metrics()) { late += metric.lateIncrements(); beyond += metric.beyondRetention(); }
+EventIds ids = counts.eventIds();
+return new Measurement(size, headBytes, counts.keys().keyCount(), late, beyond, ids == null ? 0 : ids.runHits());
+}
+
+/** The statistics of a namespace that is not loaded. */
+static Measurement of(NamespaceReport report) {
+long late = 0; long beyond = 0;
+for (MetricCounters metric : report.counters()) { late += metric.lateIncrements(); beyond += metric.beyondRetention(); }
+return new Measurement(StateSize.NONE, 0, report.keys(), late, beyond, 0);
+}
+
+Measurement plusBytes(long bytes) { return new Measurement(size.plus(new StateSize(bytes, 0)), headBytes, keys, lateIncrements, beyondRetention, runHits); }
 }

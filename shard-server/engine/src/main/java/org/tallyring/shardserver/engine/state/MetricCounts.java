@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
+import org.tallyring.shardserver.engine.counts.BucketPages;
 import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
 
 import java.util.BitSet;
@@ -290,6 +291,12 @@ public final class MetricCounts {
     }
   }
 
+/** See {@link MetricBuckets#pageOut}. */
+void pageOut(ToLongFunction<WindowLevel> cutoffs) {
+if (buckets.pageOut(cutoffs)) { cursor.drop();
+// A page has no batch numbers, so the version could otherwise return to an earlier one.
+invalidations++; } }
+
   /** See {@link MetricBuckets#remove}. */
   void remove(BitSet slots, Deletions deletions) {
     buckets.remove(slots, deletions);
@@ -349,6 +356,12 @@ public final class MetricCounts {
     }
   }
 
+/** Drops the buckets that end by a time, because some of them cannot be read. */
+void discardUntil(long endMillis) {
+buckets.dropUntil(endMillis); cursor.drop(); openWindows = new OpenWindows();
+since = since.with(NOTHING_MISSING, endMillis); noteGaps(); invalidateResults();
+}
+
   /**
    * Gives a bucket a permanent error bound, because its counts or its counts by label were
    * discarded.
@@ -374,10 +387,10 @@ public final class MetricCounts {
     invalidations++;
   }
 
-  /** The size of its layers in history files. */
-  public long diskBytes() {
-    return buckets.storedLayers().mapToLong(LayerReference::getLength).sum();
-  }
+/** The size of its layers and archived pages in history files. */
+public long diskBytes() {
+BucketPages pages = buckets.pages();
+return buckets.storedLayers().mapToLong(LayerReference::getLength).sum() + (pages == null ? 0 : pages.diskBytes()); }
 
   /** The start of the cursor's base-resolution bucket. */
   long finestStartMillis() {
@@ -505,8 +518,7 @@ public final class MetricCounts {
     HitLog hitLog = log;
     long entries = hitLog == null ? 0 : hitLog.entries();
     long bytes = hitLog == null ? 0 : hitLog.bytes();
-    for (BucketCounts bucket : buckets.sorted()) {
-      entries += bucket.size();
+    BucketPages pages = buckets.pages(); entries += pages == null ? 0 : pages.entries(); for (BucketCounts bucket : buckets.unpaged()) { entries += bucket.size();
       bytes += bucket.bytes();
     }
     BucketCounts total = buckets.find(WindowLevel.ALL, 0);
@@ -525,7 +537,7 @@ public final class MetricCounts {
     if (to.equals(from)) {
       return;
     }
-    HitLog oldLog = log;
+    buckets.pageIn(); HitLog oldLog = log;
     HitLog oldSlidingLog = log();
     setStrategy(to);
     openWindows = new OpenWindows();

@@ -75,6 +75,9 @@ public final class NamespaceCounts {
   /** Null without a key TTL. */
   private @Nullable KeyActivity activity;
 
+private final NamespaceFiles files = new NamespaceFiles(this);
+private Runnable onResize = () -> {};
+
   public NamespaceCounts(long uid, String name, History history) {
     this.history = history;
     this.uid = uid;
@@ -365,18 +368,28 @@ public final class NamespaceCounts {
         : metric.stats().plusBytes(byLabel.size().bytes(), byLabel.counts().diskBytes());
   }
 
-  /** Whether its own snapshot pieces hold all of its state, and no checkpoint changes them. */
-  boolean isSelfContained() {
-    for (MetricCounts metric : metrics) {
-      LabelledCounts byLabel = labelled(metric.name());
-      if (metric.buckets().hasLayers()
-          || (byLabel != null && byLabel.counts().buckets().hasLayers())
-          || !deletedKeys.namesOf(metric.name()).isEmpty()) {
-        return false;
-      }
-    }
-    return thresholds.bytes() == 0 && (eventIds == null || eventIds.lookup() == null);
-  }
+public NamespaceFiles files() { return files; }
+
+/** The buckets of all metrics, and of their counts by label. */
+public List<MetricBuckets> buckets() {
+List<MetricBuckets> buckets = new ArrayList<>();
+metrics.forEach(metric -> buckets.addAll(bucketsOf(metric)));
+return buckets;
+}
+
+/** The buckets of a metric, and of its counts by label. */
+public List<MetricBuckets> bucketsOf(MetricCounts metric) {
+LabelledCounts byLabel = labelled(metric.name());
+return byLabel == null ? List.of(metric.buckets()) : List.of(metric.buckets(), byLabel.counts().buckets());
+}
+
+/** See {@link UncompressedBuckets#takeAdded}. */
+boolean takeAddedBuckets(int atLeast) { return uncompressed.takeAdded(atLeast); }
+
+/** Sets the listener for reads that take heap. */
+void onResize(Runnable listener) { onResize = listener; }
+
+void resized() { onResize.run(); }
 
   /** The metrics that have been counted, in the order of their first increments. */
   public List<MetricCounts> metrics() {
@@ -394,7 +407,7 @@ public final class NamespaceCounts {
     if (counts == null) {
       Strategy strategy = strategyOf(metric);
       counts = new MetricCounts(name, metric, keys, newBuckets(strategy), strategy, history);
-      metricsByName.put(metric, counts);
+      counts.buckets().setPageOwner(new BucketCodec(this, counts, null)); metricsByName.put(metric, counts);
       metrics.add(counts);
       if (!definitionOf(metric).getLabelsList().isEmpty()) {
         countByLabels(counts);
@@ -407,12 +420,12 @@ public final class NamespaceCounts {
     if (labelled == null) {
       labelled = new LabelledMetrics();
     }
-    return labelled.add(
+    LabelledCounts added = labelled.add(
         definitionOf(metric.name()).getLabelsList(),
         keys,
         metric,
         newBuckets(metric.strategy()),
-        history);
+        history); added.counts().buckets().setPageOwner(new BucketCodec(this, added.counts(), added.sets())); return added;
   }
 
   private MetricBuckets newBuckets(Strategy strategy) {

@@ -19,7 +19,7 @@ public record NamespaceReport(
     List<MetricCounters> counters) {
 
   static NamespaceReport of(NamespaceCounts namespace, boolean withSummaries) {
-    // Reports outlive packed namespaces, so they share their strings.
+    // Reports outlive evicted namespaces, so they share their strings.
     String name = namespace.name().intern();
     List<MetricSummary> summaries = new ArrayList<>();
     List<MetricCounters> counters = new ArrayList<>();

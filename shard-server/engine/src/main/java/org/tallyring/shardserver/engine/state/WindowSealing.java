@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.engine.state;
 
+import org.tallyring.topology.window.Interval;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import com.google.common.primitives.ImmutableLongArray;
 import java.util.Objects;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -18,7 +21,10 @@ public final class WindowSealing {
     WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH
   };
 
-  /** The value of {@link #untilMillis} before the first {@link #advance}. */
+  private static final int LEVEL_BITS = 2;
+private static final int METRIC_BITS = 12;
+
+/** The value of {@link #untilMillis} before the first {@link #advance}. */
   static final long NOT_STARTED = Long.MIN_VALUE;
 
   /**
@@ -48,46 +54,39 @@ public final class WindowSealing {
     long latenessMillis = Namespaces.latenessMillis(definition);
     BucketWidth width = BucketWidth.MINUTE.in(Namespaces.calendar(definition));
     long until = width.start(WindowLevel.HOUR, state.journalTimeMillis - latenessMillis);
-    if (untilMillis != NOT_STARTED
-        && until > untilMillis
-        && (held.counts() != null
-            || mayHaveCounts(width, until, held.report().watermarkMillis()))) {
-      NamespaceCounts namespace = state.namespaces.peek(held);
-      for (MetricCounts metric : namespace.metrics()) {
-        for (WindowLevel level : WINDOWS) {
-          logSealed(namespace, metric, level, until, state.events);
-        }
-      }
-    }
-    untilMillis = Math.max(untilMillis, until);
+    if (untilMillis != NOT_STARTED && until > untilMillis) { logSealed(held, width, until, state.events); }
+untilMillis = Math.max(untilMillis, until);
     return width.end(WindowLevel.HOUR, untilMillis) + latenessMillis;
   }
 
-  /** Whether a window that became final starts at or before the watermark. */
-  private boolean mayHaveCounts(BucketWidth width, long until, long watermarkMillis) {
-    for (WindowLevel level : WINDOWS) {
-      long start = width.start(level, untilMillis);
-      if (start <= watermarkMillis && width.end(level, start) <= until) {
-        return true;
-      }
-    }
-    return false;
-  }
+/** Lists the windows with counts that end after a time, in the order of their events, so that sealing loads no namespace. Each is its start, the index of its metric and that of its level. Part of the storage format. */
+static ImmutableLongArray unsealed(NamespaceCounts namespace, long afterMillis) {
+ImmutableLongArray.Builder windows = ImmutableLongArray.builder();
+for (int metric = 0; metric < namespace.metrics().size(); metric++) {
+MetricBuckets buckets = namespace.metrics().get(metric).buckets();
+for (int level = 0; level < WINDOWS.length; level++) {
+long from = afterMillis == NOT_STARTED ? Long.MIN_VALUE : buckets.width().start(WINDOWS[level], afterMillis);
+for (BucketCounts bucket : buckets.between(WINDOWS[level], from, Long.MAX_VALUE)) { windows.add((((bucket.startMillis() << METRIC_BITS) | metric) << LEVEL_BITS) | level); }
+} }
+return windows.build().trimmed();
+}
 
-  private void logSealed(
-      NamespaceCounts namespace,
-      MetricCounts metric,
-      WindowLevel level,
-      long until,
-      EventLog events) {
-    BucketWidth width = metric.buckets().width();
-    long start = width.start(level, untilMillis);
-    for (long end = width.end(level, start); end <= until; end = width.end(level, start)) {
-      BucketCounts bucket = metric.buckets().find(level, start);
-      if (bucket != null) {
-        events.windowSealed(namespace.name(), metric.name(), bucket.interval());
-      }
-      start = end;
-    }
-  }
+/** Removes the windows that have been reported from an entry. */
+DirectoryEntry withoutSealed(DirectoryEntry entry) {
+BucketWidth width = BucketWidth.MINUTE.in(Namespaces.calendar(Objects.requireNonNullElse(entry.definition(), NamespaceDefinition.getDefaultInstance())));
+return entry.withUnsealed(ImmutableLongArray.copyOf(entry.unsealed().stream().filter(window -> interval(window, width).endMillis() > untilMillis)));
+}
+
+private static Interval interval(long window, BucketWidth width) { return width.window(WINDOWS[(int) window & ((1 << LEVEL_BITS) - 1)], window >> (METRIC_BITS + LEVEL_BITS)); }
+
+private void logSealed(HeldNamespace held, BucketWidth width, long until, EventLog events) {
+NamespaceCounts counts = held.counts();
+ImmutableLongArray windows = counts == null ? Objects.requireNonNull(held.entry()).unsealed() : unsealed(counts, untilMillis);
+windows.forEach(window -> {
+int metric = (int) (window >> LEVEL_BITS) & ((1 << METRIC_BITS) - 1);
+Interval interval = interval(window, counts == null ? width : counts.metrics().get(metric).buckets().width());
+if (interval.endMillis() > untilMillis && interval.endMillis() <= until) {
+events.windowSealed(held.name(), counts == null ? held.report().counters().get(metric).metric() : counts.metrics().get(metric).name(), interval);
+} });
+}
 }
