@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +20,7 @@ final class AgedServer {
 
   private static final Duration START_LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 50;
-  private static final Pattern HEAP_USED = Pattern.compile("used (\\d+)K");
+  private static final Pattern HEAP_USED = Pattern.compile(", used (\\d+)K");
 
   private final ProcessBuilder command;
   private final Path directory;
@@ -82,11 +81,13 @@ final class AgedServer {
   /** The heap in use after a full collection, in MiB. */
   long liveHeapMebibytes() throws IOException {
     jcmd("GC.run");
-    Matcher used = HEAP_USED.matcher(jcmd("GC.heap_info"));
-    if (!used.find()) {
-      throw new IOException("jcmd did not report the heap of the server");
-    }
-    return Long.parseLong(used.group(1)) >> 10;
+    // Some collectors report each generation separately.
+    return HEAP_USED
+        .matcher(jcmd("GC.heap_info"))
+        .results()
+        .mapToLong(used -> Long.parseLong(used.group(1)) >> 10)
+        .reduce(Long::sum)
+        .orElseThrow(() -> new IOException("jcmd did not report the heap of the server"));
   }
 
   private String jcmd(String operation) throws IOException {

@@ -113,6 +113,8 @@ final class BackupTrial {
 
   private Process start(AgedServer server, String... arguments) throws IOException {
     ProcessBuilder command = new ProcessBuilder(tally.toString()).inheritIO();
+    // The result has a row per namespace, which would bury the figures.
+    command.redirectOutput(ProcessBuilder.Redirect.DISCARD);
     command.command().addAll(List.of(arguments));
     command.command().addAll(List.of("--server", server.address()));
     return command.start();

@@ -1,72 +1,84 @@
 package org.tallyring.benchmarks.aging;
 
-import com.google.common.collect.Comparators;
+import com.google.common.collect.LinkedListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.common.math.Quantiles;
-import com.google.errorprone.annotations.FormatMethod;
-import com.google.errorprone.annotations.FormatString;
+import io.grpc.Channel;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.client.Increment;
-import org.tallyring.client.TallyringClient;
-import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.load.process.ServerProcess;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.CreateNamespaceRequest;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Measures what idle namespaces cost, and prints a table with a column for each number of them. */
+/** Ages tenants that are written every hour, then restarts, backs up and restores their server. */
 @Command(
     name = "benchmarks/aging/tenants",
     showDefaultValues = true,
     description = {
-      "Adds namespaces with 3 metrics and 50 keys to a standalone, and compares it with an empty",
-      "one. Then runs separate processes on its data, and kills a shard. Fails if a count differs."
+      "Ages namespaces with 3 metrics, 50 keys and 24 events an hour on a standalone. Then kills it,",
+      "backs it up and restores it. If a count differs, keeps the data and the logs, and exits with 1."
     })
 public final class TenantsRun implements Callable<Integer> {
 
-  private static final String HEAP = "1g";
-  private static final String METER_CAP = "--metrics-max-metrics=200";
   private static final int CREATORS = 8;
-  private static final int CALLERS = 50;
-  private static final int BUSY_KEYS = 20_000;
-  private static final int ROUNDS = 3;
-  private static final int ROUND_SECONDS = 3;
-  private static final int SECONDS = 10;
-  private static final int QUERIES = 1_000;
+  private static final int BULK_HOURS = 15 * 24;
+  private static final int BULK_DEPTH = 8;
+  private static final int HOURLY_DEPTH = 64;
+  private static final int HOURS_PER_REPORT = 8;
+  private static final int CHANGED_TENANTS = 10;
+  private static final int SHOWN_WARNINGS = 10;
+  private static final List<TenantRanking> RANKINGS = List.of(TenantRanking.values());
+
+  @Option(names = "--tenants", paramLabel = "N", description = "The number of tenants.")
+  private int tenants = 10_000;
+
+  @Option(names = "--days", paramLabel = "N", description = "The days of history, sent in bulk.")
+  private int days = 45;
 
   @Option(
-      names = "--tenants",
-      split = ",",
+      names = "--ages",
       paramLabel = "N",
-      description = "The numbers of tenants, ascending and comma-separated.")
-  private List<Integer> sizes = List.of(100, 1_000, 10_000);
+      description =
+          "Send the history in N passes over all tenants, and measure the heap after each.")
+  private int ages = 3;
 
   @Option(
-      names = "--watchers",
+      names = "--hours",
       paramLabel = "N",
-      description = "Topology watchers in the failover. 0 skips the failover.")
-  private int watchers = 1_000;
+      description = "The hours that follow, interleaved across all tenants and with event ids.")
+  private int hours = 24;
 
-  @Option(names = "--warm-up", paramLabel = "N", description = "Seconds of load after each start.")
-  private int warmUp = 30;
+  @Option(names = "--ranges", paramLabel = "N", description = "The ranges; a power of two.")
+  private int ranges = 8;
+
+  @Option(names = "--heap", description = "The server's maximum heap.")
+  private String heap = "1g";
+
+  @Option(
+      names = "--queries",
+      paramLabel = "N",
+      description =
+          "The rankings to time, and to compare after each step. Each reads the next tenant.")
+  private int queries = 500;
 
   @Option(names = "--data", description = "Where to create the servers' temporary directories.")
   private @Nullable Path data;
@@ -76,8 +88,18 @@ public final class TenantsRun implements Callable<Integer> {
 
   @Mixin private LauncherOptions launcher = new LauncherOptions();
 
-  private final Map<String, List<String>> table = new LinkedHashMap<>();
+  private final ShardChannels channels = new ShardChannels();
+  private final List<AgedServer> servers = new ArrayList<>();
   private final Random random = new Random(1);
+
+  /** All tenants in random order. Queries take turns, so that none finds its tenant cached. */
+  private final List<Integer> shuffled = new ArrayList<>();
+
+  /** The last complete hour, which only {@link #changed} tenants get. */
+  private final int endHour = (int) (System.currentTimeMillis() / TenantEvents.HOUR_MILLIS) - 1;
+
+  private List<Integer> changed = List.of();
+  private int turn;
 
   private TenantsRun() {}
 
@@ -88,175 +110,216 @@ public final class TenantsRun implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (sizes.get(0) < 2 || !Comparators.isInStrictOrder(sizes, Comparator.naturalOrder())) {
-      System.err.println("--tenants: " + sizes + " (expected: ascending numbers, at least 2)");
+    if (IntStream.of(tenants, days, ages, hours, queries).anyMatch(value -> value < 1)) {
+      System.err.println("--tenants, --days, --ages, --hours and --queries must be at least 1");
       return 2;
     }
-    Path directory = ServerProcess.directory(data);
-    AgedServer server = new AgedServer(launcher, directory, HEAP, METER_CAP);
-    server.cleanUpAtExit(keep);
-    server.start();
-    AgedServer empty =
-        new AgedServer(launcher.withFreePorts(), ServerProcess.directory(data), HEAP, METER_CAP);
-    empty.cleanUpAtExit(false);
-    empty.start();
-    try (Tenants tenants = new Tenants(server.address(), Collections.max(sizes));
-        TallyringClient neighbour = busyNamespace(server);
-        TallyringClient alone = busyNamespace(empty)) {
-      // The other server is also warmed up by creating its tenants.
-      writeRate(alone, 2 * warmUp);
-      int existing = 0;
-      for (int size : sizes) {
-        cell("Tenants", "%,d", size);
-        cell("---", "--:");
-        create(tenants, existing, size);
-        existing = size;
-        compareWrites(neighbour, alone);
-        measure(server, tenants, size);
-      }
+    if (ranges < 1 || Integer.bitCount(ranges) != 1) {
+      System.err.println("--ranges must be a power of two");
+      return 2;
     }
-    table.forEach(
-        (row, cells) -> System.out.println("| " + row + " | " + String.join(" | ", cells) + " |"));
-    empty.kill();
-    server.kill();
-    if (watchers > 0) {
-      failOver(directory);
+    IntStream.range(0, tenants).forEach(shuffled::add);
+    Collections.shuffle(shuffled, random);
+    try (channels) {
+      run(ServerProcess.directory(data));
+    } catch (IOException | RuntimeException e) {
+      servers.forEach(AgedServer::keepAfterFailure);
+      throw e;
     }
     return 0;
   }
 
-  private static TallyringClient busyNamespace(AgedServer server) {
-    TallyringClient client =
-        TallyringClient.builder().servers(server.address()).namespace(AgingRun.NAMESPACE).build();
-    client.namespaces().create(AgingRun.NAMESPACE, List.of(AgingRun.PROBE_METRIC));
-    return client;
+  private void run(Path directory) throws IOException, InterruptedException {
+    AgedServer server = start(directory);
+    create(server);
+    age(server);
+    // This also warms up the query path.
+    compare(server, "aging");
+    timeQueries(server);
+    kill(server);
+    AgingRun.report("restart after SIGKILL: %.1f s", server.start());
+    compare(server, "the restart");
+
+    BackupTrial backups = new BackupTrial(launcher.tally(), directory.resolve("backup"));
+    backUp(server, backups, "backup");
+    changed = nextTenants(Math.min(tenants, CHANGED_TENANTS));
+    writeHourly(server, changed, endHour, endHour + 1);
+    backUp(server, backups, "incremental backup after writes to " + changed.size() + " tenants");
+    kill(server);
+
+    AgedServer restored = start(ServerProcess.directory(data));
+    backups.restore(restored);
+    compare(restored, "the restore");
+    kill(restored);
+    AgingRun.report(
+        "driver CPU: %d s",
+        ProcessHandle.current().info().totalCpuDuration().orElseThrow().toSeconds());
   }
 
-  private void create(Tenants tenants, int from, int to) {
-    try (ProgressBar progress = AgingRun.progress("tenants", to - from)) {
-      int middle = (from + to) / 2;
-      cell(
-          "creating and filling the new ones: first half",
-          "%.1f s",
-          create(tenants, from, middle, progress));
-      cell(
-          "creating and filling the new ones: second half",
-          "%.1f s",
-          create(tenants, middle, to, progress));
-    }
+  private AgedServer start(Path directory) throws IOException, InterruptedException {
+    AgedServer server =
+        new AgedServer(launcher, directory, heap, "--ranges=" + ranges, IdleTenantsRun.METER_CAP);
+    servers.add(server);
+    server.cleanUpAtExit(keep);
+    server.start();
+    return server;
   }
 
-  private static double create(Tenants tenants, int from, int to, ProgressBar progress) {
-    AtomicInteger next = new AtomicInteger(from);
-    return timeOnThreads(
-        CREATORS,
-        () -> {
-          for (int tenant = next.getAndIncrement(); tenant < to; tenant = next.getAndIncrement()) {
-            tenants.create(tenant);
-            progress.step();
-          }
-        });
-  }
-
-  /** The servers alternate, so that a change in the host's speed affects both. */
-  private void compareWrites(TallyringClient neighbour, TallyringClient alone) {
-    writeRate(neighbour, warmUp);
-    double withTenants = 0;
-    double without = 0;
-    for (int round = 0; round < ROUNDS; round++) {
-      without += writeRate(alone, ROUND_SECONDS);
-      withTenants += writeRate(neighbour, ROUND_SECONDS);
-    }
-    cell("50 waiting callers in another namespace", "%,.0f/s", withTenants / ROUNDS);
-    cell("the same, relative to a server without tenants", "%.0f%%", 100 * withTenants / without);
-  }
-
-  private void measure(AgedServer server, Tenants tenants, int size)
-      throws IOException, InterruptedException {
-    double cpu = server.cpuSeconds();
-    TimeUnit.SECONDS.sleep(SECONDS);
-    cell("idle CPU", "%.2f cores", (server.cpuSeconds() - cpu) / SECONDS);
-    cell("top 10 of a random tenant, p99", "%.0f ms", queryMillis(tenants, size));
-    rate(() -> tenants.writeToAny(size), SECONDS);
-    cell(
-        "50 callers of unary `Record`, each call to a random tenant",
-        "%,.0f/s",
-        rate(() -> tenants.writeToAny(size), SECONDS));
-    cell("lines of `/metrics`, with the cap", "%,d", server.metricLines().size());
-    cell("live heap", "%d MiB", server.liveHeapMebibytes());
-    server.warnings().forEach(System.err::println);
+  private void kill(AgedServer server) throws IOException {
     server.kill();
-    cell("restart after `kill -9`", "%.1f s", server.start());
-    for (int i = 0; i < QUERIES / 10; i++) {
-      tenants.checkTop(random.nextInt(size));
-    }
+    channels.retainOnly(List.of());
+    server.warnings().stream().limit(SHOWN_WARNINGS).forEach(System.err::println);
   }
 
-  private double queryMillis(Tenants tenants, int size) throws IOException {
-    double[] millis = new double[QUERIES];
-    for (int i = 0; i < QUERIES; i++) {
-      long started = System.nanoTime();
-      tenants.checkTop(random.nextInt(size));
-      millis[i] = (System.nanoTime() - started) / 1e6;
-    }
-    return Quantiles.percentiles().index(99).computeInPlace(millis);
-  }
-
-  private void failOver(Path directory) throws IOException, InterruptedException {
-    try (AgedCluster cluster = new AgedCluster(launcher, directory);
-        TallyringClient client = cluster.start();
-        TopologyWatchers clients = new TopologyWatchers(cluster.shardAddresses())) {
-      cluster.awaitBalanced();
-      clients.start(watchers);
-      for (int second = 0; second < warmUp; second++) {
-        AgedCluster.writeToAllRanges(client, /* withEventIds= */ false);
-        TimeUnit.SECONDS.sleep(1);
-      }
-      AgingRun.report(
-          "%nwrite gap of a failover with %,d topology watchers: %.1f s",
-          watchers, cluster.failOver(client, /* withEventIds= */ false));
-    }
-  }
-
-  private static double writeRate(TallyringClient client, int seconds) {
-    return rate(
+  private void create(AgedServer server) {
+    var admin = AdminServiceGrpc.newBlockingStub(channels.channel(server.address()));
+    AtomicInteger next = new AtomicInteger();
+    Runnable creator =
         () -> {
-          String key = ZipfKeys.key(ThreadLocalRandom.current().nextInt(BUSY_KEYS));
-          client.recordAsync(Increment.of(AgingRun.PROBE_METRIC, key)).join();
-        },
-        seconds);
+          for (int i = next.getAndIncrement(); i < tenants; i = next.getAndIncrement()) {
+            var request =
+                CreateNamespaceRequest.newBuilder().setNamespace(TenantEvents.definition(i));
+            var unused =
+                admin.withDeadlineAfter(1, TimeUnit.MINUTES).createNamespace(request.build());
+          }
+        };
+    AgingRun.report(
+        "creating %,d tenants on %d ranges: %.1f s",
+        tenants, ranges, IdleTenantsRun.timeOnThreads(CREATORS, creator));
   }
 
-  /** Returns the calls per second of callers that each wait for their call. */
-  private static double rate(Runnable call, int seconds) {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-    LongAdder calls = new LongAdder();
-    double elapsed =
-        timeOnThreads(
-            CALLERS,
-            () -> {
-              while (System.nanoTime() - end < 0) {
-                call.run();
-                calls.increment();
-              }
-            });
-    return calls.doubleValue() / elapsed;
+  private int firstHour() {
+    return endHour - hours - days * 24;
   }
 
-  /** Runs the task once on each thread, and returns the seconds until all have finished. */
-  private static double timeOnThreads(int threads, Runnable task) {
+  private void age(AgedServer server) throws IOException, InterruptedException {
+    int hourlyFrom = endHour - hours;
+    int hoursPerPass = (days + ages - 1) / ages * 24;
+    for (int from = firstHour(); from < endHour; ) {
+      boolean bulk = from < hourlyFrom;
+      int to =
+          bulk
+              ? Math.min(hourlyFrom, from + hoursPerPass)
+              : Math.min(endHour, from + HOURS_PER_REPORT);
+      long started = System.nanoTime();
+      double cpu = server.cpuSeconds();
+      long retries = bulk ? writeBulk(server, from, to) : writeHourly(server, shuffled, from, to);
+      AgingRun.report(
+          "age %d d %d h, %s: %,d events in %.1f s, server CPU %.1f s, %d retries, live heap %d MiB",
+          (to - firstHour()) / 24,
+          (to - firstHour()) % 24,
+          bulk ? "bulk" : "interleaved",
+          (long) tenants * (to - from) * TenantEvents.PER_HOUR,
+          (System.nanoTime() - started) / 1e9,
+          server.cpuSeconds() - cpu,
+          retries,
+          server.liveHeapMebibytes());
+      from = to;
+    }
+  }
+
+  /** The history has no event ids, because a server of that age would have expired them. */
+  private long writeBulk(AgedServer server, int from, int to)
+      throws IOException, InterruptedException {
+    BatchStream stream = new BatchStream(shard(server), ranges, BULK_DEPTH);
+    try (ProgressBar progress = AgingRun.progress("tenants", tenants)) {
+      for (int tenant = 0; tenant < tenants; tenant++) {
+        for (int hour = from; hour < to; hour += BULK_HOURS) {
+          int until = Math.min(to, hour + BULK_HOURS);
+          for (var batch : TenantBatch.of(tenant, hour, until, ranges, /* withIds= */ false)) {
+            stream.send(batch);
+          }
+        }
+        progress.step();
+      }
+      return stream.finish();
+    }
+  }
+
+  private long writeHourly(AgedServer server, List<Integer> written, int from, int to)
+      throws IOException, InterruptedException {
+    BatchStream stream = new BatchStream(shard(server), ranges, HOURLY_DEPTH);
+    List<Integer> order = new ArrayList<>(written);
+    try (ProgressBar progress = AgingRun.progress("tenant hours", order.size() * (to - from))) {
+      for (int hour = from; hour < to; hour++) {
+        // In a fixed order, the server would read its files sequentially.
+        Collections.shuffle(order, random);
+        for (int tenant : order) {
+          for (var batch : TenantBatch.of(tenant, hour, hour + 1, ranges, /* withIds= */ true)) {
+            stream.send(batch);
+          }
+          progress.step();
+        }
+      }
+      return stream.finish();
+    }
+  }
+
+  private Channel shard(AgedServer server) {
+    return channels.channel(
+        TopologyServiceGrpc.newBlockingStub(channels.channel(server.address()))
+            .withDeadlineAfter(1, TimeUnit.MINUTES)
+            .getTopology(GetTopologyRequest.getDefaultInstance())
+            .getTopology()
+            .getShards(0)
+            .getAddress());
+  }
+
+  private static void backUp(AgedServer server, BackupTrial backups, String name)
+      throws IOException, InterruptedException {
     long started = System.nanoTime();
-    Stream.generate(() -> CompletableFuture.runAsync(task, run -> new Thread(run).start()))
-        .limit(threads)
-        .toList()
-        .forEach(CompletableFuture::join);
-    return (System.nanoTime() - started) / 1e9;
+    long bytes = backups.addIncremental(server);
+    AgingRun.report("%s: %.1f s, %,d bytes", name, (System.nanoTime() - started) / 1e9, bytes);
   }
 
-  @FormatMethod
-  private void cell(String row, @FormatString String format, Object... values) {
-    String text = String.format(Locale.ROOT, format, values);
-    table.computeIfAbsent(row, unused -> new ArrayList<>()).add(text);
-    System.err.println(row + ": " + text);
+  private void timeQueries(AgedServer server) throws IOException {
+    ListMultimap<TenantRanking, Double> millis = query(server, nextTenants(queries), 10);
+    reportLatency("top 10 of a random tenant", millis.values());
+    millis.asMap().forEach((ranking, each) -> reportLatency("  " + ranking, each));
+  }
+
+  private static void reportLatency(String name, Collection<Double> millis) {
+    AgingRun.report(
+        "%s: p50 %.1f ms, p99 %.1f ms",
+        name.toLowerCase(Locale.ROOT).replace('_', ' '),
+        Quantiles.median().compute(millis),
+        Quantiles.percentiles().index(99).compute(millis));
+  }
+
+  /**
+   * Resends the last hour of half the sample first. A lost event id then shows as a wrong count.
+   */
+  private void compare(AgedServer server, String step) throws IOException, InterruptedException {
+    long started = System.nanoTime();
+    List<Integer> sample = nextTenants(queries);
+    changed.forEach(tenant -> sample.addAll(Collections.nCopies(RANKINGS.size(), tenant)));
+    // The other half would show lost writes, which a resend repairs.
+    List<Integer> resent = sample.stream().filter(tenant -> tenant % 2 == 0).distinct().toList();
+    writeHourly(server, resent, endHour - 1, endHour);
+    query(server, sample, TenantEvents.KEYS.size());
+    AgingRun.report(
+        "after %s: %d rankings equal the generator's (%.1f s), live heap %d MiB",
+        step, sample.size(), (System.nanoTime() - started) / 1e9, server.liveHeapMebibytes());
+  }
+
+  /** Checks one ranking for each element, and returns the latencies. */
+  private ListMultimap<TenantRanking, Double> query(AgedServer server, List<Integer> sample, int k)
+      throws IOException {
+    Channel channel = channels.channel(server.address());
+    ListMultimap<TenantRanking, Double> millis = LinkedListMultimap.create();
+    for (int tenant : sample) {
+      TenantRanking ranking = RANKINGS.get(millis.size() % RANKINGS.size());
+      int end = changed.contains(tenant) ? endHour + 1 : endHour;
+      millis.put(ranking, ranking.check(channel, tenant, firstHour(), end, k, random));
+    }
+    return millis;
+  }
+
+  private List<Integer> nextTenants(int count) {
+    List<Integer> next = new ArrayList<>();
+    while (next.size() < count) {
+      next.add(shuffled.get(turn++ % tenants));
+    }
+    return next;
   }
 }

@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 
 /** Creates, writes and reads small namespaces, and knows their counts. Thread-safe. */
-final class Tenants implements AutoCloseable {
+final class IdleTenants implements AutoCloseable {
 
   private static final List<String> METRICS = List.of("views", "clicks", "orders");
   private static final int KEYS = 50;
@@ -31,7 +31,7 @@ final class Tenants implements AutoCloseable {
   /** The views that each tenant's top key has received since the tenant was filled. */
   private final AtomicLongArray added;
 
-  Tenants(String address, int capacity) {
+  IdleTenants(String address, int capacity) {
     this.address = address;
     admin = TallyringClient.builder().servers(address).build();
     added = new AtomicLongArray(capacity);
