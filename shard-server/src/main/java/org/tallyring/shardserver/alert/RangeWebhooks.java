@@ -14,11 +14,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
-import org.tallyring.proto.v1.Event;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Versioned;
-import org.tallyring.shardserver.engine.event.EventPage;
-import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.engine.event.AlertedNamespaces;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /**
@@ -74,8 +72,8 @@ final class RangeWebhooks {
   /** The wake-ups that no finished read covers. It starts at 1 for the first read. */
   private final AtomicInteger wakeUps = new AtomicInteger(1);
 
-  /** The number of the last event read; -1 before the first read. */
-  private long position = -1;
+  /** The number of the last event read. */
+  private long position;
 
   private @Nullable Versioned<RangeDeliveries> stored;
   private boolean unsaved;
@@ -149,17 +147,11 @@ final class RangeWebhooks {
   void changed(List<WebhookTarget> before, List<WebhookTarget> after) {
     for (WebhookTarget target : before) {
       Id id = Id.of(target);
-      boolean wasIdle = !running.containsKey(id) || running.get(id).isIdle();
       if (!after.contains(target)) {
         retire(id);
       }
-      WebhookTarget next =
-          after.stream().filter(each -> Id.of(each).equals(id)).findAny().orElse(null);
-      if (next == null) {
+      if (after.stream().map(Id::of).noneMatch(id::equals)) {
         idle.remove(id);
-      } else if (wasIdle && next.webhook().getRulesList().equals(target.webhook().getRulesList())) {
-        // Otherwise it would report the evicted events of other namespaces as lost.
-        idle.computeIfPresent(id, (same, progress) -> caughtUp(progress));
       }
     }
     for (WebhookTarget target : after) {
@@ -179,40 +171,24 @@ final class RangeWebhooks {
 
   private void read() {
     int covered = wakeUps.get();
-    EventQuery all =
-        new EventQuery(
-            Math.max(0, position),
-            EventQuery.NEWEST,
-            "",
-            WebhookDispatcher.KINDS,
-            0,
-            Integer.MAX_VALUE);
+    long after = position;
     source
-        .events(all)
-        .whenComplete((page, failure) -> executor.execute(() -> onPage(page, covered)));
+        .readAlerts(reads -> reads.alertedAfter(after))
+        .whenComplete((alerted, failure) -> executor.execute(() -> onRead(alerted, covered)));
   }
 
-  private void onPage(@Nullable EventPage page, int covered) {
+  private void onRead(@Nullable AlertedNamespaces alerted, int covered) {
     if (closed) {
       return;
     }
-    if (page == null) {
+    if (alerted == null) {
       executor.schedule(this::read, WebhookDispatcher.READ_RETRY_MILLIS, TimeUnit.MILLISECONDS);
       return;
     }
-    if (position >= 0 && page.missed() > 0) {
-      // The evicted events may have been of any namespace.
-      long last = page.events().isEmpty() ? page.number() : page.events().get(0).getNumber() - 1;
-      targets.values().forEach(target -> dispatcher(target).skipTo(last, page.missed()));
+    for (String namespace : alerted.names()) {
+      targets.get(namespace).forEach(target -> dispatcher(target).read());
     }
-    for (Event event : page.events()) {
-      for (WebhookTarget target : targets.get(event.getNamespace())) {
-        WebhookDispatcher dispatcher = dispatcher(target);
-        dispatcher.skipTo(position < 0 ? 0 : event.getNumber() - 1, 0);
-        dispatcher.read();
-      }
-    }
-    position = page.number();
+    position = alerted.number();
     if (wakeUps.addAndGet(-covered) > 0) {
       read();
     }
@@ -273,6 +249,7 @@ final class RangeWebhooks {
     return RangeDeliveries.newBuilder().addAllWebhooks(all.subList(first, all.size())).build();
   }
 
+  /** An owner of release 0.5.0 would report the evicted events of other namespaces as lost. */
   private WebhookDelivery caughtUp(WebhookDelivery ofIdle) {
     return ofIdle.toBuilder().setNumber(Math.max(ofIdle.getNumber(), position)).build();
   }

@@ -1,27 +1,26 @@
 package org.tallyring.shardserver.alert;
 
+import com.google.common.base.Ascii;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
-import java.util.EnumSet;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Event;
-import org.tallyring.proto.v1.EventKind;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
-import org.tallyring.shardserver.engine.event.EventPage;
-import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.engine.event.NextAlert;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /**
  * Delivers one range's events to one webhook in order: an event is sent once the previous one was
  * accepted or abandoned. Delivery is at least once. Progress is saved with a delay, so the next
  * owner may resend messages, with the same ids.
+ *
+ * <p>Events wait in the range, which bounds their memory. Each attempt reads its event again, so
+ * the key of an erased event is not sent.
  *
  * <p>Confined to one serial executor.
  */
@@ -38,12 +37,8 @@ final class WebhookDispatcher {
 
   private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
 
-  private static final int PAGE_SIZE = 64;
-
-  /** As many events as a range retains. Further events stay in the range. */
-  private static final int MAX_QUEUED = 1_024;
-
-  static final Set<EventKind> KINDS = EnumSet.of(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
+  /** An error can quote the receiver, and all namespaces share the node that stores it. */
+  private static final int MAX_FAILURE_CHARS = 200;
 
   private final WebhookTarget target;
   private final String cluster;
@@ -54,18 +49,13 @@ final class WebhookDispatcher {
   private final DeliveryMeters meters;
   private final Runnable save;
   private final Random random = new Random();
-  private final ArrayDeque<Event> queue = new ArrayDeque<>();
-  private final WebhookDelivery.Builder progress;
+  private WebhookDelivery.Builder progress;
+  private int backlog;
 
-  /**
-   * The number of the last event read. Events up to it that are not queued need no more attempts.
-   */
-  private long readUpTo;
+  /** Whether a read or a message is in flight. Either moves the progress, so they never overlap. */
+  private boolean busy;
 
-  private boolean reading;
-
-  /** Whether a message is in flight, or waits for its retry. */
-  private boolean sending;
+  private boolean backingOff;
 
   /** Whether the range may have events that were not read yet. */
   private boolean mayHaveUnread;
@@ -94,7 +84,6 @@ final class WebhookDispatcher {
     this.source = source;
     this.sender = sender;
     this.progress = progress.toBuilder();
-    this.readUpTo = progress.getNumber();
     this.save = save;
     this.executor = executor;
     this.clock = clock;
@@ -105,34 +94,19 @@ final class WebhookDispatcher {
     return progress.build();
   }
 
-  /** The number of queued messages. Reading pauses at {@value #MAX_QUEUED}. */
+  /** The number of waiting messages at the last read. */
   int backlog() {
-    return queue.size();
+    return backlog;
   }
 
   /** Whether only a new event can give it work. */
   boolean isIdle() {
-    return queue.isEmpty() && !reading && !mayHaveUnread;
+    return backlog == 0 && !busy && !backingOff && !mayHaveUnread;
   }
 
   /** Stops sending. One message may still be in flight. */
   void stop() {
     stopped = true;
-  }
-
-  /**
-   * Skips other namespaces' events, so that their eviction is not reported as a loss. Has no effect
-   * while its own events are unread.
-   *
-   * @param missed how many of the skipped events were evicted unseen
-   */
-  void skipTo(long number, long missed) {
-    if (reading || mayHaveUnread) {
-      mayHaveUnread = true;
-    } else if (number > readUpTo) {
-      abandon(Math.min(missed, number - readUpTo));
-      readUpTo = number;
-    }
   }
 
   private void abandon(long events) {
@@ -145,43 +119,50 @@ final class WebhookDispatcher {
 
   /** Reads and sends the namespace's new events. */
   void read() {
-    if (reading || stopped || queue.size() >= MAX_QUEUED) {
+    if (busy || stopped) {
       mayHaveUnread = true;
       return;
     }
-    reading = true;
+    busy = true;
     mayHaveUnread = false;
+    WebhookDelivery position = progress.build();
     source
-        .events(
-            new EventQuery(readUpTo, EventQuery.NEWEST, target.namespace(), KINDS, 0, PAGE_SIZE))
-        .whenComplete((page, failure) -> executor.execute(() -> onPage(page)));
+        .readAlerts(reads -> reads.nextAlert(target.namespace(), target.webhook(), position))
+        .whenComplete((next, failure) -> executor.execute(() -> onRead(next)));
   }
 
-  private void onPage(@Nullable EventPage page) {
-    reading = false;
+  private void onRead(@Nullable NextAlert next) {
+    busy = false;
     if (stopped) {
       return;
     }
-    if (page == null) {
+    if (next == null) {
       mayHaveUnread = true;
       executor.schedule(this::read, READ_RETRY_MILLIS, TimeUnit.MILLISECONDS);
       return;
     }
-    abandon(readUpTo > 0 ? page.missed() : 0);
-    page.events().stream().filter(target::wants).forEach(queue::add);
-    readUpTo = page.number();
-    send();
-    if (page.more() || mayHaveUnread) {
+    if (next.progress().getOrdinal() != progress.getOrdinal()
+        || next.progress().getFirstNumber() != progress.getFirstNumber()) {
+      save.run();
+    }
+    progress = next.progress().toBuilder();
+    backlog = next.backlog();
+    abandon(next.lost());
+    Event event = next.event();
+    if (event == null && !progress.getFailure().isEmpty() && !isGone()) {
+      // The failed message is no longer retained. A suspended webhook may have counted it earlier.
+      abandon(next.lost() == 0 && !progress.hasGoneRevision() ? 1 : 0);
+      clearFailure();
+    }
+    if (event != null && !backingOff && !isGone()) {
+      send(event);
+    } else if (mayHaveUnread) {
       read();
     }
   }
 
-  private void send() {
-    Event event = queue.peek();
-    if (event == null || sending || stopped || isGone()) {
-      return;
-    }
-    sending = true;
+  private void send(Event event) {
+    busy = true;
     sender
         .send(target, WebhookMessage.of(cluster, target.webhook(), event))
         .whenComplete(
@@ -195,6 +176,7 @@ final class WebhookDispatcher {
   }
 
   private void onSendComplete(Event event, @Nullable Throwable failure) {
+    busy = false;
     if (stopped) {
       return;
     }
@@ -222,7 +204,7 @@ final class WebhookDispatcher {
         save.run();
       }
     }
-    String reason = String.valueOf(cause.getMessage());
+    String reason = Ascii.truncate(String.valueOf(cause.getMessage()), MAX_FAILURE_CHARS, "...");
     if (!reason.equals(progress.getFailure())) {
       if (progress.getFailingSinceMillis() == 0) {
         progress.setFailingSinceMillis(now);
@@ -230,28 +212,28 @@ final class WebhookDispatcher {
       progress.setFailure(reason);
       save.run();
     }
+    backingOff = true;
     executor.schedule(this::retry, backoff, TimeUnit.MILLISECONDS);
-  }
-
-  private void retry() {
-    sending = false;
-    send();
-  }
-
-  private void advance(Event event) {
-    queue.remove();
-    sending = false;
-    attempts = 0;
-    progress
-        .setNumber(event.getNumber())
-        .clearFailure()
-        .clearFailingSinceMillis()
-        .clearGoneRevision();
-    save.run();
-    send();
     if (mayHaveUnread) {
       read();
     }
+  }
+
+  private void retry() {
+    backingOff = false;
+    read();
+  }
+
+  private void advance(Event event) {
+    progress.setNumber(event.getNumber()).setOrdinal(progress.getOrdinal() + 1);
+    clearFailure();
+    read();
+  }
+
+  private void clearFailure() {
+    attempts = 0;
+    progress.clearFailure().clearFailingSinceMillis().clearGoneRevision();
+    save.run();
   }
 
   /** Exponential backoff with up to 50% jitter, so that ranges do not retry in lockstep. */

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import java.time.Instant;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.Webhook;
 
 /**
@@ -14,13 +13,6 @@ import org.tallyring.proto.v1.Webhook;
  * @param signingKey the cluster's signing key
  */
 record WebhookTarget(String namespace, long originUid, Webhook webhook, ByteString signingKey) {
-
-  /** Whether an event of the namespace matches the webhook's start time and rules. */
-  boolean wants(Event event) {
-    return event.getJournalTimeMillis() >= webhook.getSinceMillis()
-        && (webhook.getRulesCount() == 0
-            || webhook.getRulesList().contains(event.getThresholdExceeded().getRule()));
-  }
 
   /** The {@code webhook-signature} header. It has two signatures during a secret rotation. */
   String signatures(WebhookMessage message, Instant now) {

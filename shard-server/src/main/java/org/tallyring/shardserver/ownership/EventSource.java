@@ -1,7 +1,9 @@
 package org.tallyring.shardserver.ownership;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 
@@ -15,6 +17,9 @@ public interface EventSource {
 
   /** Returns the events that a watcher has not seen yet; null if the range is not serving. */
   CompletableFuture<@Nullable EventPage> events(EventQuery query);
+
+  /** Runs a webhook's read on the range's loop; null if the range is not serving. */
+  <T> CompletableFuture<@Nullable T> readAlerts(Function<EngineReads, T> reader);
 
   /**
    * Calls the listener after each entry with new events, and when the range stops serving. It runs

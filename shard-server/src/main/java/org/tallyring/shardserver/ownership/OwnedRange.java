@@ -303,6 +303,11 @@ public final class OwnedRange implements EventSource {
   }
 
   @Override
+  public <T> CompletableFuture<@Nullable T> readAlerts(Function<EngineReads, T> reader) {
+    return readServed(engine -> reader.apply(engine.reads()));
+  }
+
+  @Override
   public void listen(Runnable listener, double hitRate) {
     loop.execute(() -> eventListeners.add(listener, hitRate));
   }

@@ -5,16 +5,20 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.Batches;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /** An event source that emits threshold events on demand. */
@@ -26,19 +30,46 @@ final class Crossings implements EventSource {
   /** The default journal time of the events. */
   static final Instant START = Instant.ofEpochMilli(Batches.NOON);
 
-  private final RangeEngine engine;
+  private final int rangeId;
+  private RangeEngine engine;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private int keys;
 
   int reads;
 
   Crossings(int rangeId) {
+    this.rangeId = rangeId;
     engine = new RangeEngine(rangeId);
+    useFormat(StorageFormat.V5);
+    define(UID, NAMESPACE);
+  }
+
+  void useFormat(int format) {
+    engine.apply(Batches.entry(new AcceptedBatch[0]).toBuilder().setStorageFormat(format).build());
+  }
+
+  /** Keeps only what a snapshot stores. */
+  void restart() {
+    engine = RangeEngine.restore(rangeId, engine.snapshots().write(1 << 12));
+  }
+
+  /** Makes {@code times} new keys of the namespace "t" + {@code tenant} cross in one batch. */
+  void crossIn(int tenant, int times) {
+    define(-tenant, "t" + tenant);
+    Batches batch = Batches.batch().namespace(-tenant, "t" + tenant).acceptedAt(Batches.NOON);
+    for (int i = 0; i < times; i++) {
+      batch.row("key-" + keys++, 1);
+    }
+    engine.apply(batch.entry());
+    listeners.forEach(Runnable::run);
+  }
+
+  private void define(long uid, String name) {
     engine.apply(
         Batches.definition(
             NamespaceDefinition.newBuilder()
-                .setName(NAMESPACE)
-                .setUid(UID)
+                .setName(name)
+                .setUid(uid)
                 .setRevision(1)
                 .addMetrics(MetricDefinition.newBuilder().setName(Batches.METRIC))
                 .addRules(
@@ -82,6 +113,12 @@ final class Crossings implements EventSource {
   public CompletableFuture<@Nullable EventPage> events(EventQuery query) {
     reads++;
     return CompletableFuture.completedFuture(engine.reads().events(query));
+  }
+
+  @Override
+  public <T> CompletableFuture<@Nullable T> readAlerts(Function<EngineReads, T> reader) {
+    reads++;
+    return CompletableFuture.completedFuture(reader.apply(engine.reads()));
   }
 
   @Override

@@ -10,15 +10,20 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.ManualScheduler;
 
 /**
@@ -44,6 +49,9 @@ class RangeWebhooksTest {
   private final WebhookSender receiver =
       (target, message) -> {
         attempts++;
+        if (target.webhook().getName().equals("stalled")) {
+          return new CompletableFuture<>();
+        }
         String reason = failureReason;
         if (reason != null) {
           return CompletableFuture.failedFuture(
@@ -104,6 +112,30 @@ class RangeWebhooksTest {
 
   private WebhookDelivery stored() {
     return store.read(RANGE).join().value().getWebhooks(0);
+  }
+
+  private long givenUp() {
+    return store.read(RANGE).join().value().getWebhooksList().stream()
+        .mapToLong(WebhookDelivery::getGivenUp)
+        .sum();
+  }
+
+  /** Restarts the range from a snapshot, with a receiver that has recovered. */
+  private void failOver(RangeWebhooks previous) {
+    previous.close();
+    range.restart();
+    failureReason = null;
+    owner();
+    advance(Duration.ofSeconds(1));
+  }
+
+  private RangeWebhooks ownerWithFailedAlerts(int alerts) {
+    RangeWebhooks owner = owner();
+    serve(owner, targets(PAGER));
+    failureReason = "status 503";
+    range.cross(alerts);
+    advance(Duration.ofSeconds(1));
+    return owner;
   }
 
   @Test
@@ -223,7 +255,7 @@ class RangeWebhooksTest {
 
     range.cross(1);
     advance(Duration.ofMinutes(1));
-    assertThat(range.reads).isEqualTo(3);
+    assertThat(range.reads).isEqualTo(4);
     assertThat(delivered).isEqualTo(range.ids("main"));
   }
 
@@ -237,14 +269,123 @@ class RangeWebhooksTest {
     assertThat(delivered).isEqualTo(range.ids("main"));
   }
 
-  @Test
-  void evictedEventsAreReportedOnce() {
-    serve(owner(), targets(PAGER));
+  @ParameterizedTest
+  @ValueSource(ints = {StorageFormat.V5, StorageFormat.V6})
+  void evictedEventsAreReportedOnce(int format) {
+    range.useFormat(format);
+    RangeWebhooks first = owner();
+    serve(first, targets(PAGER));
     advance(Duration.ofSeconds(1));
-    range.cross(1_030);
+    range.cross(2_054);
     advance(Duration.ofSeconds(1));
-    assertThat(stored().getDelivered()).isEqualTo(1_024);
+    failOver(first);
+    assertThat(stored().getDelivered()).isEqualTo(2_048);
     assertThat(stored().getGivenUp()).isEqualTo(6);
+  }
+
+  @Test
+  void pendingAlertsSurviveTheBurstOfAnotherNamespaceAndAFailover() {
+    RangeWebhooks first = ownerWithFailedAlerts(3);
+    List<String> pending = range.ids("main");
+    range.useFormat(StorageFormat.V6);
+    range.crossIn(1, 10_000);
+    advance(Duration.ofSeconds(1));
+    failOver(first);
+
+    assertThat(delivered).isEqualTo(pending);
+    assertThat(givenUp()).isZero();
+  }
+
+  @Test
+  void aFailedAlertThatFormat5DoesNotStoreIsGivenUp() {
+    RangeWebhooks first = ownerWithFailedAlerts(1);
+    range.crossIn(1, 1_024);
+    advance(Duration.ofSeconds(10));
+    assertThat(first.backlog()).isEqualTo(1);
+    failOver(first);
+
+    assertThat(givenUp()).isEqualTo(1);
+    assertThat(stored().getFailure()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {StorageFormat.V5, StorageFormat.V6})
+  void aNamespaceWithoutPendingAlertsGivesUpNothing(int format) {
+    range.useFormat(format);
+    all.put("quiet", new WebhookTarget("quiet", -2, PAGER, ByteString.EMPTY));
+    RangeWebhooks first = owner();
+    serve(first, targets(PAGER));
+    range.cross(1);
+    advance(Duration.ofSeconds(1));
+    range.crossIn(1, 3_000);
+    advance(Duration.ofSeconds(1));
+    failOver(first);
+
+    assertThat(delivered).hasSize(1);
+    assertThat(givenUp()).isZero();
+  }
+
+  @Test
+  void eachAlertIsDeliveredOrGivenUpAcrossFailovers() {
+    range.useFormat(StorageFormat.V6);
+    Random random = new Random(1);
+    RangeWebhooks owner = ownerWithFailedAlerts(1);
+    long fired = 1;
+    for (int round = 0; round < 12; round++) {
+      failureReason = random.nextInt(3) == 0 ? null : "status 503";
+      int alerts = random.nextInt(1_500);
+      fired += alerts;
+      range.cross(alerts);
+      range.crossIn(1, 1 + random.nextInt(1_500));
+      if (random.nextBoolean()) {
+        owner.close();
+        range.restart();
+        owner = owner();
+      }
+      advance(Duration.ofMinutes(6));
+    }
+    failOver(owner);
+
+    assertThat(stored().getDelivered()).isEqualTo(Set.copyOf(delivered).size());
+    assertThat(givenUp()).isPositive().isEqualTo(fired - delivered.size());
+  }
+
+  @Test
+  void alertsThatAWebhookHasSkippedAreNotGivenUp() {
+    range.useFormat(StorageFormat.V6);
+    range.cross(2_100);
+    RangeWebhooks first = owner();
+    serve(
+        first, targets(PAGER.toBuilder().setSinceMillis(nowMillis + 1).addRules("other").build()));
+    advance(Duration.ofSeconds(1));
+    for (int i = 0; i < 3; i++) {
+      range.cross(1_000, nowMillis);
+      advance(Duration.ofSeconds(1));
+    }
+    failOver(first);
+
+    assertThat(givenUp()).isZero();
+  }
+
+  @Test
+  void aStalledReceiverDelaysNoOther() {
+    Webhook stalled = PAGER.toBuilder().setName("stalled").build();
+    all.put("t1", new WebhookTarget("t1", -1, stalled, ByteString.EMPTY));
+    serve(owner(), targets(stalled, PAGER));
+    range.crossIn(1, 10);
+    range.cross(2);
+    advance(Duration.ofMillis(1));
+
+    assertThat(delivered).hasSize(2);
+  }
+
+  @Test
+  void aReceiverCannotFillTheSharedProgressWithItsError() {
+    ownerWithFailedAlerts(1);
+    failureReason = "invalid status line: " + "x".repeat(300_000);
+    advance(Duration.ofMinutes(1));
+
+    assertThat(stored().getFailure().length()).isEqualTo(200);
   }
 
   @Test
@@ -271,11 +412,16 @@ class RangeWebhooksTest {
   @Test
   void theProgressFitsAZooKeeperNodeAndRetainsTheActiveWebhook() {
     addIdleTenants();
+    RangeDeliveries.Builder earlier = RangeDeliveries.newBuilder();
+    for (WebhookTarget target : all.values()) {
+      earlier
+          .addWebhooksBuilder()
+          .setNamespaceUid(target.originUid())
+          .setWebhook(target.webhook().getName());
+    }
+    store.compareAndSet(RANGE, store.read(RANGE).join().version(), earlier.build()).join();
     RangeWebhooks first = owner();
     serve(first, targets(PAGER));
-    advance(Duration.ofSeconds(1));
-    range.cross(1_030);
-    advance(Duration.ofMinutes(1));
     range.cross(1);
     advance(Duration.ofMinutes(1));
     assertThat(store.read(RANGE).join().value().getSerializedSize()).isBetween(800_000, 900_000);
@@ -283,6 +429,6 @@ class RangeWebhooksTest {
     first.close();
     owner();
     advance(Duration.ofMinutes(1));
-    assertThat(delivered).hasSize(1_025).doesNotHaveDuplicates();
+    assertThat(delivered).hasSize(1);
   }
 }

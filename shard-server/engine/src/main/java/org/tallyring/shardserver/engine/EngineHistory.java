@@ -52,6 +52,9 @@ public final class EngineHistory {
       throw new IllegalStateException(
           "the journal is in storage format " + format + ", which needs a newer release");
     }
+    if (format >= StorageFormat.V6 && !state.history.isAtLeast(StorageFormat.V6)) {
+      state.events.resetBacklogs();
+    }
     state.history.upgrade(format);
   }
 

@@ -8,13 +8,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
+import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
+import org.tallyring.shardserver.engine.event.AlertedNamespaces;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.engine.event.NextAlert;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.query.RankingPublisher;
@@ -212,6 +216,16 @@ public final class EngineReads {
   /** Returns the events that a subscriber has not seen yet. */
   public EventPage events(EventQuery query) {
     return EventScales.add(state.events.read(query), state.namespaces);
+  }
+
+  /** The namespaces with threshold events after an event number. */
+  public AlertedNamespaces alertedAfter(long number) {
+    return state.events.alertedAfter(number);
+  }
+
+  /** The next threshold event for a webhook. */
+  public NextAlert nextAlert(String namespace, Webhook webhook, WebhookDelivery progress) {
+    return EventScales.add(state.events.nextAlert(namespace, webhook, progress), state.namespaces);
   }
 
   /** Increases with every event, including sampled hits. */

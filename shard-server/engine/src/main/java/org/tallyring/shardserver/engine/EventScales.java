@@ -4,6 +4,7 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.NextAlert;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.RangeNamespaces;
 
@@ -20,6 +21,13 @@ final class EventScales {
         page.number(),
         page.hit(),
         page.more());
+  }
+
+  static NextAlert add(NextAlert next, RangeNamespaces namespaces) {
+    Event event = next.event();
+    return event == null
+        ? next
+        : new NextAlert(add(event, namespaces), next.progress(), next.lost(), next.backlog());
   }
 
   private static Event add(Event event, RangeNamespaces namespaces) {

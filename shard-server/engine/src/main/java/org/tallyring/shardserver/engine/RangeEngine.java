@@ -199,7 +199,7 @@ public final class RangeEngine {
   /** Events name their namespace, so those of a successor with the same name must stay. */
   private void eraseEvents(String namespace) {
     if (state.namespaces.named(namespace) == null) {
-      state.events.removeThresholdEvents(namespace, metric -> true, key -> true);
+      state.events.removeNamespace(namespace);
     }
   }
 

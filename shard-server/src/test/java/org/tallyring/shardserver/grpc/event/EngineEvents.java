@@ -4,11 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
@@ -82,6 +84,12 @@ public final class EngineEvents implements EventSource {
   public synchronized CompletableFuture<@Nullable EventPage> events(EventQuery query) {
     reads++;
     return CompletableFuture.completedFuture(serving ? engine.reads().events(query) : null);
+  }
+
+  @Override
+  public synchronized <T> CompletableFuture<@Nullable T> readAlerts(
+      Function<EngineReads, T> reader) {
+    return CompletableFuture.completedFuture(serving ? reader.apply(engine.reads()) : null);
   }
 
   @Override

@@ -1,16 +1,22 @@
 package org.tallyring.shardserver.engine.event;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.tallyring.proto.internal.v1.SnapshotCompleted;
+import org.tallyring.proto.internal.v1.SnapshotEvents;
+import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.MetricsUpdated;
@@ -21,6 +27,7 @@ import org.tallyring.proto.v1.StrategyReset;
 import org.tallyring.proto.v1.StrategySwapped;
 import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WindowCorrected;
 import org.tallyring.proto.v1.WindowSealed;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -37,7 +44,8 @@ import org.tallyring.topology.window.Interval;
  *
  * <p><b>Retention.</b> The log retains {@value #MAX_EVENTS} events and {@value #MAX_BYTES} bytes,
  * and evicts the oldest first. Threshold events are rare and drive alerts, so they have a separate
- * buffer of {@value #MAX_THRESHOLD_EVENTS} and are stored in the snapshot. Other events are lost on
+ * buffer of {@value #MAX_THRESHOLD_EVENTS} and are stored in the snapshot. Beyond that buffer,
+ * {@link AlertBacklogs} retains them for readers of one namespace. Other events are lost on
  * restart, unless the replay emits them again.
  */
 public final class EventLog {
@@ -65,7 +73,7 @@ public final class EventLog {
       this.maxBytes = maxBytes;
     }
 
-    void add(Event event, Map<Long, Event> retained) {
+    void add(Event event, Map<Long, Event> retained, Consumer<Event> dropped) {
       events.add(event);
       bytes += event.getSerializedSize();
       retained.put(event.getNumber(), event);
@@ -74,6 +82,7 @@ public final class EventLog {
         bytes -= oldest.getSerializedSize();
         retained.remove(oldest.getNumber());
         droppedNumber = oldest.getNumber();
+        dropped.accept(oldest);
       }
     }
   }
@@ -87,6 +96,7 @@ public final class EventLog {
   private final BoundedBuffer thresholds =
       new BoundedBuffer(MAX_THRESHOLD_EVENTS, MAX_THRESHOLD_BYTES);
   private final BoundedBuffer others = new BoundedBuffer(MAX_EVENTS, MAX_BYTES);
+  private AlertBacklogs backlogs = new AlertBacklogs(0);
   private long lastNumber;
   private long journalTimeMillis;
 
@@ -97,7 +107,11 @@ public final class EventLog {
 
   /** The approximate heap size. */
   public long bytes() {
-    return (long) EVENT_BYTES * retained.size() + thresholds.bytes + others.bytes;
+    // The backlogs have a copy of each recent threshold event.
+    return (long) EVENT_BYTES * (retained.size() + thresholds.events.size())
+        + 2L * thresholds.bytes
+        + others.bytes
+        + backlogs.bytes();
   }
 
   /** Sets the journal time of subsequent events. */
@@ -170,7 +184,7 @@ public final class EventLog {
     ThresholdExceeded.Builder exceeded = ThresholdExceeded.newBuilder();
     usual.ifPresent(exceeded::setUsualCount);
     lastNumber++;
-    thresholds.add(
+    addThreshold(
         event(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED, namespace)
             .setNumber(lastNumber)
             .setMetric(rule.getMetric())
@@ -185,8 +199,12 @@ public final class EventLog {
                     .addAllWhere(rule.getWhereList())
                     .setCount(count)
                     .setEventTimeMillis(eventTimeMillis))
-            .build(),
-        retained);
+            .build());
+  }
+
+  private void addThreshold(Event event) {
+    backlogs.add(event);
+    thresholds.add(event, retained, dropped -> backlogs.displace(dropped, journalTimeMillis));
   }
 
   /** Logs that a definition took effect. */
@@ -217,16 +235,22 @@ public final class EventLog {
   /** Removes the threshold events of deleted keys, which snapshots would otherwise retain. */
   public void removeThresholdEvents(
       String namespace, Predicate<String> metrics, Predicate<ByteString> keys) {
+    Predicate<Event> erased = event -> metrics.test(event.getMetric()) && keys.test(event.getKey());
+    backlogs.erase(namespace, erased);
     for (Iterator<Event> events = thresholds.events.iterator(); events.hasNext(); ) {
       Event event = events.next();
-      if (event.getNamespace().equals(namespace)
-          && metrics.test(event.getMetric())
-          && keys.test(event.getKey())) {
+      if (event.getNamespace().equals(namespace) && erased.test(event)) {
         events.remove();
         thresholds.bytes -= event.getSerializedSize();
         retained.remove(event.getNumber());
       }
     }
+  }
+
+  /** Removes the threshold events of a deleted namespace, and their counters. */
+  public void removeNamespace(String namespace) {
+    removeThresholdEvents(namespace, metric -> true, key -> true);
+    backlogs.remove(namespace);
   }
 
   public HitSample hits() {
@@ -243,7 +267,7 @@ public final class EventLog {
 
   private void add(Event.Builder event) {
     lastNumber++;
-    others.add(event.setNumber(lastNumber).build(), retained);
+    others.add(event.setNumber(lastNumber).build(), retained, dropped -> {});
   }
 
   /** The number of the newest event; 0 before the first. */
@@ -265,7 +289,7 @@ public final class EventLog {
     long scanned = 0;
     long upTo = after;
     boolean more = false;
-    for (Event event : retained.tailMap(after, false).values()) {
+    for (Event event : visible(query, after, false)) {
       if (events.size() == query.limit()) {
         more = true;
         break;
@@ -293,9 +317,13 @@ public final class EventLog {
         }
       }
     }
+    long droppedThreshold =
+        query.namespace().isEmpty()
+            ? thresholds.droppedNumber
+            : backlogs.evictedNumber(query.namespace());
     boolean wantedDropped =
         !query.startsWithBacklog()
-            && ((query.wantsThresholds() && thresholds.droppedNumber > after)
+            && ((query.wantsThresholds() && droppedThreshold > after)
                 || (query.wantsOthers() && others.droppedNumber > after));
     return new EventPage(
         events,
@@ -306,11 +334,48 @@ public final class EventLog {
         more);
   }
 
+  /**
+   * The events of both buffers after a number, with the displaced alerts of the query's namespace.
+   */
+  private Iterable<Event> visible(EventQuery query, long after, boolean newestFirst) {
+    List<NavigableMap<Long, Event>> parts = new ArrayList<>();
+    parts.add(retained.tailMap(after, false));
+    NamespaceAlerts own = backlogs.find(query.namespace());
+    if (own != null && after < thresholds.droppedNumber) {
+      parts.add(own.events().subMap(after, false, thresholds.droppedNumber, true));
+    }
+    Comparator<Event> order = Comparator.comparingLong(Event::getNumber);
+    return Iterables.mergeSorted(
+        Iterables.transform(parts, part -> (newestFirst ? part.descendingMap() : part).values()),
+        newestFirst ? order.reversed() : order);
+  }
+
+  /** The namespaces with threshold events after an event number. */
+  public AlertedNamespaces alertedAfter(long number) {
+    return new AlertedNamespaces(
+        number < thresholds.droppedNumber
+            ? backlogs.alertedAfter(number)
+            : retained.tailMap(number, false).values().stream()
+                .filter(Event::hasThresholdExceeded)
+                .map(Event::getNamespace)
+                .distinct()
+                .toList(),
+        lastNumber);
+  }
+
+  /** The first threshold event after a webhook's progress that matches its start time and rules. */
+  public NextAlert nextAlert(String namespace, Webhook webhook, WebhookDelivery progress) {
+    NamespaceAlerts own = backlogs.find(namespace);
+    return own == null
+        ? new NextAlert(null, progress, 0, 0)
+        : own.next(webhook, progress, lastNumber);
+  }
+
   /** The number just before the backlog that a new subscriber requested. */
   private long numberBeforeBacklog(EventQuery query) {
     long before = lastNumber;
     int found = 0;
-    for (Event event : retained.descendingMap().values()) {
+    for (Event event : visible(query, 0, true)) {
       if (query.wants(event)) {
         before = event.getNumber() - 1;
         if (++found == query.kept()) {
@@ -321,12 +386,12 @@ public final class EventLog {
     return before;
   }
 
-  /** The retained threshold events, in order. */
+  /** The recent threshold events, in order. */
   public Collection<Event> thresholdEvents() {
     return thresholds.events;
   }
 
-  /** The number of the last evicted threshold event; 0 for none. */
+  /** The number of the last threshold event that is no longer recent; 0 for none. */
   public long droppedThresholdNumber() {
     return thresholds.droppedNumber;
   }
@@ -336,10 +401,30 @@ public final class EventLog {
     lastNumber = last;
     others.droppedNumber = last;
     thresholds.droppedNumber = droppedThreshold;
+    resetBacklogs();
   }
 
   /** Restores a threshold event from a snapshot. */
   public void restoreThreshold(Event event) {
-    thresholds.add(event, retained);
+    addThreshold(event);
+  }
+
+  /**
+   * Rebuilds the backlogs from the recent threshold events, as a restart does before storage format
+   * 6. At the switch to that format, this gives every replica the same backlogs.
+   */
+  public void resetBacklogs() {
+    backlogs = new AlertBacklogs(thresholds.droppedNumber);
+    thresholds.events.forEach(backlogs::add);
+  }
+
+  /** The backlogs as small parts of snapshot pieces, to follow the recent threshold events. */
+  public Iterable<SnapshotEvents> captureBacklogs() {
+    return backlogs.capture(thresholds.droppedNumber);
+  }
+
+  /** Restores the parts of {@link #captureBacklogs} that a piece has. */
+  public void restoreBacklogs(SnapshotEvents piece) {
+    backlogs.restore(piece, thresholds.droppedNumber);
   }
 }

@@ -18,6 +18,7 @@ import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.RuleEvaluator;
 import org.tallyring.shardserver.engine.state.SpanEvaluator;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** Writes and reads the snapshot pieces for the event log, window sealing and threshold state. */
 final class EventPieces {
@@ -51,6 +52,10 @@ final class EventPieces {
     long dropped = state.events.droppedThresholdNumber();
     List<Event> events = List.copyOf(state.events.thresholdEvents());
     steps.add(pieces -> pieces.addThresholds(lastNumber, dropped, events));
+    if (state.history.isAtLeast(StorageFormat.V6)) {
+      Iterable<SnapshotEvents> backlogs = state.events.captureBacklogs();
+      steps.add(pieces -> backlogs.forEach(pieces::addPart));
+    }
     for (HeldNamespace held : state.namespaces.all()) {
       long uid = held.uid();
       long sealedUntil = held.sealing().untilMillis();
@@ -96,6 +101,11 @@ final class EventPieces {
       reserve(event.getSerializedSize() + ELEMENT_OVERHEAD_BYTES);
       piece.addThresholdEvents(event);
     }
+  }
+
+  private void addPart(SnapshotEvents part) {
+    reserve(part.getSerializedSize());
+    piece.mergeFrom(part);
   }
 
   private void addSealing(long namespaceUid, long untilMillis) {
@@ -176,6 +186,7 @@ final class EventPieces {
           "the snapshot has an event of an unexpected type");
       state.events.restoreThreshold(event);
     }
+    state.events.restoreBacklogs(piece);
     for (SnapshotSealing sealing : piece.getSealingsList()) {
       held(state, sealing.getNamespaceUid()).sealing().restore(sealing.getSealedUntilMillis());
     }
