@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.admission;
 
-import org.tallyring.shardserver.engine.Prefetch;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Supplier;
@@ -9,11 +8,11 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
@@ -30,7 +29,8 @@ public final class Admission {
 
   private final RangeEngine engine;
   private final WritePipeline pipeline;
-  private final BatchValidator validator; private final InstantSource clock;
+  private final BatchValidator validator;
+  private final InstantSource clock;
   private final PendingDefinitions definitions;
   private final FinalRejections finalRejections;
   private final SessionCheck sessions;
@@ -49,7 +49,8 @@ public final class Admission {
       Quotas quotas) {
     this.engine = engine;
     this.pipeline = pipeline;
-    this.validator = validator; this.clock = clock;
+    this.validator = validator;
+    this.clock = clock;
     changed = engine.stats().watch();
     DryRun dryRun = engine.dryRun();
     RateCheck rate = new RateCheck(quotas);
@@ -65,7 +66,9 @@ public final class Admission {
             sessions,
             this::checkSize,
             rate,
-            batch -> batch.prefetch.load(batch.namespace.getUid()) ? null : new Verdict.AwaitPrefetch(), new RowCheck(validator, dryRun, memory::checkRejection),
+            batch ->
+                batch.prefetch.load(batch.namespace.getUid()) ? null : new Verdict.AwaitPrefetch(),
+            new RowCheck(validator, dryRun, memory::checkRejection),
             new QuotaCheck(pipeline),
             new PrefetchCheck(engine.history()),
             memory,
@@ -82,7 +85,8 @@ public final class Admission {
   /**
    * Checks a batch. It may queue control entries, which the caller must flush.
    *
-   * @param prefetch the same for each attempt. The caller must release it unless the batch is admitted
+   * @param prefetch the same for each attempt. The caller must release it unless the batch is
+   *     admitted
    */
   public Verdict submit(Submission received, Prefetch prefetch) {
     BatchViolation malformed =
@@ -96,8 +100,8 @@ public final class Admission {
       return new Verdict.Handled();
     }
     Submission submission = sessions.scoped(finalRejections.watched(present));
-    Candidate batch =
-        candidate(submission, prefetch);for (int i = 0; i < checks.size(); i++) {
+    Candidate batch = candidate(submission, prefetch);
+    for (int i = 0; i < checks.size(); i++) {
       Verdict verdict = checks.get(i).check(batch);
       if (verdict != null) {
         checks.subList(0, i).forEach(passed -> passed.withdrawn(batch));
@@ -114,16 +118,31 @@ public final class Admission {
         submission, batch.accepted(), () -> checks.forEach(check -> check.applied(batch)));
   }
 
-/** Advances the prefetch of a batch that waits behind others; false if it must run. */
-public boolean prefetch(Submission received, Prefetch prefetch) {
-NamespaceDefinition namespace = definitions.present(received.namespace());
-if (!prefetch.load(namespace.getUid())) { return false; }
-if (!prefetch.needsRows(namespace.getUid())) { return true; }
-Candidate batch = candidate(received.in(namespace), prefetch);
-return validator.validate(batch.accepted().getBatch(), columns, batch.inEffect, batch.nowMillis) != null || prefetch.prepare(batch.accepted(), columns, batch.inEffect);
-}
+  /** Advances the prefetch of a batch that waits behind others; false if it must run. */
+  public boolean prefetch(Submission received, Prefetch prefetch) {
+    NamespaceDefinition namespace = definitions.present(received.namespace());
+    if (!prefetch.load(namespace.getUid())) {
+      return false;
+    }
+    if (!prefetch.needsRows(namespace.getUid())) {
+      return true;
+    }
+    Candidate batch = candidate(received.in(namespace), prefetch);
+    return validator.validate(batch.accepted().getBatch(), columns, batch.inEffect, batch.nowMillis)
+            != null
+        || prefetch.prepare(batch.accepted(), columns, batch.inEffect);
+  }
 
-private Candidate candidate(Submission submission, Prefetch prefetch) { return new Candidate(submission, definitions, clock.millis(), engine.journalTimeMillis(), pipeline.format(), prefetch, columns); }
+  private Candidate candidate(Submission submission, Prefetch prefetch) {
+    return new Candidate(
+        submission,
+        definitions,
+        clock.millis(),
+        engine.journalTimeMillis(),
+        pipeline.format(),
+        prefetch,
+        columns);
+  }
 
   private @Nullable Verdict checkSize(Candidate batch) {
     // A shard looks up a request id with an empty batch, which no limit should delay.
@@ -149,11 +168,17 @@ private Candidate candidate(Submission submission, Prefetch prefetch) { return n
     return null;
   }
 
-/** Whether the range holds a namespace, and has neither applied nor queued this revision. */
-public boolean lacks(NamespaceDefinition namespace) { return definitions.concerns(namespace.getUid()) && definitions.isNewer(namespace); }
+  /** Whether the range holds a namespace, and has neither applied nor queued this revision. */
+  public boolean lacks(NamespaceDefinition namespace) {
+    return definitions.concerns(namespace.getUid()) && definitions.isNewer(namespace);
+  }
 
-/** Updates the key quota of a namespace, if the range holds it. */
-public void reportKeys(NamespaceDefinition namespace) { if (definitions.concerns(namespace.getUid())) { keyLimit.reportKeys(namespace); } }
+  /** Updates the key quota of a namespace, if the range holds it. */
+  public void reportKeys(NamespaceDefinition namespace) {
+    if (definitions.concerns(namespace.getUid())) {
+      keyLimit.reportKeys(namespace);
+    }
+  }
 
   /** Updates the key quotas after deletions, expiry and restores, which pass no check. */
   public void reportKeys() {

@@ -1,13 +1,11 @@
 package org.tallyring.shardserver.admission;
 
-import org.tallyring.shardserver.engine.Prefetch;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /** A batch that is being checked, or is admitted and in flight. */

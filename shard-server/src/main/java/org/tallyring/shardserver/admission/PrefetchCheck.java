@@ -16,9 +16,23 @@ final class PrefetchCheck implements Check {
     this.history = history;
   }
 
-@Override public @Nullable Verdict check(Candidate batch) { return batch.prefetch.prepare(batch.accepted(), batch.columns, batch.inEffect) ? null : new Verdict.AwaitPrefetch(); }
+  @Override
+  public @Nullable Verdict check(Candidate batch) {
+    return batch.prefetch.prepare(batch.accepted(), batch.columns, batch.inEffect)
+        ? null
+        : new Verdict.AwaitPrefetch();
+  }
 
-@Override public void admitted(Candidate batch) { EventIdLookup lookup = batch.prefetch.lookup(); if (lookup != null) { history.expect(batch.accepted(), lookup); } }
+  @Override
+  public void admitted(Candidate batch) {
+    EventIdLookup lookup = batch.prefetch.lookup();
+    if (lookup != null) {
+      history.expect(batch.accepted(), lookup);
+    }
+  }
 
-@Override public void applied(Candidate batch) { batch.prefetch.release(); }
+  @Override
+  public void applied(Candidate batch) {
+    batch.prefetch.release();
+  }
 }

@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.admission;
 
 import org.tallyring.proto.internal.v1.AcceptedBatch;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 
 /** The result of {@link Admission#submit}. */
 public sealed interface Verdict {
@@ -26,7 +25,7 @@ public sealed interface Verdict {
   record AwaitIdle() implements Verdict {}
 
   /** The batch needs history files. Run its prefetch, then submit it again. */
-record AwaitPrefetch() implements Verdict {}
+  record AwaitPrefetch() implements Verdict {}
 
   /** The batch has its response, or gets it once its rejection is durable. */
   record Handled() implements Verdict {}

@@ -251,14 +251,18 @@ public final class StateMemory {
     return perRange(Math.max(limitBytes - usedBytes, reserveBytes / NEGLIGIBLE_DIVISOR));
   }
 
-  /** By how much the small loaded namespaces of one range may grow; negative if they should shrink. */
+  /**
+   * By how much the small loaded namespaces of one range may grow; negative if they should shrink.
+   */
   long spareBytes(boolean standby) {
     int percent = standby ? LOADED_PERCENT / 2 : LOADED_PERCENT;
     return perRange(limitBytes / 100 * percent - usedBytes - standbyBytes);
   }
 
-/** By how much one range may grow until the process is under pressure; negative if it is. */
-long freeBytes() { return perRange(limitBytes / 100 * PRESSURE_PERCENT - usedBytes); }
+  /** By how much one range may grow until the process is under pressure; negative if it is. */
+  long freeBytes() {
+    return perRange(limitBytes / 100 * PRESSURE_PERCENT - usedBytes);
+  }
 
   /** One range's equal share. */
   public long perRange(long bytes) {

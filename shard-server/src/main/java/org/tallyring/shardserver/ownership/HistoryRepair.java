@@ -1,10 +1,9 @@
 package org.tallyring.shardserver.ownership;
 
-import java.util.Comparator;
-import java.util.function.Supplier;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -56,7 +56,8 @@ public final class HistoryRepair {
     List<StoredPart> parts =
         ranges
             .apply(rangeId)
-            .map(range -> range.read(engine -> engine.history().storedParts()).join()).map(Supplier::get)
+            .map(range -> range.read(engine -> engine.history().storedParts()).join())
+            .map(Supplier::get)
             .orElseGet(() -> partsOfSnapshot(rangeId));
     return parts.stream()
         .collect(Collectors.groupingBy(StoredPart::file, TreeMap::new, Collectors.toList()));
@@ -69,7 +70,9 @@ public final class HistoryRepair {
           : RangeEngine.restore(
                   rangeId, stored.snapshot(stored.snapshots().get(0)).join(), journals.history())
               .history()
-              .storedParts().get(); }
+              .storedParts()
+              .get();
+    }
   }
 
   /** Reads one file of a range from the bookies, and returns the parts that failed. */
@@ -108,7 +111,10 @@ public final class HistoryRepair {
    */
   public void discard(int rangeId, List<StoredPart> parts, Runnable beforeRetry) {
     List<JournalEntry> entries =
-        Lists.partition(parts.stream().sorted(Comparator.comparing(StoredPart::kind)).toList(), PARTS_PER_ENTRY).stream()
+        Lists.partition(
+                parts.stream().sorted(Comparator.comparing(StoredPart::kind)).toList(),
+                PARTS_PER_ENTRY)
+            .stream()
             .map(
                 some ->
                     JournalEntry.newBuilder()

@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
-import io.grpc.StatusRuntimeException;
 import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -204,7 +204,10 @@ public final class OwnedRange implements EventSource {
               .whenComplete(
                   (applied, failure) -> {
                     try {
-                      if (failure instanceof StatusRuntimeException rejected) { throw rejected; } result.complete(failure == null ? reader.apply(open.engine()) : null);
+                      if (failure instanceof StatusRuntimeException rejected) {
+                        throw rejected;
+                      }
+                      result.complete(failure == null ? reader.apply(open.engine()) : null);
                     } catch (RuntimeException | Error error) {
                       result.completeExceptionally(error);
                     }
@@ -288,8 +291,7 @@ public final class OwnedRange implements EventSource {
    */
   public CompletableFuture<@Nullable Publication> published(RankingFloors floors) {
     return dispatcher.dispatch(
-        open ->
-            open.query(engine -> new Publication(open.epoch(), open.published(floors))));
+        open -> open.query(engine -> new Publication(open.epoch(), open.published(floors))));
   }
 
   @Override

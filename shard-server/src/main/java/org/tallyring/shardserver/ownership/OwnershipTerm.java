@@ -356,7 +356,8 @@ final class OwnershipTerm {
           ServedRange open = serving();
           if (open != null) {
             open.journal().cleanUp();
-            open.intake().reportKeys(); open.intake().retryDefinitions();
+            open.intake().reportKeys();
+            open.intake().retryDefinitions();
             reservation.measure(open.engine(), clock.millis());
             if (memory.isUnderPressure()
                 || clock.millis() - open.engine().journalTimeMillis() >= IDLE_MILLIS) {

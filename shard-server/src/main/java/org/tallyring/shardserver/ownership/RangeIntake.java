@@ -1,25 +1,21 @@
 package org.tallyring.shardserver.ownership;
 
-import java.util.TreeMap;
-import org.tallyring.proto.internal.v1.NamespaceDefined;
-import java.util.Comparator;
-import java.util.Map;
 import io.grpc.StatusRuntimeException;
-import java.util.function.BinaryOperator;
-import org.tallyring.shardserver.ownership.PrefetchQueue.Attempt;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.admission.Admission;
@@ -29,11 +25,11 @@ import org.tallyring.shardserver.admission.Verdict;
 import org.tallyring.shardserver.admission.WritePipeline;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.memory.StateReservation;
+import org.tallyring.shardserver.ownership.PrefetchQueue.Attempt;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.window.Elapsed;
 
@@ -41,8 +37,8 @@ import org.tallyring.topology.window.Elapsed;
  * The write path of a serving range: passes batches through {@link Admission} to {@link
  * GroupAppend}, and responds. Confined to the range's loop.
  *
- * <p>While a batch waits for its prefetch or for the writes in flight, later batches wait behind it in a {@link PrefetchQueue}, so
- * that batches are admitted in the order of their arrival.
+ * <p>While a batch waits for its prefetch or for the writes in flight, later batches wait behind it
+ * in a {@link PrefetchQueue}, so that batches are admitted in the order of their arrival.
  *
  * <p>Losing the journal is terminal. Appended batches are reported as in doubt, and queued ones are
  * rejected.
@@ -55,7 +51,7 @@ final class RangeIntake implements WritePipeline {
   private final RangeEngine engine;
   private final RangeJournal journal;
   private final InstantSource clock;
-  
+
   private final Consumer<Throwable> onLost;
   private final GroupAppend groupAppend;
   private final Admission admission;
@@ -63,9 +59,9 @@ final class RangeIntake implements WritePipeline {
   private final List<CompletableFuture<Void>> drains = new ArrayList<>();
 
   /** By uid, the definitions whose namespaces could not be loaded. */
-private final Map<Long, NamespaceDefinition> unapplied = new TreeMap<>();
+  private final Map<Long, NamespaceDefinition> unapplied = new TreeMap<>();
 
-private long lastClockEntryMillis;
+  private long lastClockEntryMillis;
 
   RangeIntake(
       int rangeId,
@@ -84,7 +80,7 @@ private long lastClockEntryMillis;
     this.engine = engine;
     this.journal = journal;
     this.clock = clock;
-    
+
     this.onLost = onLost;
     this.groupAppend =
         new GroupAppend(
@@ -97,30 +93,36 @@ private long lastClockEntryMillis;
             this::acknowledge,
             this::onIdle,
             this::lose);
-    this.admission = new Admission(engine, this, validator, clock, reservation, quotas); this.waiting = new PrefetchQueue(loop, journal.history().lookups(), groupAppend, this::completeDrains);
+    this.admission = new Admission(engine, this, validator, clock, reservation, quotas);
+    this.waiting =
+        new PrefetchQueue(loop, journal.history().lookups(), groupAppend, this::completeDrains);
   }
 
   /** Admits or rejects a batch. The response goes to the submission's callback. */
   void submit(Submission submission) {
-    waiting.add(new WaitingBatch(submission)); }
+    waiting.add(new WaitingBatch(submission));
+  }
 
-/**
+  /**
    * Journals a control entry. Completes when it is applied. Fails if the range is lost, in which
-   * case the entry may still be in the journal. Fails with a status if the state that it changes cannot be read.
+   * case the entry may still be in the journal. Fails with a status if the state that it changes
+   * cannot be read.
    */
   CompletableFuture<Void> append(JournalEntry control) {
-    return appendUnstamped(stamped(control)); }
+    return appendUnstamped(stamped(control));
+  }
 
-/** A control entry overtakes waiting batches, unless it must wait itself. */
-private CompletableFuture<Void> appendUnstamped(JournalEntry control) {
-WaitingControl write = new WaitingControl(control);
-if (write.prefetch.shouldWait() || write.admit() != Attempt.DONE) {
-// It pins its namespaces again in its turn.
-write.prefetch.release();
-waiting.add(write); }
-flush();
-return write.applied;
-}
+  /** A control entry overtakes waiting batches, unless it must wait itself. */
+  private CompletableFuture<Void> appendUnstamped(JournalEntry control) {
+    WaitingControl write = new WaitingControl(control);
+    if (write.prefetch.shouldWait() || write.admit() != Attempt.DONE) {
+      // It pins its namespaces again in its turn.
+      write.prefetch.release();
+      waiting.add(write);
+    }
+    flush();
+    return write.applied;
+  }
 
   /**
    * Journals an entry that changes nothing, not even journal time. Completes as {@link #append}.
@@ -148,18 +150,36 @@ return write.applied;
 
   /** Journals newer definitions of the namespaces that the range holds. */
   void redefineNamespaces(Collection<NamespaceDefinition> namespaces) {
-    if (groupAppend.isLost()) { return; }
-for (NamespaceDefinition namespace : namespaces) {
-if (admission.lacks(namespace)) {
-var unused = append(JournalEntry.newBuilder().setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace)).build()).exceptionally(failure -> {
-unapplied.merge(namespace.getUid(), namespace, BinaryOperator.maxBy(Comparator.comparingLong(NamespaceDefinition::getRevision)));
-return null; });
-}
-admission.reportKeys(namespace);
-} }
+    if (groupAppend.isLost()) {
+      return;
+    }
+    for (NamespaceDefinition namespace : namespaces) {
+      if (admission.lacks(namespace)) {
+        var unused =
+            append(
+                    JournalEntry.newBuilder()
+                        .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
+                        .build())
+                .exceptionally(
+                    failure -> {
+                      unapplied.merge(
+                          namespace.getUid(),
+                          namespace,
+                          BinaryOperator.maxBy(
+                              Comparator.comparingLong(NamespaceDefinition::getRevision)));
+                      return null;
+                    });
+      }
+      admission.reportKeys(namespace);
+    }
+  }
 
-/** Repeats {@link #redefineNamespaces} where it has failed. */
-void retryDefinitions() { List<NamespaceDefinition> failed = List.copyOf(unapplied.values()); unapplied.clear(); redefineNamespaces(failed); }
+  /** Repeats {@link #redefineNamespaces} where it has failed. */
+  void retryDefinitions() {
+    List<NamespaceDefinition> failed = List.copyOf(unapplied.values());
+    unapplied.clear();
+    redefineNamespaces(failed);
+  }
 
   /** See {@link Admission#reportKeys}. */
   void reportKeys() {
@@ -191,9 +211,12 @@ void retryDefinitions() { List<NamespaceDefinition> failed = List.copyOf(unappli
 
   @Override
   public CompletableFuture<Void> enqueue(JournalEntry control) {
-    return enqueueUnstamped(stamped(control)); }
+    return enqueueUnstamped(stamped(control));
+  }
 
-private JournalEntry stamped(JournalEntry control) { return control.toBuilder().setAcceptedAtMillis(clock.millis()).build(); }
+  private JournalEntry stamped(JournalEntry control) {
+    return control.toBuilder().setAcceptedAtMillis(clock.millis()).build();
+  }
 
   private CompletableFuture<Void> enqueueUnstamped(JournalEntry control) {
     if (groupAppend.isLost()) {
@@ -218,12 +241,6 @@ private JournalEntry stamped(JournalEntry control) { return control.toBuilder().
       }
     }
   }
-
-
-
-
-
-
 
   private void flush() {
     groupAppend.flush();
@@ -260,7 +277,8 @@ private JournalEntry stamped(JournalEntry control) { return control.toBuilder().
 
   private void lose(Throwable cause) {
     groupAppend.abandon(pending -> abandon(pending, true), pending -> abandon(pending, false));
-    waiting.advance();completeDrains();
+    waiting.advance();
+    completeDrains();
     onLost.accept(cause);
   }
 
@@ -280,53 +298,95 @@ private JournalEntry stamped(JournalEntry control) { return control.toBuilder().
   }
 
   private void completeDrains() {
-    if (groupAppend.isLost() || (groupAppend.isIdle() &&  waiting.isEmpty())) {
+    if (groupAppend.isLost() || (groupAppend.isIdle() && waiting.isEmpty())) {
       List<CompletableFuture<Void>> done = List.copyOf(drains);
       drains.clear();
       done.forEach(drain -> drain.complete(null));
     }
   }
 
-private final class WaitingBatch extends PrefetchQueue.Write {
-private final Submission submission;
+  private final class WaitingBatch extends PrefetchQueue.Write {
+    private final Submission submission;
 
-WaitingBatch(Submission submission) { super(engine.history().prefetch()); this.submission = submission; }
+    WaitingBatch(Submission submission) {
+      super(engine.history().prefetch());
+      this.submission = submission;
+    }
 
-@Override boolean prepare() { return admission.prefetch(submission, prefetch); }
+    @Override
+    boolean prepare() {
+      return admission.prefetch(submission, prefetch);
+    }
 
-@Override Attempt admit() {
-Verdict verdict = admission.submit(submission, prefetch);
-if (verdict instanceof Verdict.Admit admit) { groupAppend.add(new PendingWrite.Batch(admit)); return Attempt.DONE; }
-else if (verdict instanceof Verdict.AwaitIdle) { return Attempt.NEEDS_IDLE; }
-else if (verdict instanceof Verdict.AwaitPrefetch) { return Attempt.NEEDS_READS; }
-else if (verdict instanceof Verdict.AwaitOriginal duplicate) { groupAppend.add(new PendingWrite.Duplicate(duplicate.submission())); }
-prefetch.release();
-return Attempt.DONE;
-}
+    @Override
+    Attempt admit() {
+      Verdict verdict = admission.submit(submission, prefetch);
+      if (verdict instanceof Verdict.Admit admit) {
+        groupAppend.add(new PendingWrite.Batch(admit));
+        return Attempt.DONE;
+      } else if (verdict instanceof Verdict.AwaitIdle) {
+        return Attempt.NEEDS_IDLE;
+      } else if (verdict instanceof Verdict.AwaitPrefetch) {
+        return Attempt.NEEDS_READS;
+      } else if (verdict instanceof Verdict.AwaitOriginal duplicate) {
+        groupAppend.add(new PendingWrite.Duplicate(duplicate.submission()));
+      }
+      prefetch.release();
+      return Attempt.DONE;
+    }
 
-@Override void reject(StatusRuntimeException error) { submission.respond(BatchResponses.refused(error)); }
+    @Override
+    void reject(StatusRuntimeException error) {
+      submission.respond(BatchResponses.refused(error));
+    }
 
-@Override void abandon() { submission.respond(BatchResponses.recovering(rangeId)); }
-}
+    @Override
+    void abandon() {
+      submission.respond(BatchResponses.recovering(rangeId));
+    }
+  }
 
-private final class WaitingControl extends PrefetchQueue.Write {
-private final JournalEntry control;
-private final CompletableFuture<Void> applied = new CompletableFuture<>();
+  private final class WaitingControl extends PrefetchQueue.Write {
+    private final JournalEntry control;
+    private final CompletableFuture<Void> applied = new CompletableFuture<>();
 
-WaitingControl(JournalEntry control) { super(engine.history().prefetch()); this.control = control; }
+    WaitingControl(JournalEntry control) {
+      super(engine.history().prefetch());
+      this.control = control;
+    }
 
-@Override boolean prepare() { return prefetch.prepare(control); }
+    @Override
+    boolean prepare() {
+      return prefetch.prepare(control);
+    }
 
-@Override Attempt admit() {
-if (!prepare()) { return Attempt.NEEDS_READS; }
-var unused = enqueueUnstamped(control).whenComplete((done, failure) -> {
-prefetch.release();
-if (failure == null) { applied.complete(null); } else { applied.completeExceptionally(failure); } });
-return Attempt.DONE;
-}
+    @Override
+    Attempt admit() {
+      if (!prepare()) {
+        return Attempt.NEEDS_READS;
+      }
+      var unused =
+          enqueueUnstamped(control)
+              .whenComplete(
+                  (done, failure) -> {
+                    prefetch.release();
+                    if (failure == null) {
+                      applied.complete(null);
+                    } else {
+                      applied.completeExceptionally(failure);
+                    }
+                  });
+      return Attempt.DONE;
+    }
 
-@Override void reject(StatusRuntimeException error) { applied.completeExceptionally(error); }
+    @Override
+    void reject(StatusRuntimeException error) {
+      applied.completeExceptionally(error);
+    }
 
-@Override void abandon() { applied.completeExceptionally(new JournalLostException("range " + rangeId + ": lost")); }
-}
+    @Override
+    void abandon() {
+      applied.completeExceptionally(new JournalLostException("range " + rangeId + ": lost"));
+    }
+  }
 }

@@ -90,7 +90,9 @@ final class RangeQueries {
     return queries.run(() -> query.apply(engine));
   }
 
-  /** See {@link OwnedRange#published}. Inside a {@link #query}, it blocks for no evicted namespace. */
+  /**
+   * See {@link OwnedRange#published}. Inside a {@link #query}, it blocks for no evicted namespace.
+   */
   PublishedRankings published(RankingFloors floors) {
     long now = clock.millis();
 
@@ -100,10 +102,11 @@ final class RangeQueries {
         && floors.isServedBy(latestFloors)) {
       return known;
     }
-    
+
     PublishedRankings fresh =
         engine.reads().publish(now, PUBLISHED_K, floors, publishedBytes).asOf(now);
-    latestFloors = floors; latest = fresh;
+    latestFloors = floors;
+    latest = fresh;
     return fresh;
   }
 

@@ -40,7 +40,10 @@ final class FaultRun {
                 timeline.oneOf(List.of(500L, 4_000L, 1L << 30))));
     // Only a ranking of over 1,000 keys has a floor.
     workload = new Workload(cluster, seed % 15 == 10 ? 1_280 / ranges : 3);
-    if (seed % 3 == 2) { workload.keepEvicting(cluster); } faults = new Faults(cluster, workload);
+    if (seed % 3 == 2) {
+      workload.keepEvicting(cluster);
+    }
+    faults = new Faults(cluster, workload);
     view = cluster.zooKeeper.view();
   }
 

@@ -1,7 +1,5 @@
 package org.tallyring.shardserver.simulation;
 
-import java.util.concurrent.CompletableFuture;
-import org.tallyring.shardserver.engine.RangeEngine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMillis;
 
@@ -11,9 +9,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -24,7 +24,7 @@ import org.tallyring.topology.range.RangeTable;
 final class Workload {
   static final String EVICTIONS = "evictions";
 
-private enum Operation {
+  private enum Operation {
     READ_RANKING,
     READ_COUNT,
     CONSUME_QUOTA,
@@ -36,7 +36,8 @@ private enum Operation {
   private static final int PRODUCERS_PER_RANGE = 3;
 
   private final Timeline timeline;
-  private final SimulatedThread thread; private final Reader reader;
+  private final SimulatedThread thread;
+  private final Reader reader;
   private final List<Producer> producers = new ArrayList<>();
   private final List<KeyHistory> keys = new ArrayList<>();
   private final List<RangeHistory> ranges = new ArrayList<>();
@@ -107,16 +108,34 @@ private enum Operation {
     generation++;
   }
 
-/** Evicts the namespace from random ranges for the rest of the run, as if it had many neighbours. */
-void keepEvicting(SimulatedCluster cluster) {
-repeat(() -> {
-int rangeId = timeline.oneOf(ranges).id;
-for (SimulatedShard holder : cluster.holders(rangeId)) {
-var unused = holder.call(thread, shard -> shard.ranges().find(rangeId).map(range -> range.read(this::evict)).orElseGet(() -> CompletableFuture.completedFuture(false)));
-} }, () -> true, ofMillis(300));
-}
+  /**
+   * Evicts the namespace from random ranges for the rest of the run, as if it had many neighbours.
+   */
+  void keepEvicting(SimulatedCluster cluster) {
+    repeat(
+        () -> {
+          int rangeId = timeline.oneOf(ranges).id;
+          for (SimulatedShard holder : cluster.holders(rangeId)) {
+            var unused =
+                holder.call(
+                    thread,
+                    shard ->
+                        shard
+                            .ranges()
+                            .find(rangeId)
+                            .map(range -> range.read(this::evict))
+                            .orElseGet(() -> CompletableFuture.completedFuture(false)));
+          }
+        },
+        () -> true,
+        ofMillis(300));
+  }
 
-private boolean evict(RangeEngine engine) { timeline.trace.count(EVICTIONS); engine.evictAll(); return true; }
+  private boolean evict(RangeEngine engine) {
+    timeline.trace.count(EVICTIONS);
+    engine.evictAll();
+    return true;
+  }
 
   /** Reads a range for a while, often enough that its owner keeps renewing the lease. */
   void keepReading(int rangeId, Duration time) {

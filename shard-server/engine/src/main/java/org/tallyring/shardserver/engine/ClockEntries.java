@@ -37,8 +37,8 @@ final class ClockEntries {
       Stream.concat(
               state.deletedNamespaceUids.stream().map(uid -> emptyBatch(uid, "", nowMillis)),
               state.namespaces.all().stream()
-// A loaded one needs no read.
-.sorted(Comparator.comparing(each -> each.counts() == null))
+                  // A loaded one needs no read.
+                  .sorted(Comparator.comparing(each -> each.counts() == null))
                   .map(each -> emptyBatch(each.uid(), each.name(), nowMillis)))
           .findFirst()
           .ifPresent(batches::addBatches);

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.shardserver.engine.state.StoredParts;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -21,9 +20,9 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.StoredPart;
+import org.tallyring.shardserver.engine.state.StoredParts;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -88,8 +87,10 @@ public final class EngineHistory {
     return state.historyFiles();
   }
 
-/** The contents of those files; see {@link StoredParts#capture}. */
-public Supplier<List<StoredPart>> storedParts() { return StoredParts.capture(state); }
+  /** The contents of those files; see {@link StoredParts#capture}. */
+  public Supplier<List<StoredPart>> storedParts() {
+    return StoredParts.capture(state);
+  }
 
   /**
    * Loads the event id filters, which lookups otherwise do on first use. Blocks.
@@ -116,8 +117,10 @@ public Supplier<List<StoredPart>> storedParts() { return StoredParts.capture(sta
     return state.history.attempt(reads, query);
   }
 
-/** Starts the prefetch of one write. */
-public Prefetch prefetch() { return new Prefetch(state, this); }
+  /** Starts the prefetch of one write. */
+  public Prefetch prefetch() {
+    return new Prefetch(state, this);
+  }
 
   /** Prepares the lookup of a batch's event ids; null if all known ids are in the head. */
   public @Nullable EventIdLookup lookup(long namespaceUid, BatchColumns columns) {

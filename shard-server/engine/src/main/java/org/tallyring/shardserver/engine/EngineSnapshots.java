@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.shardserver.engine.state.HeldNamespace;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
@@ -10,7 +9,7 @@ import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.shardserver.engine.snapshot.StateComparison;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
 import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 
 /** Takes snapshots of a range's applied state. Confined to the range's writer. */
 public final class EngineSnapshots {
@@ -77,8 +76,6 @@ public final class EngineSnapshots {
    */
   public @Nullable CapturedSnapshot captureWithReferences(long namespaceUid, int maxChunkBytes) {
     HeldNamespace namespace = state.namespaces.find(namespaceUid);
-    return namespace == null
-        ? null
-        : new Checkpoint(state, namespace, maxChunkBytes).cut();
+    return namespace == null ? null : new Checkpoint(state, namespace, maxChunkBytes).cut();
   }
 }

@@ -1,7 +1,5 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.shardserver.engine.state.MetricSummary;
-import org.tallyring.shardserver.history.Blob;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -14,10 +12,12 @@ import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.MetricStats;
+import org.tallyring.shardserver.engine.state.MetricSummary;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceReport;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.shardserver.engine.strategy.HitLog;
+import org.tallyring.shardserver.history.Blob;
 
 /** The sizes and lifetime counters of a range's applied state. Confined to the range's writer. */
 public final class EngineStats {
@@ -67,7 +67,8 @@ public final class EngineStats {
   }
 
   /**
-   * The heap and disk of a namespace by metric and kind, without empty kinds. The heap of an evicted one is under keys and requests. Slow.
+   * The heap and disk of a namespace by metric and kind, without empty kinds. The heap of an
+   * evicted one is under keys and requests. Slow.
    */
   public List<StateUsage> usage(long uid) {
     HeldNamespace held = state.namespaces.find(uid);
@@ -77,13 +78,20 @@ public final class EngineStats {
     }
     NamespaceCounts namespace = held.counts();
     long keyBytes = held.bytes() + (namespace == null ? 0 : namespace.keyBytes());
-    Blob record = held.unloadedRecord(); long recordBytes = record == null || record.location() == null ? 0 : record.length(); usage.add(new StateUsage("", StateKind.KEYS, keyBytes, recordBytes));
+    Blob record = held.unloadedRecord();
+    long recordBytes = record == null || record.location() == null ? 0 : record.length();
+    usage.add(new StateUsage("", StateKind.KEYS, keyBytes, recordBytes));
     usage.add(new StateUsage("", StateKind.REQUESTS, requestBytes(uid), 0));
     if (namespace != null) {
       addUsage(namespace, usage);
     } else {
-usage.add(new StateUsage("", StateKind.EVENT_IDS, 0, Math.max(0, held.report().eventIdDiskBytes())));
-for (MetricSummary metric : held.report().summaries()) { usage.add(new StateUsage(metric.metric(), StateKind.COUNTS, 0, metric.stats().diskBytes())); } }
+      usage.add(
+          new StateUsage(
+              "", StateKind.EVENT_IDS, 0, Math.max(0, held.report().eventIdDiskBytes())));
+      for (MetricSummary metric : held.report().summaries()) {
+        usage.add(new StateUsage(metric.metric(), StateKind.COUNTS, 0, metric.stats().diskBytes()));
+      }
+    }
     usage.removeIf(each -> each.heapBytes() == 0 && each.diskBytes() == 0);
     return usage;
   }

@@ -1,138 +1,207 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.shardserver.engine.deduplication.EventIds;
-import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
-import org.tallyring.proto.internal.v1.JournalEntry;
-import org.tallyring.shardserver.engine.counts.BucketPages;
 import com.google.common.collect.Iterables;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.counts.BucketPages;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.history.Blob;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.KeyRemoval;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
-import org.tallyring.shardserver.engine.layer.DeferredReads;
-import java.util.List;
+import org.tallyring.shardserver.history.Blob;
+
 /**
- * Fetches what one write needs from history files, so that neither admission nor apply blocks the range's writer: the record of its namespace, then archives and event ids. It only saves reads. Without it, apply reaches the same state.
+ * Fetches what one write needs from history files, so that neither admission nor apply blocks the
+ * range's writer: the record of its namespace, then archives and event ids. It only saves reads.
+ * Without it, apply reaches the same state.
  *
- * <p>The writer calls {@link #load} or {@code prepare}. While that returns false, another thread calls {@link #run}, and the writer repeats its call. The namespace stays loaded until {@link #release}. Used by one thread at a time.
+ * <p>The writer calls {@link #load} or {@code prepare}. While that returns false, another thread
+ * calls {@link #run}, and the writer repeats its call. The namespace stays loaded until {@link
+ * #release}. Used by one thread at a time.
  */
 public final class Prefetch {
 
-private final EngineState state;
-private final EngineHistory history;
-private final List<Long> pinned = new ArrayList<>();
-private @Nullable DeferredReads reads;
-private @Nullable EventIdLookup lookup;
-private boolean lookedUp;
-private boolean sawRows;
-private @Nullable Throwable failure;
+  private final EngineState state;
+  private final EngineHistory history;
+  private final List<Long> pinned = new ArrayList<>();
+  private @Nullable DeferredReads reads;
+  private @Nullable EventIdLookup lookup;
+  private boolean lookedUp;
+  private boolean sawRows;
+  private @Nullable Throwable failure;
 
-Prefetch(EngineState state, EngineHistory history) { this.state = state; this.history = history; }
+  Prefetch(EngineState state, EngineHistory history) {
+    this.state = state;
+    this.history = history;
+  }
 
-/** Loads a namespace, if the range holds it. */
-public boolean load(long uid) {
-if (!state.history.isPaging()) { return true; }
-if (!pinned.contains(uid)) { pinned.add(uid); state.namespaces.pin(uid); }
-HeldNamespace held = state.namespaces.find(uid);
-Blob record = held == null ? null : held.unloadedRecord();
-return record == null || fetch(record, () -> state.namespaces.get(uid));
-}
+  /** Loads a namespace, if the range holds it. */
+  public boolean load(long uid) {
+    if (!state.history.isPaging()) {
+      return true;
+    }
+    if (!pinned.contains(uid)) {
+      pinned.add(uid);
+      state.namespaces.pin(uid);
+    }
+    HeldNamespace held = state.namespaces.find(uid);
+    Blob record = held == null ? null : held.unloadedRecord();
+    return record == null || fetch(record, () -> state.namespaces.get(uid));
+  }
 
-/** Whether the rows of a batch could add reads, after {@link #load}. */
-public boolean needsRows(long uid) {
-NamespaceCounts namespace = sawRows ? null : state.namespaces.get(uid);
-if (namespace == null) { return false; }
-EventIds ids = namespace.eventIds();
-return (ids != null && ids.hasRuns()) || hasUnfetchedArchive(namespace);
-}
+  /** Whether the rows of a batch could add reads, after {@link #load}. */
+  public boolean needsRows(long uid) {
+    NamespaceCounts namespace = sawRows ? null : state.namespaces.get(uid);
+    if (namespace == null) {
+      return false;
+    }
+    EventIds ids = namespace.eventIds();
+    return (ids != null && ids.hasRuns()) || hasUnfetchedArchive(namespace);
+  }
 
-/**
- * Fetches the archives and looks up the event ids of a valid batch, after {@link #load}.
- *
- * @param definition the one under which the batch will be applied
- */
-public boolean prepare(AcceptedBatch batch, BatchColumns columns, NamespaceDefinition definition) {
-sawRows = true;
-if (lookup == null) { lookup = history.lookup(batch.getNamespaceUid(), columns); }
-boolean ready = lookup == null || lookedUp;
-NamespaceCounts namespace = state.history.isPaging() ? state.namespaces.get(batch.getNamespaceUid()) : null;
-if (namespace != null && hasUnfetchedArchive(namespace)) {
-boolean all = definition.getRevision() > namespace.definitionRevision() || columns.hasQuotas() || definition.getRulesCount() > 0 || KeyRemoval.expiresKeysAt(namespace, columns.highestTimeMillis(batch));
-ready &= fetchArchives(namespace, all ? Long.MIN_VALUE : lowestTimeMillis(batch, columns));
-}
-return ready;
-}
+  /**
+   * Fetches the archives and looks up the event ids of a valid batch, after {@link #load}.
+   *
+   * @param definition the one under which the batch will be applied
+   */
+  public boolean prepare(
+      AcceptedBatch batch, BatchColumns columns, NamespaceDefinition definition) {
+    sawRows = true;
+    if (lookup == null) {
+      lookup = history.lookup(batch.getNamespaceUid(), columns);
+    }
+    boolean ready = lookup == null || lookedUp;
+    NamespaceCounts namespace =
+        state.history.isPaging() ? state.namespaces.get(batch.getNamespaceUid()) : null;
+    if (namespace != null && hasUnfetchedArchive(namespace)) {
+      boolean all =
+          definition.getRevision() > namespace.definitionRevision()
+              || columns.hasQuotas()
+              || definition.getRulesCount() > 0
+              || KeyRemoval.expiresKeysAt(namespace, columns.highestTimeMillis(batch));
+      ready &= fetchArchives(namespace, all ? Long.MIN_VALUE : lowestTimeMillis(batch, columns));
+    }
+    return ready;
+  }
 
-/** Fetches what a control entry needs. */
-public boolean prepare(JournalEntry control) {
-return switch (control.getContentCase()) {
-case NAMESPACE_DEFINED -> loadWithArchives(control.getNamespaceDefined().getDefinition().getUid());
-case KEYS_DELETED -> loadWithArchives(control.getKeysDeleted().getNamespaceUid());
-case SOURCE_RESET -> load(control.getSourceReset().getNamespaceUid());
-default -> {
-boolean ready = true;
-for (AcceptedBatch empty : control.getBatches().getBatchesList()) { ready &= load(empty.getNamespaceUid()); }
-yield ready;
-} }; }
+  /** Fetches what a control entry needs. */
+  public boolean prepare(JournalEntry control) {
+    return switch (control.getContentCase()) {
+      case NAMESPACE_DEFINED ->
+          loadWithArchives(control.getNamespaceDefined().getDefinition().getUid());
+      case KEYS_DELETED -> loadWithArchives(control.getKeysDeleted().getNamespaceUid());
+      case SOURCE_RESET -> load(control.getSourceReset().getNamespaceUid());
+      default -> {
+        boolean ready = true;
+        for (AcceptedBatch empty : control.getBatches().getBatchesList()) {
+          ready &= load(empty.getNamespaceUid());
+        }
+        yield ready;
+      }
+    };
+  }
 
-private boolean loadWithArchives(long uid) {
-if (!load(uid)) { return false; }
-NamespaceCounts namespace = state.history.isPaging() ? state.namespaces.get(uid) : null;
-return namespace == null || fetchArchives(namespace, Long.MIN_VALUE);
-}
+  private boolean loadWithArchives(long uid) {
+    if (!load(uid)) {
+      return false;
+    }
+    NamespaceCounts namespace = state.history.isPaging() ? state.namespaces.get(uid) : null;
+    return namespace == null || fetchArchives(namespace, Long.MIN_VALUE);
+  }
 
-private static boolean hasUnfetchedArchive(NamespaceCounts namespace) { return Iterables.any(namespace.files().pages(), pages -> pages.unfetchedArchive() != null); }
+  private static boolean hasUnfetchedArchive(NamespaceCounts namespace) {
+    return Iterables.any(namespace.files().pages(), pages -> pages.unfetchedArchive() != null);
+  }
 
-/** Fetches the archives that have buckets after a time, and those that are due to be rewritten. */
-private boolean fetchArchives(NamespaceCounts namespace, long fromMillis) {
-boolean ready = true;
-for (BucketPages pages : namespace.files().pages()) {
-Blob archive = pages.unfetchedArchive();
-if (archive != null && (pages.isArchiveDue() || fromMillis < pages.archivedUntilMillis())) { ready &= fetch(archive, pages::fetchArchive); }
-}
-return ready;
-}
+  /**
+   * Fetches the archives that have buckets after a time, and those that are due to be rewritten.
+   */
+  private boolean fetchArchives(NamespaceCounts namespace, long fromMillis) {
+    boolean ready = true;
+    for (BucketPages pages : namespace.files().pages()) {
+      Blob archive = pages.unfetchedArchive();
+      if (archive != null && (pages.isArchiveDue() || fromMillis < pages.archivedUntilMillis())) {
+        ready &= fetch(archive, pages::fetchArchive);
+      }
+    }
+    return ready;
+  }
 
-private static long lowestTimeMillis(AcceptedBatch batch, BatchColumns columns) {
-long lowest = Long.MAX_VALUE;
-for (int row = 0; row < columns.rows(); row++) { lowest = Math.min(lowest, columns.baseTimeMillis(batch, row) + columns.timeOffsetMillis(row)); }
-return lowest;
-}
+  private static long lowestTimeMillis(AcceptedBatch batch, BatchColumns columns) {
+    long lowest = Long.MAX_VALUE;
+    for (int row = 0; row < columns.rows(); row++) {
+      lowest = Math.min(lowest, columns.baseTimeMillis(batch, row) + columns.timeOffsetMillis(row));
+    }
+    return lowest;
+  }
 
-/** Runs a step that needs a blob if it has been read, and otherwise adds it to the reads. */
-private boolean fetch(Blob blob, Runnable step) {
-if (reads == null) { reads = new DeferredReads(); }
-try {
-return state.history.attempt(reads, () -> { boolean isRead = state.history.request(blob); if (isRead) { step.run(); } return isRead; });
-} catch (IllegalArgumentException corrupt) { failure = corrupt; return false; }
-}
+  /** Runs a step that needs a blob if it has been read, and otherwise adds it to the reads. */
+  private boolean fetch(Blob blob, Runnable step) {
+    if (reads == null) {
+      reads = new DeferredReads();
+    }
+    try {
+      return state.history.attempt(
+          reads,
+          () -> {
+            boolean isRead = state.history.request(blob);
+            if (isRead) {
+              step.run();
+            }
+            return isRead;
+          });
+    } catch (IllegalArgumentException corrupt) {
+      failure = corrupt;
+      return false;
+    }
+  }
 
-/** Runs the reads, and records their {@link #failure}. Blocks. */
-public void run() {
-try {
-if (reads != null) { reads.runMissing(); }
-if (lookup != null && !lookedUp) { lookup.run(); lookedUp = true; }
-} catch (RuntimeException | OutOfMemoryError e) { failure = e; }
-}
+  /** Runs the reads, and records their {@link #failure}. Blocks. */
+  public void run() {
+    try {
+      if (reads != null) {
+        reads.runMissing();
+      }
+      if (lookup != null && !lookedUp) {
+        lookup.run();
+        lookedUp = true;
+      }
+    } catch (RuntimeException | OutOfMemoryError e) {
+      failure = e;
+    }
+  }
 
-/** Why a read failed; null if none has. */
-public @Nullable Throwable failure() { return failure; }
+  /** Why a read failed; null if none has. */
+  public @Nullable Throwable failure() {
+    return failure;
+  }
 
-/** The lookup of a prepared batch; null if it needs none. */
-public @Nullable EventIdLookup lookup() { return lookup; }
+  /** The lookup of a prepared batch; null if it needs none. */
+  public @Nullable EventIdLookup lookup() {
+    return lookup;
+  }
 
-/** Whether the write should wait for those in flight, which keep too many namespaces loaded. */
-public boolean shouldWait() { return state.namespaces.isOverpinned(); }
+  /** Whether the write should wait for those in flight, which keep too many namespaces loaded. */
+  public boolean shouldWait() {
+    return state.namespaces.isOverpinned();
+  }
 
-/** Must be called once the write is applied or rejected. */
-public void release() {
-for (long uid : pinned) { state.namespaces.unpin(uid); if (failure != null) { state.namespaces.postponeExpiry(uid); } }
-pinned.clear();
-}
+  /** Must be called once the write is applied or rejected. */
+  public void release() {
+    for (long uid : pinned) {
+      state.namespaces.unpin(uid);
+      if (failure != null) {
+        state.namespaces.postponeExpiry(uid);
+      }
+    }
+    pinned.clear();
+  }
 }

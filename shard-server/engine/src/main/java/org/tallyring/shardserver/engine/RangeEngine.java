@@ -215,7 +215,8 @@ public final class RangeEngine {
         state.redefinitions += hadCounts ? 1 : 0;
         state.events.metricsUpdated(namespace.name(), definition.getRevision());
         removal.expire(namespace, expiryDay);
-        state.namespaces.rescheduleSealing(uid); state.head.pageOutIfDue(namespace);
+        state.namespaces.rescheduleSealing(uid);
+        state.head.pageOutIfDue(namespace);
       }
     }
   }
@@ -308,7 +309,8 @@ public final class RangeEngine {
         .sample(accepted, columns, state.increments + 1, state.journalTimeMillis, skipped);
     // A skipped row has an event id, a source position or a quota, so it is exactly one increment.
     state.increments += columns.increments() - skipped.cardinality();
-    removal.expire(namespace, expiryDay); state.head.pageOutIfDue(namespace);
+    removal.expire(namespace, expiryDay);
+    state.head.pageOutIfDue(namespace);
   }
 
   private void advanceSession(ByteString id, long uid) {
@@ -394,12 +396,16 @@ public final class RangeEngine {
     return results.get(batch);
   }
 
-/** Frees heap without changing any result; see {@code RangeNamespaces.evict}. */
-public void evict(long spareBytes, long freeBytes, long nowMillis) { state.namespaces.evict(spareBytes, freeBytes, nowMillis); }
+  /** Frees heap without changing any result; see {@code RangeNamespaces.evict}. */
+  public void evict(long spareBytes, long freeBytes, long nowMillis) {
+    state.namespaces.evict(spareBytes, freeBytes, nowMillis);
+  }
 
-/** Evicts namespaces even if they are few and in use. */
-@VisibleForTesting
-public void evictAll() { state.namespaces.evictAll(); }
+  /** Evicts namespaces even if they are few and in use. */
+  @VisibleForTesting
+  public void evictAll() {
+    state.namespaces.evictAll();
+  }
 
   /** Sets the fraction of increments that are sampled as hit events. Initially 0. */
   public void sampleHits(double rate) {

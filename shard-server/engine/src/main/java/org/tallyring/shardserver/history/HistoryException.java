@@ -29,8 +29,10 @@ public final class HistoryException extends RuntimeException {
     return new HistoryException("history file " + file + " cannot be read: " + cause, cause, file);
   }
 
-/** The same failure for a reader that knows only the blob. The message still names the file. */
-HistoryException inBlob(long id) { return new HistoryException(String.valueOf(getMessage()), this, id); }
+  /** The same failure for a reader that knows only the blob. The message still names the file. */
+  HistoryException inBlob(long id) {
+    return new HistoryException(String.valueOf(getMessage()), this, id);
+  }
 
   /** The file that could not be read; empty if a write failed. */
   public OptionalLong unreadableFile() {

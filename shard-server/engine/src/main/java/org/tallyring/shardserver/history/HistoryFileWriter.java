@@ -6,7 +6,9 @@ package org.tallyring.shardserver.history;
  */
 public interface HistoryFileWriter {
 
-  /** The id under which {@link HistoryFiles} reads the file. It can change until {@link #finish}. */
+  /**
+   * The id under which {@link HistoryFiles} reads the file. It can change until {@link #finish}.
+   */
   long id();
 
   /** The number of bytes appended so far. */

@@ -29,6 +29,8 @@ public interface HistoryFiles {
     return ByteBuffer.wrap(read(file, offset, length));
   }
 
-/** The reader that a reference to a file should retain: its {@link Blob}, if it is one. */
-default HistoryFiles resolve(long file) { return this; }
+  /** The reader that a reference to a file should retain: its {@link Blob}, if it is one. */
+  default HistoryFiles resolve(long file) {
+    return this;
+  }
 }

@@ -43,10 +43,10 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Runs random sequences of all namespace operations on ranges that flush, evict and crash, and compares
- * counts, duplicates and expiries with {@link ModelCounts}. Add each new operation to {@link
- * Run#operations}. The seed is fixed, and {@code -Djqwik.tries.default=1000} explores more runs.
- * Retries of requests pass through a whole shard, so {@code RetryModelTest} covers them.
+ * Runs random sequences of all namespace operations on ranges that flush, evict and crash, and
+ * compares counts, duplicates and expiries with {@link ModelCounts}. Add each new operation to
+ * {@link Run#operations}. The seed is fixed, and {@code -Djqwik.tries.default=1000} explores more
+ * runs. Retries of requests pass through a whole shard, so {@code RetryModelTest} covers them.
  */
 class AllOperationsModelTest {
 
@@ -458,7 +458,11 @@ class AllOperationsModelTest {
       }
       long file = pick(List.copyOf(owner.engine.history().files()));
       // The model cannot lose a whole namespace. EvictedNamespacesTest covers that.
-if (owner.engine.history().storedParts().get().stream().anyMatch(part -> part.file() == file && part.kind() == StoredPart.Kind.RECORD)) { return; } owner.files.damage(file);
+      if (owner.engine.history().storedParts().get().stream()
+          .anyMatch(part -> part.file() == file && part.kind() == StoredPart.Kind.RECORD)) {
+        return;
+      }
+      owner.files.damage(file);
       owner.flush();
       List<StoredPart> lost =
           owner.engine.history().storedParts().get().stream()

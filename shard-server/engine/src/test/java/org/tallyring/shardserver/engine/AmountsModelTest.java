@@ -81,7 +81,8 @@ class AmountsModelTest {
       random = new Random(seed);
       cluster = new ModelCluster(1 << random.nextInt(2), StorageFormat.LATEST, seed);
       if (seed % 3 == 0) {
-        cluster.evict(seed % 2 == 0 ? FlushingEngine.Eviction.RANDOM : FlushingEngine.Eviction.CONSTANT);
+        cluster.evict(
+            seed % 2 == 0 ? FlushingEngine.Eviction.RANDOM : FlushingEngine.Eviction.CONSTANT);
       }
       KeptValue kept = KeptValue.getDefaultInstance();
       definition.addMetricsBuilder().setName("max").setMax(kept);

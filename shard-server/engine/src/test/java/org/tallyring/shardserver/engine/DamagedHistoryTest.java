@@ -58,7 +58,8 @@ class DamagedHistoryTest {
   }
 
   private List<StoredPart> damage(Predicate<StoredPart> which) {
-    List<StoredPart> parts = owner.engine.history().storedParts().get().stream().filter(which).toList();
+    List<StoredPart> parts =
+        owner.engine.history().storedParts().get().stream().filter(which).toList();
     parts.forEach(part -> owner.files.damage(part.file()));
     return parts;
   }
@@ -102,7 +103,9 @@ class DamagedHistoryTest {
       owner.flush();
     }
 
-    assertThat(owner.engine.history().storedParts().get().stream().filter(part -> part.bucket() == null))
+    assertThat(
+            owner.engine.history().storedParts().get().stream()
+                .filter(part -> part.bucket() == null))
         .hasSize(2)
         .containsAll(damaged);
     assertThat(sell("lamp", 0, "id-0")).containsExactly(0);

@@ -1,235 +1,321 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.shardserver.engine.snapshot.StateDifferences;
-import java.util.Random;
-import org.tallyring.shardserver.history.HistoryException;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import org.tallyring.topology.window.WindowLevel;
-import java.util.ArrayList;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.tallyring.shardserver.engine.state.HistoryDiscards;
-import org.tallyring.proto.internal.v1.JournalEntry;
-import java.util.Objects;
-import org.tallyring.proto.internal.v1.AcceptedBatch;
-import org.tallyring.topology.window.Interval;
-import org.tallyring.testkit.Seed;
-import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
-import org.junit.jupiter.api.Test;
-import org.tallyring.shardserver.engine.state.StoredPart;
-import org.junit.jupiter.params.provider.EnumSource;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import java.nio.charset.StandardCharsets;
-import java.util.stream.Collectors;
-import org.tallyring.proto.v1.NamespaceDefinition;
-import java.util.stream.IntStream;
-import org.tallyring.shardserver.history.StorageFormat;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
+import org.tallyring.shardserver.engine.snapshot.StateDifferences;
+import org.tallyring.shardserver.engine.state.HistoryDiscards;
+import org.tallyring.shardserver.engine.state.StoredPart;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.testkit.Seed;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
 /** Compares a range whose tenants move to history files with one that keeps all on the heap. */
 final class EvictedNamespacesTest {
 
-private static final long HOUR = 3_600_000;
-private static final int TENANTS = 18;
-private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
-private static final Interval FIRST_HOUR = Interval.window(WindowLevel.HOUR, Batches.NOON);
+  private static final long HOUR = 3_600_000;
+  private static final int TENANTS = 18;
+  private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
+  private static final Interval FIRST_HOUR = Interval.window(WindowLevel.HOUR, Batches.NOON);
 
-private final Random random = new Random(Seed.get());
-private final FlushingEngine range = new FlushingEngine(Seed.get());
-private final List<JournalEntry> journal = new ArrayList<>();
-private int format = StorageFormat.V6;
-private long now = Batches.NOON;
+  private final Random random = new Random(Seed.get());
+  private final FlushingEngine range = new FlushingEngine(Seed.get());
+  private final List<JournalEntry> journal = new ArrayList<>();
+  private int format = StorageFormat.V6;
+  private long now = Batches.NOON;
 
-private void apply(JournalEntry entry) { JournalEntry stamped = entry.toBuilder().setStorageFormat(format).build(); journal.add(stamped); range.apply(stamped); }
+  private void apply(JournalEntry entry) {
+    JournalEntry stamped = entry.toBuilder().setStorageFormat(format).build();
+    journal.add(stamped);
+    range.apply(stamped);
+  }
 
-/** Fails if the writer reads a file. */
-private void write(Batches rows) {
-AcceptedBatch batch = rows.accepted();
-Prefetch prefetch = range.prefetch(batch);
-range.files.setUnavailable(true);
-range.engine.evictAll();
-apply(Batches.entry(batch));
-prefetch.release();
-range.files.setUnavailable(false);
-}
+  /** Fails if the writer reads a file. */
+  private void write(Batches rows) {
+    AcceptedBatch batch = rows.accepted();
+    Prefetch prefetch = range.prefetch(batch);
+    range.files.setUnavailable(true);
+    range.engine.evictAll();
+    apply(Batches.entry(batch));
+    prefetch.release();
+    range.files.setUnavailable(false);
+  }
 
-private Batches tenant(int uid) { return Batches.batch().namespace(uid, "t" + uid).acceptedAt(now); }
+  private Batches tenant(int uid) {
+    return Batches.batch().namespace(uid, "t" + uid).acceptedAt(now);
+  }
 
-private static NamespaceDefinition.Builder definition(int uid) {
-NamespaceDefinition.Builder definition = NamespaceDefinition.newBuilder().setUid(uid).setName("t" + uid).setRevision(1).setLatenessMillis(uid % 3 * HOUR).setEventIdHorizonMillis(24 * HOUR);
-definition.getLimitsBuilder().setMaxMemory(1 << 30);
-definition.addMetricsBuilder().setName("m").addLabels("country");
-definition.addMetricsBuilder().setName("users").addLabels("country").getDistinctBuilder();
-definition.addMetricsBuilder().setName("top").getHeavyHittersBuilder();
-return definition;
-}
+  private static NamespaceDefinition.Builder definition(int uid) {
+    NamespaceDefinition.Builder definition =
+        NamespaceDefinition.newBuilder()
+            .setUid(uid)
+            .setName("t" + uid)
+            .setRevision(1)
+            .setLatenessMillis(uid % 3 * HOUR)
+            .setEventIdHorizonMillis(24 * HOUR);
+    definition.getLimitsBuilder().setMaxMemory(1 << 30);
+    definition.addMetricsBuilder().setName("m").addLabels("country");
+    definition.addMetricsBuilder().setName("users").addLabels("country").getDistinctBuilder();
+    definition.addMetricsBuilder().setName("top").getHeavyHittersBuilder();
+    return definition;
+  }
 
-private void define() { for (int uid = 1; uid <= TENANTS; uid++) { apply(Batches.definition(definition(uid))); } }
+  private void define() {
+    for (int uid = 1; uid <= TENANTS; uid++) {
+      apply(Batches.definition(definition(uid)));
+    }
+  }
 
-/** Counts 1 per hour for a key that names its tenant, and evicts all tenants to files. */
-private void age(int hours) {
-now += hours * HOUR;
-for (int uid = 1; uid <= TENANTS; uid++) {
-Batches batch = tenant(uid);
-for (long time = now - hours * HOUR; time < now; time += HOUR) { batch.row("m", key(uid), 1, time).labels("country", "DE").row("top", key(uid), 1, time); }
-write(batch);
-}
-store();
-}
+  /** Counts 1 per hour for a key that names its tenant, and evicts all tenants to files. */
+  private void age(int hours) {
+    now += hours * HOUR;
+    for (int uid = 1; uid <= TENANTS; uid++) {
+      Batches batch = tenant(uid);
+      for (long time = now - hours * HOUR; time < now; time += HOUR) {
+        batch.row("m", key(uid), 1, time).labels("country", "DE").row("top", key(uid), 1, time);
+      }
+      write(batch);
+    }
+    store();
+  }
 
-private void store() { range.flush(); range.engine.evictAll(); range.flush(); }
+  private void store() {
+    range.flush();
+    range.engine.evictAll();
+    range.flush();
+  }
 
-private static String key(int uid) { return "customer-of-" + uid + ";"; }
+  private static String key(int uid) {
+    return "customer-of-" + uid + ";";
+  }
 
-private long count(int uid, Interval interval) { return range.deferred(engine -> engine.reads().count(uid, "m", interval, Batches.bytes(key(uid)))); }
+  private long count(int uid, Interval interval) {
+    return range.deferred(
+        engine -> engine.reads().count(uid, "m", interval, Batches.bytes(key(uid))));
+  }
 
-private void assertEqualsReplay() {
-RangeEngine replay = new RangeEngine(FlushingEngine.RANGE, range.files);
-replay.evict(1L << 40, 1L << 40, 0);
-journal.forEach(replay::apply);
-assertThat(range.engine.reads().eventCount()).isEqualTo(replay.reads().eventCount());
-assertThat(replay.snapshots().differencesOf(range.engine.history().view(4_096).cut().write(), 4_096, 5)).isEqualTo(StateDifferences.NONE);
-}
+  private void assertEqualsReplay() {
+    RangeEngine replay = new RangeEngine(FlushingEngine.RANGE, range.files);
+    replay.evict(1L << 40, 1L << 40, 0);
+    journal.forEach(replay::apply);
+    assertThat(range.engine.reads().eventCount()).isEqualTo(replay.reads().eventCount());
+    assertThat(
+            replay
+                .snapshots()
+                .differencesOf(range.engine.history().view(4_096).cut().write(), 4_096, 5))
+        .isEqualTo(StateDifferences.NONE);
+  }
 
-@Test void randomWritesAcrossTheFormatSwitchReadNoFileOnTheWriter() {
-format = StorageFormat.V5;
-define();
-for (int i = 0; i < 500; i++) {
-format = i < 100 ? StorageFormat.V5 : StorageFormat.V6;
-now += random.nextLong(HOUR);
-int uid = 1 + random.nextInt(random.nextBoolean() ? 4 : TENANTS);
-// Two tenants get layers and runs. A late event reads the layers of sketches, so none may get any.
-boolean large = uid <= 2 && random.nextInt(6) == 0;
-long maxAge = random.nextInt(5) == 0 ? 100 * HOUR : HOUR;
-Batches batch = tenant(uid);
-for (int row = large ? 2_000 : 8; row > 0; row--) {
-String metric = uid <= 2 || format < StorageFormat.V6 ? "m" : List.of("m", "users", "top").get(random.nextInt(3));
-batch.row(metric, "k" + random.nextInt(large ? 900 : 5), "u" + row, 1, now - random.nextLong(maxAge)).eventId(i + "-" + row);
-if (!metric.equals("top")) { batch.labels("country", "c" + random.nextInt(3)); }
-}
-write(batch);
-if (random.nextInt(25) == 0) { apply(deletion(uid, "k4")); }
-if (random.nextInt(60) == 0) { range.purge(); } else { range.step(); }
-write(batch);
-assertThat(range.engine.duplicateRows(0)).hasSize(large ? 2_000 : 8);
-}
-range.purge();
-store();
+  @Test
+  void randomWritesAcrossTheFormatSwitchReadNoFileOnTheWriter() {
+    format = StorageFormat.V5;
+    define();
+    for (int i = 0; i < 500; i++) {
+      format = i < 100 ? StorageFormat.V5 : StorageFormat.V6;
+      now += random.nextLong(HOUR);
+      int uid = 1 + random.nextInt(random.nextBoolean() ? 4 : TENANTS);
+      // Two tenants get layers and runs. A late event reads the layers of sketches, so none may get
+      // any.
+      boolean large = uid <= 2 && random.nextInt(6) == 0;
+      long maxAge = random.nextInt(5) == 0 ? 100 * HOUR : HOUR;
+      Batches batch = tenant(uid);
+      for (int row = large ? 2_000 : 8; row > 0; row--) {
+        String metric =
+            uid <= 2 || format < StorageFormat.V6
+                ? "m"
+                : List.of("m", "users", "top").get(random.nextInt(3));
+        batch
+            .row(
+                metric,
+                "k" + random.nextInt(large ? 900 : 5),
+                "u" + row,
+                1,
+                now - random.nextLong(maxAge))
+            .eventId(i + "-" + row);
+        if (!metric.equals("top")) {
+          batch.labels("country", "c" + random.nextInt(3));
+        }
+      }
+      write(batch);
+      if (random.nextInt(25) == 0) {
+        apply(deletion(uid, "k4"));
+      }
+      if (random.nextInt(60) == 0) {
+        range.purge();
+      } else {
+        range.step();
+      }
+      write(batch);
+      assertThat(range.engine.duplicateRows(0)).hasSize(large ? 2_000 : 8);
+    }
+    range.purge();
+    store();
 
-assertThat(range.engine.stats().size(1).bytes()).isLessThan(4_000);
-assertEqualsReplay();
-}
+    assertThat(range.engine.stats().size(1).bytes()).isLessThan(4_000);
+    assertEqualsReplay();
+  }
 
-private JournalEntry deletion(int uid, String key) { JournalEntry.Builder entry = Rows.deleted(now, key, false).toBuilder(); entry.getKeysDeletedBuilder().setNamespaceUid(uid); return entry.build(); }
+  private JournalEntry deletion(int uid, String key) {
+    JournalEntry.Builder entry = Rows.deleted(now, key, false).toBuilder();
+    entry.getKeysDeletedBuilder().setNamespaceUid(uid);
+    return entry.build();
+  }
 
-@Test void heapAndRecordDoNotGrowWithAge() {
-define();
-age(5 * 24);
-long young = range.engine.stats().size(1).bytes();
-age(30 * 24);
-age(24);
+  @Test
+  void heapAndRecordDoNotGrowWithAge() {
+    define();
+    age(5 * 24);
+    long young = range.engine.stats().size(1).bytes();
+    age(30 * 24);
+    age(24);
 
-assertThat(range.engine.stats().size(1).bytes()).isLessThan(young + 50).isLessThan(2_000);
-assertThat(part(StoredPart.Kind.RECORD).length()).isLessThan(2_000);
-assertThat(count(1, ALL)).isEqualTo(36 * 24);
-assertThat(count(1, FIRST_HOUR)).isEqualTo(1);
-}
+    assertThat(range.engine.stats().size(1).bytes()).isLessThan(young + 50).isLessThan(2_000);
+    assertThat(part(StoredPart.Kind.RECORD).length()).isLessThan(2_000);
+    assertThat(count(1, ALL)).isEqualTo(36 * 24);
+    assertThat(count(1, FIRST_HOUR)).isEqualTo(1);
+  }
 
-@Test void readingOldBucketsChangesNoQuota() {
-define();
-age(200);
-write(tenant(1).row("m", key(1), 1, now));
-long quota = range.engine.stats().size(1).quotaBytes();
+  @Test
+  void readingOldBucketsChangesNoQuota() {
+    define();
+    age(200);
+    write(tenant(1).row("m", key(1), 1, now));
+    long quota = range.engine.stats().size(1).quotaBytes();
 
-range.engine.reads().series(1, "m", new Interval(WindowLevel.HOUR, Batches.NOON, now), Batches.bytes(key(1)));
-assertThat(range.engine.stats().size(1).quotaBytes()).isEqualTo(quota);
-range.restart();
-assertThat(range.engine.stats().size(1).quotaBytes()).isEqualTo(quota);
-}
+    range
+        .engine
+        .reads()
+        .series(1, "m", new Interval(WindowLevel.HOUR, Batches.NOON, now), Batches.bytes(key(1)));
+    assertThat(range.engine.stats().size(1).quotaBytes()).isEqualTo(quota);
+    range.restart();
+    assertThat(range.engine.stats().size(1).quotaBytes()).isEqualTo(quota);
+  }
 
-@Test void aRestartAndFinalWindowsReadNoFile() {
-define();
-age(30);
-range.files.setUnavailable(true);
-range.restart();
-long events = range.engine.reads().eventCount();
-now += 40 * 24 * HOUR;
-apply(tenant(99).row("k", 1).entry());
-range.files.setUnavailable(false);
+  @Test
+  void aRestartAndFinalWindowsReadNoFile() {
+    define();
+    age(30);
+    range.files.setUnavailable(true);
+    range.restart();
+    long events = range.engine.reads().eventCount();
+    now += 40 * 24 * HOUR;
+    apply(tenant(99).row("k", 1).entry());
+    range.files.setUnavailable(false);
 
-assertThat(range.engine.reads().eventCount()).isGreaterThan(events + 4 * TENANTS);
-assertEqualsReplay();
-}
+    assertThat(range.engine.reads().eventCount()).isGreaterThan(events + 4 * TENANTS);
+    assertEqualsReplay();
+  }
 
-@Test void theEventIdsOfSmallTenantsAreFlushedToOneFile() {
-define();
-List<Batches> batches = new ArrayList<>();
-for (int uid = 1; uid <= TENANTS; uid++) {
-Batches batch = tenant(uid);
-IntStream.range(0, 1_000).forEach(i -> batch.row("m", "k", 1, now).eventId("id" + i));
-batches.add(batch);
-apply(batch.entry());
-}
-assertThat(range.engine.history().headBytes()).isGreaterThan(TENANTS * 32_000);
-range.flush();
+  @Test
+  void theEventIdsOfSmallTenantsAreFlushedToOneFile() {
+    define();
+    List<Batches> batches = new ArrayList<>();
+    for (int uid = 1; uid <= TENANTS; uid++) {
+      Batches batch = tenant(uid);
+      IntStream.range(0, 1_000).forEach(i -> batch.row("m", "k", 1, now).eventId("id" + i));
+      batches.add(batch);
+      apply(batch.entry());
+    }
+    assertThat(range.engine.history().headBytes()).isGreaterThan(TENANTS * 32_000);
+    range.flush();
 
-assertThat(range.files.files()).hasSize(1);
-assertThat(range.engine.stats().size(1).bytes()).isLessThan(16_000);
-store();
-write(batches.get(0));
-assertThat(range.engine.duplicateRows(0)).hasSize(1_000);
-}
+    assertThat(range.files.files()).hasSize(1);
+    assertThat(range.engine.stats().size(1).bytes()).isLessThan(16_000);
+    store();
+    write(batches.get(0));
+    assertThat(range.engine.duplicateRows(0)).hasSize(1_000);
+  }
 
-@Test void anErasureRemovesATenantAndAKeyFromSharedFiles() {
-define();
-age(200);
-assertThat(storedText()).contains(key(1), key(2));
+  @Test
+  void anErasureRemovesATenantAndAKeyFromSharedFiles() {
+    define();
+    age(200);
+    assertThat(storedText()).contains(key(1), key(2));
 
-apply(Batches.deletion(1));
-apply(deletion(2, key(2)));
-range.purge();
+    apply(Batches.deletion(1));
+    apply(deletion(2, key(2)));
+    range.purge();
 
-assertThat(storedText()).contains(key(3)).doesNotContain(key(1), key(2));
-assertThat(count(3, FIRST_HOUR)).isEqualTo(1);
-}
+    assertThat(storedText()).contains(key(3)).doesNotContain(key(1), key(2));
+    assertThat(count(3, FIRST_HOUR)).isEqualTo(1);
+  }
 
-private String storedText() { return text(range.files.files().stream().map(range.files::content).toList()); }
+  private String storedText() {
+    return text(range.files.files().stream().map(range.files::content).toList());
+  }
 
-private static String text(List<byte[]> chunks) { return chunks.stream().map(bytes -> new String(bytes, StandardCharsets.ISO_8859_1)).collect(Collectors.joining()); }
+  private static String text(List<byte[]> chunks) {
+    return chunks.stream()
+        .map(bytes -> new String(bytes, StandardCharsets.ISO_8859_1))
+        .collect(Collectors.joining());
+  }
 
-@Test void aBackupOfOneTenantNeedsNoSharedFile() {
-define();
-age(200);
-range.files.setUnavailable(true);
-CapturedSnapshot backup = Objects.requireNonNull(range.engine.snapshots().captureWithReferences(1, 4_096));
-CapturedSnapshot portable = Objects.requireNonNull(range.engine.snapshots().captureNamespace(1, 4_096));
-range.files.setUnavailable(false);
-List<byte[]> chunks = backup.write();
+  @Test
+  void aBackupOfOneTenantNeedsNoSharedFile() {
+    define();
+    age(200);
+    range.files.setUnavailable(true);
+    CapturedSnapshot backup =
+        Objects.requireNonNull(range.engine.snapshots().captureWithReferences(1, 4_096));
+    CapturedSnapshot portable =
+        Objects.requireNonNull(range.engine.snapshots().captureNamespace(1, 4_096));
+    range.files.setUnavailable(false);
+    List<byte[]> chunks = backup.write();
 
-assertThat(backup.files()).isEmpty();
-assertThat(text(chunks).replace(key(1), "")).doesNotContain("customer");
-RangeEngine restored = RangeEngine.restore(FlushingEngine.RANGE, chunks);
-assertThat(Objects.requireNonNull(restored.snapshots().captureNamespace(1, 4_096)).write()).containsExactlyElementsOf(portable.write());
-assertThat(restored.reads().count(1, "m", FIRST_HOUR, Batches.bytes(key(1)))).isEqualTo(1);
-}
+    assertThat(backup.files()).isEmpty();
+    assertThat(text(chunks).replace(key(1), "")).doesNotContain("customer");
+    RangeEngine restored = RangeEngine.restore(FlushingEngine.RANGE, chunks);
+    assertThat(Objects.requireNonNull(restored.snapshots().captureNamespace(1, 4_096)).write())
+        .containsExactlyElementsOf(portable.write());
+    assertThat(restored.reads().count(1, "m", FIRST_HOUR, Batches.bytes(key(1)))).isEqualTo(1);
+  }
 
-@ParameterizedTest
-@EnumSource(names = {"RECORD", "ARCHIVE"})
-void anUnreadableBlobIsAnErrorUntilItIsDiscarded(StoredPart.Kind kind) {
-define();
-age(200);
-long file = part(kind).file();
-range.files.damage(file);
-range.purge();
-assertThatThrownBy(() -> count(1, FIRST_HOUR)).isInstanceOf(HistoryException.class).hasMessageContaining("history file " + file);
+  @ParameterizedTest
+  @EnumSource(names = {"RECORD", "ARCHIVE"})
+  void anUnreadableBlobIsAnErrorUntilItIsDiscarded(StoredPart.Kind kind) {
+    define();
+    age(200);
+    long file = part(kind).file();
+    range.files.damage(file);
+    range.purge();
+    assertThatThrownBy(() -> count(1, FIRST_HOUR))
+        .isInstanceOf(HistoryException.class)
+        .hasMessageContaining("history file " + file);
 
-List<StoredPart> lost = range.engine.history().storedParts().get().stream().filter(part -> part.file() == file).toList();
-apply(JournalEntry.newBuilder().setHistoryDiscarded(HistoryDiscards.entryFor(lost)).build());
+    List<StoredPart> lost =
+        range.engine.history().storedParts().get().stream()
+            .filter(part -> part.file() == file)
+            .toList();
+    apply(JournalEntry.newBuilder().setHistoryDiscarded(HistoryDiscards.entryFor(lost)).build());
 
-assertThat(range.engine.history().files()).doesNotContain(file);
-assertThat(count(1, FIRST_HOUR)).isZero();
-assertThat(range.engine.reads().quality(1, "m", FIRST_HOUR).sinceMillis()).isGreaterThan(FIRST_HOUR.endMillis());
-assertThat(count(1, ALL)).isEqualTo(kind == StoredPart.Kind.RECORD ? 0 : 200);
-assertEqualsReplay();
-}
+    assertThat(range.engine.history().files()).doesNotContain(file);
+    assertThat(count(1, FIRST_HOUR)).isZero();
+    assertThat(range.engine.reads().quality(1, "m", FIRST_HOUR).sinceMillis())
+        .isGreaterThan(FIRST_HOUR.endMillis());
+    assertThat(count(1, ALL)).isEqualTo(kind == StoredPart.Kind.RECORD ? 0 : 200);
+    assertEqualsReplay();
+  }
 
-private StoredPart part(StoredPart.Kind kind) { return range.engine.history().storedParts().get().stream().filter(part -> part.kind() == kind && part.namespaceUid() == 1).findFirst().orElseThrow(); }
+  private StoredPart part(StoredPart.Kind kind) {
+    return range.engine.history().storedParts().get().stream()
+        .filter(part -> part.kind() == kind && part.namespaceUid() == 1)
+        .findFirst()
+        .orElseThrow();
+  }
 }

@@ -1,9 +1,5 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.proto.internal.v1.AcceptedBatch;
-import java.util.function.Supplier;
-import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -11,8 +7,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.history.HistoryException;
@@ -26,12 +26,17 @@ import org.tallyring.shardserver.history.StorageFormat;
 final class FlushingEngine {
 
   /** When namespaces are evicted although they are in use. */
-enum Eviction { NEVER, RANDOM, CONSTANT }
+  enum Eviction {
+    NEVER,
+    RANDOM,
+    CONSTANT
+  }
 
-static final int RANGE = 3;
+  static final int RANGE = 3;
 
   final InMemoryHistory files = new InMemoryHistory();
-  RangeEngine engine; Eviction eviction = Eviction.NEVER;
+  RangeEngine engine;
+  Eviction eviction = Eviction.NEVER;
 
   private final int rangeId;
   private final Random random;
@@ -57,28 +62,50 @@ static final int RANGE = 3;
 
   void apply(JournalEntry entry) {
     engine.apply(entry);
-    sinceCut.add(entry); maybeEvict(); }
+    sinceCut.add(entry);
+    maybeEvict();
+  }
 
-/** Random eviction starts late, so that it meets namespaces that have layers and runs. */
-private void maybeEvict() {
-if (eviction == Eviction.CONSTANT || (eviction == Eviction.RANDOM && lastFile > 3 && random.nextInt(3) == 0)) { engine.evictAll(); } }
+  /** Random eviction starts late, so that it meets namespaces that have layers and runs. */
+  private void maybeEvict() {
+    if (eviction == Eviction.CONSTANT
+        || (eviction == Eviction.RANDOM && lastFile > 3 && random.nextInt(3) == 0)) {
+      engine.evictAll();
+    }
+  }
 
-/** Fetches what a batch needs, as admission does. The caller must release the result. */
-Prefetch prefetch(AcceptedBatch batch) {
-long uid = batch.getNamespaceUid();
-NamespaceDefinition definition = Objects.requireNonNullElse(engine.reads().definition(uid), NamespaceDefinition.getDefaultInstance());
-Prefetch prefetch = engine.history().prefetch();
-while (!withoutFiles(() -> prefetch.load(uid) && prefetch.prepare(batch, Batches.columns(batch), definition))) { prefetch.run(); assertThat(prefetch.failure()).isNull(); }
-EventIdLookup lookup = prefetch.lookup();
-if (lookup != null) { engine.history().expect(batch, lookup); }
-return prefetch;
-}
+  /** Fetches what a batch needs, as admission does. The caller must release the result. */
+  Prefetch prefetch(AcceptedBatch batch) {
+    long uid = batch.getNamespaceUid();
+    NamespaceDefinition definition =
+        Objects.requireNonNullElse(
+            engine.reads().definition(uid), NamespaceDefinition.getDefaultInstance());
+    Prefetch prefetch = engine.history().prefetch();
+    while (!withoutFiles(
+        () -> prefetch.load(uid) && prefetch.prepare(batch, Batches.columns(batch), definition))) {
+      prefetch.run();
+      assertThat(prefetch.failure()).isNull();
+    }
+    EventIdLookup lookup = prefetch.lookup();
+    if (lookup != null) {
+      engine.history().expect(batch, lookup);
+    }
+    return prefetch;
+  }
 
-private <T> T withoutFiles(Supplier<T> onWriter) { files.setUnavailable(true); try { return onWriter.get(); } finally { files.setUnavailable(false); } }
+  private <T> T withoutFiles(Supplier<T> onWriter) {
+    files.setUnavailable(true);
+    try {
+      return onWriter.get();
+    } finally {
+      files.setUnavailable(false);
+    }
+  }
 
   /** Takes the next step of a checkpoint, so that entries and queries fall between all steps. */
   void step() {
-    evictIdle(); maybeEvict();
+    evictIdle();
+    maybeEvict();
     if (open == null) {
       cut(random.nextInt(4) > 0);
     } else if (written == null) {
@@ -88,8 +115,11 @@ private <T> T withoutFiles(Supplier<T> onWriter) { files.setUnavailable(true); t
     }
   }
 
-/** Evicts namespaces as if they had been idle. */
-void evictIdle() { idleAtMillis += 3_600_000; engine.evict(0, 1L << 40, idleAtMillis); }
+  /** Evicts namespaces as if they had been idle. */
+  void evictIdle() {
+    idleAtMillis += 3_600_000;
+    engine.evict(0, 1L << 40, idleAtMillis);
+  }
 
   /** Moves the whole head to files. */
   void flush() {
@@ -97,11 +127,18 @@ void evictIdle() { idleAtMillis += 3_600_000; engine.evict(0, 1L << 40, idleAtMi
     end(Objects.requireNonNull(open), Objects.requireNonNull(written), false);
   }
 
-/** As {@link #flush}, for an erasure. */
-void purge() { Checkpoint checkpoint = cut(true); checkpoint.purge(); end(checkpoint, checkpoint.cut().write(), false); }
+  /** As {@link #flush}, for an erasure. */
+  void purge() {
+    Checkpoint checkpoint = cut(true);
+    checkpoint.purge();
+    end(checkpoint, checkpoint.cut().write(), false);
+  }
 
-/** Flushes, and continues from the snapshot. */
-void restart() { Checkpoint checkpoint = cut(true); end(checkpoint, checkpoint.cut().write(), true); }
+  /** Flushes, and continues from the snapshot. */
+  void restart() {
+    Checkpoint checkpoint = cut(true);
+    end(checkpoint, checkpoint.cut().write(), true);
+  }
 
   private Checkpoint cut(boolean freeze) {
     if (freeze) {
@@ -141,9 +178,17 @@ void restart() { Checkpoint checkpoint = cut(true); end(checkpoint, checkpoint.c
   <T> T deferred(Function<RangeEngine, T> query) {
     DeferredReads reads = new DeferredReads();
     while (true) {
-      try { T result = withoutFiles(() -> engine.history().attempt(reads, () -> query.apply(engine))); if (reads.isComplete()) { return result; } }
-catch (RuntimeException e) { if (reads.isComplete() || e instanceof HistoryException) { throw e; } }
-reads.runMissing();
+      try {
+        T result = withoutFiles(() -> engine.history().attempt(reads, () -> query.apply(engine)));
+        if (reads.isComplete()) {
+          return result;
+        }
+      } catch (RuntimeException e) {
+        if (reads.isComplete() || e instanceof HistoryException) {
+          throw e;
+        }
+      }
+      reads.runMissing();
     }
   }
 }

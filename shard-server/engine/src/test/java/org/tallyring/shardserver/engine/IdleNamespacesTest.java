@@ -43,7 +43,9 @@ final class IdleNamespacesTest {
     range.apply(inFormat5(entry));
   }
 
-private static JournalEntry inFormat5(JournalEntry entry) { return entry.toBuilder().setStorageFormat(StorageFormat.V5).build(); }
+  private static JournalEntry inFormat5(JournalEntry entry) {
+    return entry.toBuilder().setStorageFormat(StorageFormat.V5).build();
+  }
 
   @Test
   void packingChangesNoSnapshotAndNoEvent() {

@@ -12,9 +12,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
-import org.tallyring.shardserver.engine.state.RangeNamespaces;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -41,7 +39,9 @@ final class ModelCluster {
     }
   }
 
-void evict(FlushingEngine.Eviction eviction) { owners.forEach(owner -> owner.eviction = eviction); }
+  void evict(FlushingEngine.Eviction eviction) {
+    owners.forEach(owner -> owner.eviction = eviction);
+  }
 
   int ranges() {
     return table.rangeCount();
@@ -79,7 +79,8 @@ void evict(FlushingEngine.Eviction eviction) { owners.forEach(owner -> owner.evi
   /** Admits and applies a batch, and returns its duplicate rows. Only the owner prefetches. */
   List<Integer> record(int range, AcceptedBatch batch) {
     RangeEngine engine = owner(range).engine;
-    owner(range).prefetch(batch).release();owner(range).apply(Batches.entry(batch));
+    owner(range).prefetch(batch).release();
+    owner(range).apply(Batches.entry(batch));
     replicas.get(range).apply(Batches.entry(batch));
     assertThat(replicas.get(range).duplicateRows(0))
         .as("duplicates in a replay")
@@ -103,7 +104,8 @@ void evict(FlushingEngine.Eviction eviction) { owners.forEach(owner -> owner.evi
       int pieces,
       Consumer<FlushingEngine> interruption) {
     ModelCluster target = new ModelCluster(ranges, format, nowMillis);
-    target.evict(owner(0).eviction); JournalEntry defined = Rows.defined(definition);
+    target.evict(owner(0).eviction);
+    JournalEntry defined = Rows.defined(definition);
     long[] sequences = new long[ranges];
     NamespaceSplit split =
         new NamespaceSplit(

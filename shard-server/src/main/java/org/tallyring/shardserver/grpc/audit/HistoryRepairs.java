@@ -129,7 +129,9 @@ public final class HistoryRepairs {
             .setByLabel(part.labelled());
     Interval bucket = part.bucket();
     if (bucket == null) {
-      return part.kind() == StoredPart.Kind.RECORD ? message : message.setEndMillis(part.endMillis());
+      return part.kind() == StoredPart.Kind.RECORD
+          ? message
+          : message.setEndMillis(part.endMillis());
     }
     return bucket.level() == WindowLevel.ALL
         ? message

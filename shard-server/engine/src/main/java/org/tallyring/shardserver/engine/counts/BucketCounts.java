@@ -33,10 +33,10 @@ public final class BucketCounts {
   private static final int OBJECT_BYTES = 260;
 
   // The limits of a small bucket. A larger one is worth the heap of a reference to a layer.
-private static final int MAX_SMALL_BYTES = 2_048;
-private static final int MAX_SMALL_ENTRIES = 64;
+  private static final int MAX_SMALL_BYTES = 2_048;
+  private static final int MAX_SMALL_ENTRIES = 64;
 
-private final Interval interval;
+  private final Interval interval;
 
   /** While there is a summary, this has no head, and the layers of the summary. */
   private final ExactStore exact;
@@ -299,8 +299,12 @@ private final Interval interval;
     return summary == null && exact.isCompressed();
   }
 
-/** Whether the bucket belongs into {@link BucketPages} once it is closed. */
-boolean isSmall() { return exact.layers().isEmpty() && bytes() - OBJECT_BYTES <= MAX_SMALL_BYTES && size() <= MAX_SMALL_ENTRIES; }
+  /** Whether the bucket belongs into {@link BucketPages} once it is closed. */
+  boolean isSmall() {
+    return exact.layers().isEmpty()
+        && bytes() - OBJECT_BYTES <= MAX_SMALL_BYTES
+        && size() <= MAX_SMALL_ENTRIES;
+  }
 
   public CountQuality quality() {
     return summary == null ? inherited : summary.quality(inherited);

@@ -194,7 +194,11 @@ public final class ExactStore {
   }
 
   long entries() {
-    long entries = head.size(); for (Layer layer : layers) { entries += layer.cells(); } return entries;
+    long entries = head.size();
+    for (Layer layer : layers) {
+      entries += layer.cells();
+    }
+    return entries;
   }
 
   long bytes() {

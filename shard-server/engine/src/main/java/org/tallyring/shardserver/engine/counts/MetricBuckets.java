@@ -1,15 +1,14 @@
 package org.tallyring.shardserver.engine.counts;
 
-import org.tallyring.shardserver.history.BlobTable;
-import java.util.Objects;
-import java.util.EnumSet;
 import java.nio.BufferUnderflowException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -21,11 +20,15 @@ import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
+import org.tallyring.shardserver.history.BlobTable;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** The retained, non-empty buckets of one metric, by level and start time. Some may be in {@link BucketPages}. A method that returns buckets takes them out first, which can read a blob. */
+/**
+ * The retained, non-empty buckets of one metric, by level and start time. Some may be in {@link
+ * BucketPages}. A method that returns buckets takes them out first, which can read a blob.
+ */
 public final class MetricBuckets {
 
   private final RetentionCutoffs retention;
@@ -36,8 +39,8 @@ public final class MetricBuckets {
 
   private final UncompressedBuckets uncompressed;
   private final List<NavigableMap<Long, BucketCounts>> byLevel = new ArrayList<>();
-private BucketPages.@Nullable Owner owner;
-private @Nullable BucketPages pages;
+  private BucketPages.@Nullable Owner owner;
+  private @Nullable BucketPages pages;
 
   /**
    * The cutoffs and the compression queue are shared by the namespace.
@@ -88,7 +91,8 @@ private @Nullable BucketPages pages;
 
   /** A bucket, or null if it has expired or was never written. */
   public @Nullable BucketCounts find(WindowLevel level, long startMillis) {
-    pageIn(level, startMillis, startMillis + 1); return of(level).get(startMillis);
+    pageIn(level, startMillis, startMillis + 1);
+    return of(level).get(startMillis);
   }
 
   /**
@@ -101,84 +105,135 @@ private @Nullable BucketPages pages;
     if (startMillis < edge(level)) {
       return null;
     }
-    BucketCounts bucket = find(level, startMillis); if (bucket == null) { bucket = create(level, startMillis);uncompressed.addNew(bucket);
+    BucketCounts bucket = find(level, startMillis);
+    if (bucket == null) {
+      bucket = create(level, startMillis);
+      uncompressed.addNew(bucket);
     } else if (bucket.isCompressed()) {
       uncompressed.requeue(bucket);
     }
     return bucket;
   }
 
-private BucketCounts create(WindowLevel level, long startMillis) {
-BucketCounts bucket = new BucketCounts(new Interval(level, width, startMillis, width.end(level, startMillis)));
-of(level).put(startMillis, bucket);
-return bucket;
-}
+  private BucketCounts create(WindowLevel level, long startMillis) {
+    BucketCounts bucket =
+        new BucketCounts(new Interval(level, width, startMillis, width.end(level, startMillis)));
+    of(level).put(startMillis, bucket);
+    return bucket;
+  }
 
-/** Adds the empty bucket that a page is about to fill. */
-BucketCounts recreate(WindowLevel level, long startMillis) { BucketCounts bucket = create(level, startMillis); uncompressed.requeue(bucket); return bucket; }
+  /** Adds the empty bucket that a page is about to fill. */
+  BucketCounts recreate(WindowLevel level, long startMillis) {
+    BucketCounts bucket = create(level, startMillis);
+    uncompressed.requeue(bucket);
+    return bucket;
+  }
 
-/** Must precede {@link #pageOut} and {@link #restorePages}. */
-public void setPageOwner(BucketPages.Owner pageOwner) { owner = pageOwner; }
+  /** Must precede {@link #pageOut} and {@link #restorePages}. */
+  public void setPageOwner(BucketPages.Owner pageOwner) {
+    owner = pageOwner;
+  }
 
-/** Null if all buckets are on the heap. */
-public @Nullable BucketPages pages() { return pages == null || pages.isEmpty() ? null : pages; }
+  /** Null if all buckets are on the heap. */
+  public @Nullable BucketPages pages() {
+    return pages == null || pages.isEmpty() ? null : pages;
+  }
 
-private BucketPages pagesForWriting() { if (pages == null) { pages = new BucketPages(this, Objects.requireNonNull(owner)); } return pages; }
+  private BucketPages pagesForWriting() {
+    if (pages == null) {
+      pages = new BucketPages(this, Objects.requireNonNull(owner));
+    }
+    return pages;
+  }
 
-/**
- * Restores a result of {@link BucketPages#serialize}.
- *
- * @throws IllegalArgumentException if it is corrupt
- */
-public void restorePages(byte[] serialized, BlobTable blobs) {
-try { pagesForWriting().restore(serialized, blobs); } catch (BufferUnderflowException e) { throw new IllegalArgumentException("the snapshot's pages are truncated", e); }
-}
+  /**
+   * Restores a result of {@link BucketPages#serialize}.
+   *
+   * @throws IllegalArgumentException if it is corrupt
+   */
+  public void restorePages(byte[] serialized, BlobTable blobs) {
+    try {
+      pagesForWriting().restore(serialized, blobs);
+    } catch (BufferUnderflowException e) {
+      throw new IllegalArgumentException("the snapshot's pages are truncated", e);
+    }
+  }
 
-/** Moves small closed buckets into pages. If it returns true, the caller must drop its cursor. */
-public boolean pageOut(ToLongFunction<WindowLevel> cutoffs) {
-boolean any = false;
-for (WindowLevel level : WindowLevel.values()) {
-long cutoff = cutoffs.applyAsLong(level);
-if (hasPageRoom() && !of(level).isEmpty() && of(level).firstEntry().getValue().endMillis() <= cutoff) { any |= pagesForWriting().pageOut(level, cutoff); }
-}
-return any;
-}
+  /** Moves small closed buckets into pages. If it returns true, the caller must drop its cursor. */
+  public boolean pageOut(ToLongFunction<WindowLevel> cutoffs) {
+    boolean any = false;
+    for (WindowLevel level : WindowLevel.values()) {
+      long cutoff = cutoffs.applyAsLong(level);
+      if (hasPageRoom()
+          && !of(level).isEmpty()
+          && of(level).firstEntry().getValue().endMillis() <= cutoff) {
+        any |= pagesForWriting().pageOut(level, cutoff);
+      }
+    }
+    return any;
+  }
 
-/** The heap of the pages, and of the buckets that {@link #pageOut} would add to them. */
-public long pageableBytes(ToLongFunction<WindowLevel> cutoffs, History history) {
-long[] bytes = {pages == null ? 0 : pages.heapBytes()};
-forEachUpTo(cutoffs, bucket -> bytes[0] += isPageable(bucket, history) ? bucket.bytes() : 0);
-return bytes[0];
-}
+  /** The heap of the pages, and of the buckets that {@link #pageOut} would add to them. */
+  public long pageableBytes(ToLongFunction<WindowLevel> cutoffs, History history) {
+    long[] bytes = {pages == null ? 0 : pages.heapBytes()};
+    forEachUpTo(cutoffs, bucket -> bytes[0] += isPageable(bucket, history) ? bucket.bytes() : 0);
+    return bytes[0];
+  }
 
-private boolean isPageable(BucketCounts bucket, History history) { return history.isPaging() && hasPageRoom() && bucket.isSmall(); }
+  private boolean isPageable(BucketCounts bucket, History history) {
+    return history.isPaging() && hasPageRoom() && bucket.isSmall();
+  }
 
-private boolean hasPageRoom() { return pages == null || !pages.isFull(); }
+  private boolean hasPageRoom() {
+    return pages == null || !pages.isFull();
+  }
 
-/** Moves all buckets to the heap. */
-public void pageIn() { for (WindowLevel level : WindowLevel.values()) { pageIn(level, Long.MIN_VALUE, Long.MAX_VALUE); } }
+  /** Moves all buckets to the heap. */
+  public void pageIn() {
+    for (WindowLevel level : WindowLevel.values()) {
+      pageIn(level, Long.MIN_VALUE, Long.MAX_VALUE);
+    }
+  }
 
-/** Moves the buckets that {@link #frozen} needs to the heap. */
-public void pageIn(List<Interval> bounds) { if (pages != null) { forEachNeeded(bounds, bucket -> {}); } }
+  /** Moves the buckets that {@link #frozen} needs to the heap. */
+  public void pageIn(List<Interval> bounds) {
+    if (pages != null) {
+      forEachNeeded(bounds, bucket -> {});
+    }
+  }
 
-private void pageIn(WindowLevel level, long start, long end) { if (pages != null) { pages.pageIn(level, start, end); } }
+  private void pageIn(WindowLevel level, long start, long end) {
+    if (pages != null) {
+      pages.pageIn(level, start, end);
+    }
+  }
 
-/** Drops the buckets that end by a time. The caller must drop its cursor. */
-public void dropUntil(long endMillis) {
-for (WindowLevel level : EnumSet.range(WindowLevel.MINUTE, WindowLevel.MONTH)) {
-long start = width.start(level, endMillis);
-if (pages != null) { pages.split(level, start); }
-dropBefore(level, start);
-} }
+  /** Drops the buckets that end by a time. The caller must drop its cursor. */
+  public void dropUntil(long endMillis) {
+    for (WindowLevel level : EnumSet.range(WindowLevel.MINUTE, WindowLevel.MONTH)) {
+      long start = width.start(level, endMillis);
+      if (pages != null) {
+        pages.split(level, start);
+      }
+      dropBefore(level, start);
+    }
+  }
 
-private void dropBefore(WindowLevel level, long startMillis) { of(level).headMap(startMillis).clear(); if (pages != null) { pages.dropBefore(level, startMillis); } }
+  private void dropBefore(WindowLevel level, long startMillis) {
+    of(level).headMap(startMillis).clear();
+    if (pages != null) {
+      pages.dropBefore(level, startMillis);
+    }
+  }
 
   /** The start of the latest bucket of a level that starts before this time; null if none does. */
   public @Nullable Long startBefore(WindowLevel level, long startMillis) {
     Long onHeap = of(level).lowerKey(startMillis);
-long paged = pages == null ? Long.MIN_VALUE : pages.startBefore(level, startMillis);
-if (paged == Long.MIN_VALUE || paged < edge(level)) { return onHeap; }
-return onHeap == null ? paged : Math.max(onHeap, paged);
+    long paged = pages == null ? Long.MIN_VALUE : pages.startBefore(level, startMillis);
+    if (paged == Long.MIN_VALUE || paged < edge(level)) {
+      return onHeap;
+    }
+    return onHeap == null ? paged : Math.max(onHeap, paged);
   }
 
   /** The buckets of an interval at its own level, in time order. */
@@ -226,7 +281,8 @@ return onHeap == null ? paged : Math.max(onHeap, paged);
     if (newWidth.millis() == width.millis()) {
       return;
     }
-    pageIn(); List<BucketCounts> old = List.copyOf(of(WindowLevel.MINUTE).values());
+    pageIn();
+    List<BucketCounts> old = List.copyOf(of(WindowLevel.MINUTE).values());
     boolean foldable = width.divides(newWidth);
     long from = foldable ? edge(WindowLevel.MINUTE) : nextMillis;
     of(WindowLevel.MINUTE).clear();
@@ -248,7 +304,8 @@ return onHeap == null ? paged : Math.max(onHeap, paged);
    * Drops all buckets and sets the base resolution. Uncompressed buckets stay in the compression
    * queue until they are due.
    */
-  public void clear(BucketWidth newWidth) { pages = null;
+  public void clear(BucketWidth newWidth) {
+    pages = null;
     byLevel.forEach(NavigableMap::clear);
     width = newWidth.in(width.calendar());
     finestFromMillis = RetentionCutoffs.NONE;
@@ -263,7 +320,8 @@ return onHeap == null ? paged : Math.max(onHeap, paged);
 
   /** The approximate heap size of all buckets, and of the newest bucket of each level. */
   public StateSize size() {
-    long bytes = pages == null ? 0 : pages.heapBytes(); long newest = 0;
+    long bytes = pages == null ? 0 : pages.heapBytes();
+    long newest = 0;
     for (WindowLevel level : WindowLevel.values()) {
       long last = 0;
       for (BucketCounts bucket : of(level).values()) {
@@ -282,7 +340,9 @@ return onHeap == null ? paged : Math.max(onHeap, paged);
    */
   public long freezableBytes(ToLongFunction<WindowLevel> cutoffs, History history) {
     long[] bytes = {0};
-    forEachUpTo(cutoffs, bucket -> bytes[0] += isPageable(bucket, history) ? 0 : bucket.freezableBytes(history));
+    forEachUpTo(
+        cutoffs,
+        bucket -> bytes[0] += isPageable(bucket, history) ? 0 : bucket.freezableBytes(history));
     return bytes[0];
   }
 
@@ -302,9 +362,14 @@ return onHeap == null ? paged : Math.max(onHeap, paged);
    */
   public void freeze(
       ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
-    forEachUpTo(cutoffs, bucket -> {
-// The label sets of exact counts are cleared, so none of their heads can stay.
-if (!isPageable(bucket, history) || (sets != null && bucket.summary() == null)) { bucket.freeze(history, sets); } });
+    forEachUpTo(
+        cutoffs,
+        bucket -> {
+          // The label sets of exact counts are cleared, so none of their heads can stay.
+          if (!isPageable(bucket, history) || (sets != null && bucket.summary() == null)) {
+            bucket.freeze(history, sets);
+          }
+        });
   }
 
   private void forEachUpTo(ToLongFunction<WindowLevel> cutoffs, Consumer<BucketCounts> action) {
@@ -341,23 +406,31 @@ if (!isPageable(bucket, history) || (sets != null && bucket.summary() == null)) 
 
   /** Drops all buckets, and removes them from the compression queue. */
   public void discard() {
-    pages = null; uncompressed.remove(Set.copyOf(sorted()));
+    pages = null;
+    uncompressed.remove(Set.copyOf(sorted()));
     byLevel.forEach(NavigableMap::clear);
   }
 
   /** The heap size of the layers that are not in history files yet. */
   public long frozenBytes() {
-    return layers().stream().filter(layer -> layer.reference() == null)
+    return layers().stream()
+        .filter(layer -> layer.reference() == null)
         .mapToLong(Layer::heapBytes)
         .sum();
   }
 
-/** The layers of all buckets. */
-public List<Layer> layers() {
-List<Layer> layers = new ArrayList<>();
-for (NavigableMap<Long, BucketCounts> ofLevel : byLevel) { for (BucketCounts bucket : ofLevel.values()) { if (!bucket.exact().layers().isEmpty()) { layers.addAll(bucket.exact().layers()); } } }
-return layers;
-}
+  /** The layers of all buckets. */
+  public List<Layer> layers() {
+    List<Layer> layers = new ArrayList<>();
+    for (NavigableMap<Long, BucketCounts> ofLevel : byLevel) {
+      for (BucketCounts bucket : ofLevel.values()) {
+        if (!bucket.exact().layers().isEmpty()) {
+          layers.addAll(bucket.exact().layers());
+        }
+      }
+    }
+    return layers;
+  }
 
   /** The references of the layers that are in history files. */
   public Stream<LayerReference> storedLayers() {
@@ -365,17 +438,21 @@ return layers;
   }
 
   /** All buckets, by level and start. */
-  public List<BucketCounts> sorted() { pageIn(); return unpaged(); }
+  public List<BucketCounts> sorted() {
+    pageIn();
+    return unpaged();
+  }
 
-/** As {@link #sorted}, without the buckets in pages. */
-public List<BucketCounts> unpaged() {
+  /** As {@link #sorted}, without the buckets in pages. */
+  public List<BucketCounts> unpaged() {
     List<BucketCounts> all = new ArrayList<>();
     byLevel.forEach(ofLevel -> all.addAll(ofLevel.values()));
     return all;
   }
 
   /** The interval from the first to the last bucket of each non-empty level, except all-time. */
-  public List<Interval> extents() { pageIn();
+  public List<Interval> extents() {
+    pageIn();
     return Arrays.stream(WindowLevel.values())
         .filter(level -> level != WindowLevel.ALL && !of(level).isEmpty())
         .map(
@@ -394,9 +471,16 @@ public List<BucketCounts> unpaged() {
    */
   public MetricBuckets frozen(List<Interval> bounds, int @Nullable [] only, History reader) {
     MetricBuckets copy = new MetricBuckets(retention.copy(), new UncompressedBuckets(), width);
-    copy.finestFromMillis = finestFromMillis; forEachNeeded(bounds, bucket -> copy.of(bucket.level()).computeIfAbsent(bucket.startMillis(), absent -> bucket.frozen(only, reader))); return copy; }
+    copy.finestFromMillis = finestFromMillis;
+    forEachNeeded(
+        bounds,
+        bucket ->
+            copy.of(bucket.level())
+                .computeIfAbsent(bucket.startMillis(), absent -> bucket.frozen(only, reader)));
+    return copy;
+  }
 
-private void forEachNeeded(List<Interval> bounds, Consumer<BucketCounts> action) {
+  private void forEachNeeded(List<Interval> bounds, Consumer<BucketCounts> action) {
     for (Interval bound : bounds) {
       long start = bound.startMillis();
       long end = bound.endMillis();
@@ -408,15 +492,19 @@ private void forEachNeeded(List<Interval> bounds, Consumer<BucketCounts> action)
           start = width.start(WindowLevel.values()[i + 1], start);
           end = width.endAtOrAfter(WindowLevel.values()[i + 1], end);
         }
-        between(level, start, end).forEach(action); } } }
+        between(level, start, end).forEach(action);
+      }
+    }
+  }
 
-/** The buckets of a level that start in {@code [start, end)}, in time order. */
-  public Collection<BucketCounts> between(WindowLevel level, long start, long end) { pageIn(level, start, end);
+  /** The buckets of a level that start in {@code [start, end)}, in time order. */
+  public Collection<BucketCounts> between(WindowLevel level, long start, long end) {
+    pageIn(level, start, end);
     return of(level).subMap(start, end).values();
   }
 
   /** The buckets of a level that are on the heap. */
-NavigableMap<Long, BucketCounts> of(WindowLevel level) {
+  NavigableMap<Long, BucketCounts> of(WindowLevel level) {
     return byLevel.get(level.ordinal());
   }
 }

@@ -30,15 +30,20 @@ public final class UncompressedBuckets {
       new PriorityQueue<>(Comparator.comparingLong(Queued::idleSinceMillis));
 
   private long watermarkMillis = Long.MIN_VALUE;
-private int added;
+  private int added;
 
   /** The bucket that the last call left partly compressed. */
   private @Nullable BucketCounts partlyCompressed;
 
   /** Whether this many buckets were created since the last call that returned true. */
-public boolean takeAdded(int atLeast) { boolean enough = added >= atLeast; added = enough ? 0 : added; return enough; }
+  public boolean takeAdded(int atLeast) {
+    boolean enough = added >= atLeast;
+    added = enough ? 0 : added;
+    return enough;
+  }
 
-void addNew(BucketCounts bucket) { added++;
+  void addNew(BucketCounts bucket) {
+    added++;
     // The all-time bucket never becomes idle.
     if (bucket.level() != WindowLevel.ALL) {
       buckets.add(new Queued(bucket, bucket.endMillis()));

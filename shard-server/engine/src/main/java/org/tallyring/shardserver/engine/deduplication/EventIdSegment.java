@@ -24,7 +24,7 @@ final class EventIdSegment {
   private static final Hasher64 HASH = Hashing.xxh3_64();
 
   /** A tenant with a few dozen ids creates most of its segments each time that it is loaded. */
-private static final int INITIAL_CAPACITY = 4;
+  private static final int INITIAL_CAPACITY = 4;
 
   private static final int ENTRY_WORDS = 4;
   private static final int LOW = 1;

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine.deduplication;
 
-import org.tallyring.shardserver.history.Blob;
 import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hasher128;
 import com.dynatrace.hash4j.hashing.Hashing;
@@ -14,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable.Verdict;
 import org.tallyring.shardserver.engine.key.Tombstone;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
@@ -267,16 +267,24 @@ public final class EventIds {
     return storedRuns().mapToLong(StoredRun::fileBytes).sum();
   }
 
-/** The blobs among those files. */
-public List<Blob> blobs() { return StoredRun.blobsOf(runs); }
+  /** The blobs among those files. */
+  public List<Blob> blobs() {
+    return StoredRun.blobsOf(runs);
+  }
 
-public boolean hasRuns() { return !runs.isEmpty(); }
+  public boolean hasRuns() {
+    return !runs.isEmpty();
+  }
 
-/** Whether a run awaits a flush. */
-public boolean hasFrozenRun() { return hasRuns() && runs.get(runs.size() - 1) instanceof FrozenRun; }
+  /** Whether a run awaits a flush. */
+  public boolean hasFrozenRun() {
+    return hasRuns() && runs.get(runs.size() - 1) instanceof FrozenRun;
+  }
 
-/** The number of ids in the head. */
-public long headSize() { return head.size(); }
+  /** The number of ids in the head. */
+  public long headSize() {
+    return head.size();
+  }
 
   /**
    * Loads the filters of those files, and adds the ones outside the heap to a map by file. Blocks.

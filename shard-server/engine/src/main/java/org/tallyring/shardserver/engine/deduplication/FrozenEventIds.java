@@ -1,12 +1,12 @@
 package org.tallyring.shardserver.engine.deduplication;
 
-import org.tallyring.shardserver.history.Blob;
 import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
@@ -68,8 +68,10 @@ public final class FrozenEventIds {
         .toList();
   }
 
-/** The blobs among those files. */
-public List<Blob> blobs() { return StoredRun.blobsOf(runs); }
+  /** The blobs among those files. */
+  public List<Blob> blobs() {
+    return StoredRun.blobsOf(runs);
+  }
 
   /** Writes the runs that are on the heap to a file. Blocks. */
   public void flush(HistoryFiles files, Supplier<HistoryFileWriter> newFile) {

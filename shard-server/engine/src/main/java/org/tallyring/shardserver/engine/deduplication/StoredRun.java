@@ -1,13 +1,13 @@
 package org.tallyring.shardserver.engine.deduplication;
 
-import java.util.ArrayList;
-import org.tallyring.shardserver.history.Blob;
-import java.util.List;
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
 
@@ -94,12 +94,16 @@ final class StoredRun implements EventIdRun {
     return count() * ENTRY_BYTES + filterBytes() + (long) blocks() * Long.BYTES;
   }
 
-/** The blobs among the files of some runs. */
-static List<Blob> blobsOf(List<EventIdRun> runs) {
-List<Blob> blobs = new ArrayList<>();
-for (EventIdRun run : runs) { if (run instanceof StoredRun stored && stored.files instanceof Blob blob) { blobs.add(blob); } }
-return blobs;
-}
+  /** The blobs among the files of some runs. */
+  static List<Blob> blobsOf(List<EventIdRun> runs) {
+    List<Blob> blobs = new ArrayList<>();
+    for (EventIdRun run : runs) {
+      if (run instanceof StoredRun stored && stored.files instanceof Blob blob) {
+        blobs.add(blob);
+      }
+    }
+    return blobs;
+  }
 
   @Override
   public long generation() {

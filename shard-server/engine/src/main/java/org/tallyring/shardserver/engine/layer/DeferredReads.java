@@ -80,7 +80,9 @@ public final class DeferredReads implements HistoryReads {
         && sketches.values().stream().allMatch(bucket -> bucket.wanted.isEmpty());
   }
 
-boolean has(Object key) { return results.containsKey(key); }
+  boolean has(Object key) {
+    return results.containsKey(key);
+  }
 
   /**
    * Runs the deferred tasks. Blocks.

@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.engine.layer;
 
-import org.jspecify.annotations.Nullable;
 import java.util.List;
-import org.tallyring.shardserver.history.Blob;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -11,21 +11,23 @@ import org.tallyring.shardserver.history.StorageFormat;
 public final class History {
 
   /** Ends an attempt that cannot continue with a placeholder. */
-private static final class DeferredException extends RuntimeException {
-private static final long serialVersionUID = 1L;
+  private static final class DeferredException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
 
-DeferredException() { super("a blob has not been fetched yet", null, false, false); }
-}
+    DeferredException() {
+      super("a blob has not been fetched yet", null, false, false);
+    }
+  }
 
-private static final byte[] NOT_FETCHED = {};
+  private static final byte[] NOT_FETCHED = {};
 
-private final HistoryFiles files;
+  private final HistoryFiles files;
   private final HistoryReads blocking = new BlockingReads();
   private HistoryReads reads = blocking;
   private @Nullable DeferredReads attempted;
-private int format = StorageFormat.INITIAL;
-private boolean crowded;
-private long lastBlobId;
+  private int format = StorageFormat.INITIAL;
+  private boolean crowded;
+  private long lastBlobId;
 
   /** Starts in the initial storage format. */
   public History(HistoryFiles files) {
@@ -54,40 +56,69 @@ private long lastBlobId;
     format = Math.max(format, newFormat);
   }
 
-/** Whether the range has had so many namespaces that it evicts them. It never affects a result. */
-public boolean isCrowded() { return crowded; }
+  /**
+   * Whether the range has had so many namespaces that it evicts them. It never affects a result.
+   */
+  public boolean isCrowded() {
+    return crowded;
+  }
 
-public void markCrowded() { crowded = true; }
+  public void markCrowded() {
+    crowded = true;
+  }
 
-/** Whether evicted namespaces and small closed buckets move to blobs. */
-public boolean isPaging() { return crowded && isAtLeast(StorageFormat.V6); }
+  /** Whether evicted namespaces and small closed buckets move to blobs. */
+  public boolean isPaging() {
+    return crowded && isAtLeast(StorageFormat.V6);
+  }
 
-/** Returns an unused id. Any thread may call it. */
-public synchronized long nextBlobId() { return --lastBlobId; }
+  /** Returns an unused id. Any thread may call it. */
+  public synchronized long nextBlobId() {
+    return --lastBlobId;
+  }
 
-/** Marks the id of a restored blob as used. */
-public synchronized void restoreBlobId(long id) { lastBlobId = Math.min(lastBlobId, id); }
+  /** Marks the id of a restored blob as used. */
+  public synchronized void restoreBlobId(long id) {
+    lastBlobId = Math.min(lastBlobId, id);
+  }
 
-/** Returns the bytes of a blob. Inside {@link #attempt}, it throws if the read is deferred. */
-public byte[] fetch(Blob blob) {
-if (!request(blob)) { throw new DeferredException(); }
-return attempted != null && attempted.has(blob) ? attempted.get(blob, blob::readAll, NOT_FETCHED) : blob.readAll();
-}
+  /** Returns the bytes of a blob. Inside {@link #attempt}, it throws if the read is deferred. */
+  public byte[] fetch(Blob blob) {
+    if (!request(blob)) {
+      throw new DeferredException();
+    }
+    return attempted != null && attempted.has(blob)
+        ? attempted.get(blob, blob::readAll, NOT_FETCHED)
+        : blob.readAll();
+  }
 
-/** Announces a {@link #fetch}, and returns false if that would be deferred. */
-public boolean request(Blob blob) {
-return reads == blocking || blob.location() == null || reads.get(blob, blob::readAll, NOT_FETCHED) != NOT_FETCHED;
-}
+  /** Announces a {@link #fetch}, and returns false if that would be deferred. */
+  public boolean request(Blob blob) {
+    return reads == blocking
+        || blob.location() == null
+        || reads.get(blob, blob::readAll, NOT_FETCHED) != NOT_FETCHED;
+  }
 
-/** Runs a step of an attempt that has side effects, and so cannot use placeholders. It starts only once the given blobs are fetched, and blocks for any other read. */
-public <T> T afterFetching(List<Blob> blobs, Supplier<T> step) {
-boolean fetched = true;
-for (Blob blob : blobs) { fetched &= request(blob); }
-if (!fetched) { throw new DeferredException(); }
-HistoryReads before = reads;
-reads = blocking;
-try { return step.get(); } finally { reads = before; }
-}
+  /**
+   * Runs a step of an attempt that has side effects, and so cannot use placeholders. It starts only
+   * once the given blobs are fetched, and blocks for any other read.
+   */
+  public <T> T afterFetching(List<Blob> blobs, Supplier<T> step) {
+    boolean fetched = true;
+    for (Blob blob : blobs) {
+      fetched &= request(blob);
+    }
+    if (!fetched) {
+      throw new DeferredException();
+    }
+    HistoryReads before = reads;
+    reads = blocking;
+    try {
+      return step.get();
+    } finally {
+      reads = before;
+    }
+  }
 
   /** The current read mode: deferred inside {@link #attempt}, blocking otherwise. */
   public HistoryReads reads() {
@@ -99,10 +130,12 @@ try { return step.get(); } finally { reads = before; }
    * {@link DeferredReads#isComplete} holds afterwards. The query must have no side effects.
    */
   public <T> T attempt(DeferredReads deferred, Supplier<T> query) {
-    attempted = deferred; reads = deferred;
+    attempted = deferred;
+    reads = deferred;
     try {
       return query.get();
-    } finally { attempted = null;
+    } finally {
+      attempted = null;
       reads = blocking;
     }
   }

@@ -1,10 +1,10 @@
 package org.tallyring.shardserver.engine.layer;
 
-import org.tallyring.shardserver.history.Blob;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.shardserver.history.Blob;
 
 /**
  * An immutable part of a bucket's counts, in memory or in a file. A cell is the count of a key's
@@ -65,8 +65,10 @@ public interface Layer {
   /** Where the layer is stored; null if it is on the heap. */
   @Nullable LayerReference reference();
 
-/** The blob that {@link #reference} names; null if it names a file, or nothing. */
-default @Nullable Blob blob() { return null; }
+  /** The blob that {@link #reference} names; null if it names a file, or nothing. */
+  default @Nullable Blob blob() {
+    return null;
+  }
 
   /** Returns a layer with the same cells but a new identity, for use in another bucket. */
   Layer copy();

@@ -19,11 +19,13 @@ import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Writes the in-memory layers of a namespace (before storage format 6, of a range) to files, and compacts layers and files on the way.
+ * Writes the in-memory layers of a namespace (before storage format 6, of a range) to files, and
+ * compacts layers and files on the way.
  *
  * <p>A new layer absorbs those layers of its bucket that are at most twice as large, so a bucket
- * has a logarithmic number of layers. {@link Compaction} chooses the files to rewrite. Buckets of similar lifetime share files, so that retention mostly frees
- * whole files. A layer with cells of deleted keys is rewritten without them.
+ * has a logarithmic number of layers. {@link Compaction} chooses the files to rewrite. Buckets of
+ * similar lifetime share files, so that retention mostly frees whole files. A layer with cells of
+ * deleted keys is rewritten without them.
  *
  * <p>Layers that cannot be read stay as they are, so that a damaged file never blocks a flush.
  *
@@ -52,9 +54,9 @@ public final class LayerFlush {
   private final Set<Long> unreadableFiles = new HashSet<>();
 
   /** By file, the live bytes of other flushes. */
-private final Map<Long, Long> foreignBytes = new HashMap<>();
+  private final Map<Long, Long> foreignBytes = new HashMap<>();
 
-private boolean purge;
+  private boolean purge;
 
   /** Also rewrites every file that has any dead bytes, which may be counts of deleted keys. */
   public void purge() {
@@ -66,8 +68,10 @@ private boolean purge;
     return !unreadableFiles.isEmpty();
   }
 
-/** Whether the files hold only the live layers of this flush, after {@link #write}. */
-public boolean hasPurged() { return purge && !skippedFiles(); }
+  /** Whether the files hold only the live layers of this flush, after {@link #write}. */
+  public boolean hasPurged() {
+    return purge && !skippedFiles();
+  }
 
   /** Adds the layers of a bucket. */
   public void add(WindowLevel level, List<Layer> layers) {
@@ -77,17 +81,28 @@ public boolean hasPurged() { return purge && !skippedFiles(); }
     }
   }
 
-/** Lets flushes count each other's layers as live. Before storage format 6 namespaces shared their files, and the first flush afterwards would otherwise rewrite all of them. */
-public static void shareLiveBytes(List<LayerFlush> flushes) {
-Map<Long, Long> total = new HashMap<>();
-for (LayerFlush flush : flushes) {
-flush.buckets.values().stream().flatMap(List::stream).flatMap(List::stream).flatMap(layer -> Stream.ofNullable(baseOf(layer).reference())).forEach(stored -> {
-total.merge(stored.getFile(), (long) stored.getLength(), Long::sum);
-flush.foreignBytes.merge(stored.getFile(), (long) -stored.getLength(), Long::sum);
-});
-}
-flushes.forEach(flush -> flush.foreignBytes.replaceAll((file, minusOwn) -> total.getOrDefault(file, 0L) + minusOwn));
-}
+  /**
+   * Lets flushes count each other's layers as live. Before storage format 6 namespaces shared their
+   * files, and the first flush afterwards would otherwise rewrite all of them.
+   */
+  public static void shareLiveBytes(List<LayerFlush> flushes) {
+    Map<Long, Long> total = new HashMap<>();
+    for (LayerFlush flush : flushes) {
+      flush.buckets.values().stream()
+          .flatMap(List::stream)
+          .flatMap(List::stream)
+          .flatMap(layer -> Stream.ofNullable(baseOf(layer).reference()))
+          .forEach(
+              stored -> {
+                total.merge(stored.getFile(), (long) stored.getLength(), Long::sum);
+                flush.foreignBytes.merge(stored.getFile(), (long) -stored.getLength(), Long::sum);
+              });
+    }
+    flushes.forEach(
+        flush ->
+            flush.foreignBytes.replaceAll(
+                (file, minusOwn) -> total.getOrDefault(file, 0L) + minusOwn));
+  }
 
   /** Writes the files. Blocks. */
   public void write(HistoryFiles files, Supplier<HistoryFileWriter> newFile) {
@@ -211,12 +226,17 @@ flushes.forEach(flush -> flush.foreignBytes.replaceAll((file, minusOwn) -> total
     return inputs;
   }
 
-private Set<Long> toRewrite(List<StoredLayer> layers) {
-Compaction compaction = new Compaction();
-for (StoredLayer layer : layers) { LayerReference reference = layer.reference(); compaction.add(reference.getFile(), reference.getFileBytes(), reference.getLength()); }
-if (!purge) { compaction.addToEach(file -> foreignBytes.getOrDefault(file, 0L)); }
-return compaction.choose(purge);
-}
+  private Set<Long> toRewrite(List<StoredLayer> layers) {
+    Compaction compaction = new Compaction();
+    for (StoredLayer layer : layers) {
+      LayerReference reference = layer.reference();
+      compaction.add(reference.getFile(), reference.getFileBytes(), reference.getLength());
+    }
+    if (!purge) {
+      compaction.addToEach(file -> foreignBytes.getOrDefault(file, 0L));
+    }
+    return compaction.choose(purge);
+  }
 
   /** Writes layers to a sequence of files. */
   private final class Output {
@@ -274,7 +294,12 @@ return compaction.choose(purge);
                 replacements.put(
                     input,
                     List.of(
-                        new StoredLayer(files, reference.setFile(finished.id()).setFileBytes(finished.size()).build()))));
+                        new StoredLayer(
+                            files,
+                            reference
+                                .setFile(finished.id())
+                                .setFileBytes(finished.size())
+                                .build()))));
         written.clear();
         file = null;
       }

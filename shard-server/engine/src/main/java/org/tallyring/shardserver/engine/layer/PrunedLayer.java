@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.engine.layer;
 
-import org.tallyring.shardserver.history.Blob;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.shardserver.history.Blob;
 
 /**
  * A view of a layer that hides the cells of keys deleted after it was written, so that a deletion
@@ -106,7 +106,10 @@ public final class PrunedLayer implements Layer {
     return new PrunedLayer(base.copy(), before, deletions);
   }
 
-@Override public @Nullable Blob blob() { return base.blob(); }
+  @Override
+  public @Nullable Blob blob() {
+    return base.blob();
+  }
 
   @Override
   public void forEach(CellConsumer consumer) {

@@ -1,11 +1,11 @@
 package org.tallyring.shardserver.engine.layer;
 
-import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.history.Blob;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
 
@@ -109,7 +109,10 @@ public final class StoredLayer implements Layer {
     return new StoredLayer(files, reference);
   }
 
-@Override public @Nullable Blob blob() { return files instanceof Blob blob ? blob : null; }
+  @Override
+  public @Nullable Blob blob() {
+    return files instanceof Blob blob ? blob : null;
+  }
 
   @Override
   public ValueRule rule() {

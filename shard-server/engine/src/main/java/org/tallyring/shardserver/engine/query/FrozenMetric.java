@@ -105,9 +105,11 @@ final class FrozenMetric implements MetricCells {
     plain =
         new Source(live, null, named == null ? null : Ints.toArray(named.keySet()), bounds, reader);
     LabelledCounts byLabel = namespace.labelled(live.name());
-    labels = byLabel == null ? List.of() : byLabel.labels(); if (byLabel != null && scan.readsLabels(live.name())) {
-// Before the sets are frozen, because pages can add some.
-byLabel.counts().buckets().pageIn(bounds); }
+    labels = byLabel == null ? List.of() : byLabel.labels();
+    if (byLabel != null && scan.readsLabels(live.name())) {
+      // Before the sets are frozen, because pages can add some.
+      byLabel.counts().buckets().pageIn(bounds);
+    }
     labelled =
         byLabel == null || !scan.readsLabels(live.name())
             ? null

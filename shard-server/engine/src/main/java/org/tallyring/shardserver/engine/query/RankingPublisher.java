@@ -1,7 +1,5 @@
 package org.tallyring.shardserver.engine.query;
 
-import java.util.stream.Stream;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
 import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.CountQuality;
@@ -19,6 +18,7 @@ import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.counts.RankingHeap;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.topology.window.RankingKey;
@@ -75,12 +75,19 @@ public final class RankingPublisher {
    * @return the previous instance if the content is unchanged
    */
   public PublishedRankings publish(long nowMillis, int k, RankingFloors floors, long maxBytes) {
-Set<RankingKey> selected = floors.selected();
-Stream<HeldNamespace> needed = selected == null ? state.namespaces.all().stream() : selected.stream().flatMap(key -> Stream.ofNullable(state.namespaces.find(key.namespaceUid())));
-return state.history.afterFetching(needed.flatMap(held -> Stream.ofNullable(held.unloadedRecord())).toList(), () -> publishFetched(nowMillis, k, floors, maxBytes));
-}
+    Set<RankingKey> selected = floors.selected();
+    Stream<HeldNamespace> needed =
+        selected == null
+            ? state.namespaces.all().stream()
+            : selected.stream()
+                .flatMap(key -> Stream.ofNullable(state.namespaces.find(key.namespaceUid())));
+    return state.history.afterFetching(
+        needed.flatMap(held -> Stream.ofNullable(held.unloadedRecord())).toList(),
+        () -> publishFetched(nowMillis, k, floors, maxBytes));
+  }
 
-private PublishedRankings publishFetched(long nowMillis, int k, RankingFloors floors, long maxBytes) {
+  private PublishedRankings publishFetched(
+      long nowMillis, int k, RankingFloors floors, long maxBytes) {
     long next = last == null ? 1 : last.version() + 1;
     Map<WindowKey, Scanned> open = new HashMap<>();
     List<PublishedRanking> rankings = new ArrayList<>();

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
@@ -69,10 +68,10 @@ final class BucketPieces {
     this.layers = flush == null ? bucket.exact().layers() : flush.add(bucket);
     this.labelled = sets != null;
     this.valued =
-        head.rule() != ValueRule.VALUE_RULE_NONE || Iterables.any(layers, layer -> layer.rule() != ValueRule.VALUE_RULE_NONE);
+        head.rule() != ValueRule.VALUE_RULE_NONE
+            || Iterables.any(layers, layer -> layer.rule() != ValueRule.VALUE_RULE_NONE);
     this.flush = flush;
     this.maxContentBytes = maxContentBytes;
-    
   }
 
   /**
@@ -153,7 +152,9 @@ final class BucketPieces {
   }
 
   private void writeReferences(Consumer<SnapshotPiece> pieces) {
-    if (flush == null || layers.isEmpty()) { return; }
+    if (flush == null || layers.isEmpty()) {
+      return;
+    }
     List<LayerReference> references = new ArrayList<>();
     for (Layer layer : flush.flushed(layers)) {
       LayerReference reference = layer.reference();

@@ -1,12 +1,11 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import java.util.function.LongFunction;
-import org.tallyring.shardserver.history.StorageFormat;
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.SnapshotEvents;
 import org.tallyring.proto.internal.v1.SnapshotFired;
@@ -63,46 +62,50 @@ final class EventPieces {
       long sealedUntil = held.sealing().untilMillis();
       steps.add(pieces -> pieces.addSealing(uid, sealedUntil));
       NamespaceCounts namespace = held.counts();
-// Format 5 evicts no namespace with threshold state.
-if (namespace != null && !state.history.isAtLeast(StorageFormat.V6)) { captureFired(namespace, steps); }
-}
-return writer(steps, maxContentBytes);
-}
+      // Format 5 evicts no namespace with threshold state.
+      if (namespace != null && !state.history.isAtLeast(StorageFormat.V6)) {
+        captureFired(namespace, steps);
+      }
+    }
+    return writer(steps, maxContentBytes);
+  }
 
-/** Captures a namespace's threshold state, which follows its counts from storage format 6 on. */
-static Consumer<Consumer<SnapshotEvents>> cutFired(NamespaceCounts namespace, int maxContentBytes) {
-List<Consumer<EventPieces>> steps = new ArrayList<>();
-captureFired(namespace, steps);
-return writer(steps, maxContentBytes);
-}
+  /** Captures a namespace's threshold state, which follows its counts from storage format 6 on. */
+  static Consumer<Consumer<SnapshotEvents>> cutFired(
+      NamespaceCounts namespace, int maxContentBytes) {
+    List<Consumer<EventPieces>> steps = new ArrayList<>();
+    captureFired(namespace, steps);
+    return writer(steps, maxContentBytes);
+  }
 
-private static void captureFired(NamespaceCounts namespace, List<Consumer<EventPieces>> steps) {
-long uid = namespace.uid();
-      namespace
-          .thresholds()
-          .windows()
-          .forEach(
-              evaluator ->
-                  evaluator
-                      .fired()
-                      .forEach(
-                          (startMillis, slots) -> {
-                            List<Integer> copy = List.copyOf(slots);
-                            String rule = evaluator.rule().getName();
-                            steps.add(pieces -> pieces.addFired(uid, rule, startMillis, copy));
-                          }));
-      namespace
-          .thresholds()
-          .spans()
-          .forEach(
-              evaluator -> {
-                FreezableTree<Long> firedSpans = evaluator.frozenTold();
-                steps.add(
-                    pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
-              });
-}
+  private static void captureFired(NamespaceCounts namespace, List<Consumer<EventPieces>> steps) {
+    long uid = namespace.uid();
+    namespace
+        .thresholds()
+        .windows()
+        .forEach(
+            evaluator ->
+                evaluator
+                    .fired()
+                    .forEach(
+                        (startMillis, slots) -> {
+                          List<Integer> copy = List.copyOf(slots);
+                          String rule = evaluator.rule().getName();
+                          steps.add(pieces -> pieces.addFired(uid, rule, startMillis, copy));
+                        }));
+    namespace
+        .thresholds()
+        .spans()
+        .forEach(
+            evaluator -> {
+              FreezableTree<Long> firedSpans = evaluator.frozenTold();
+              steps.add(
+                  pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
+            });
+  }
 
-private static Consumer<Consumer<SnapshotEvents>> writer(List<Consumer<EventPieces>> steps, int maxContentBytes) {
+  private static Consumer<Consumer<SnapshotEvents>> writer(
+      List<Consumer<EventPieces>> steps, int maxContentBytes) {
     return write -> {
       EventPieces pieces = new EventPieces(maxContentBytes, write);
       steps.forEach(step -> step.accept(pieces));
@@ -205,10 +208,12 @@ private static Consumer<Consumer<SnapshotEvents>> writer(List<Consumer<EventPiec
     for (SnapshotSealing sealing : piece.getSealingsList()) {
       held(state, sealing.getNamespaceUid()).sealing().restore(sealing.getSealedUntilMillis());
     }
-    readFired(piece, uid -> namespace(state, uid)); }
+    readFired(piece, uid -> namespace(state, uid));
+  }
 
-/** Restores only the threshold state in a piece. */
-static void readFired(SnapshotEvents piece, LongFunction<NamespaceCounts> namespaces) { for (SnapshotFired fired : piece.getFiredList()) {
+  /** Restores only the threshold state in a piece. */
+  static void readFired(SnapshotEvents piece, LongFunction<NamespaceCounts> namespaces) {
+    for (SnapshotFired fired : piece.getFiredList()) {
       NamespaceCounts namespace = namespaces.apply(fired.getNamespaceUid());
       for (int slot : fired.getSlotsList()) {
         require(

@@ -238,8 +238,16 @@ final class LabelPieces {
     };
   }
 
-private static List<DayValues> dayValues(long start, int label, int[] values, int perMessage) {
-return Lists.transform(Lists.partition(Ints.asList(values), perMessage), group -> DayValues.newBuilder().setStartMillis(start).setLabel(label).addAllValues(group).build()); }
+  private static List<DayValues> dayValues(long start, int label, int[] values, int perMessage) {
+    return Lists.transform(
+        Lists.partition(Ints.asList(values), perMessage),
+        group ->
+            DayValues.newBuilder()
+                .setStartMillis(start)
+                .setLabel(label)
+                .addAllValues(group)
+                .build());
+  }
 
   /** Restores the numbering of a metric's combinations and its daily limits. */
   static void readDictionary(NamespaceCounts namespace, SnapshotLabelDictionary piece) {

@@ -1,101 +1,162 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import org.tallyring.topology.name.KeyRules;
-import org.tallyring.shardserver.engine.deduplication.EventIds;
-import org.tallyring.shardserver.engine.state.EvictionCost;
-import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
-import org.tallyring.shardserver.engine.counts.BucketCounts;
-import com.google.protobuf.ByteString;
-import org.tallyring.proto.internal.v1.SnapshotLayers;
 import com.google.common.collect.Lists;
-import org.tallyring.shardserver.history.Blob;
-import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
-import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.proto.internal.v1.DeletedNames;
-import org.tallyring.shardserver.engine.state.RangeNamespaces;
-import org.tallyring.shardserver.engine.layer.LayerFlush;
-import org.tallyring.shardserver.engine.state.NamespaceFiles;
-import org.tallyring.proto.internal.v1.SnapshotPiece;
-import org.tallyring.shardserver.history.StorageFormat;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.DeletedNames;
+import org.tallyring.proto.internal.v1.SnapshotLayers;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
 import org.tallyring.shardserver.engine.layer.Layer;
-/** One loaded namespace in a {@link Checkpoint}: its references before and after the flush, if any. */
-final class NamespaceFlush {
-
-private final NamespaceCounts namespace;
-private final LayerFlush layers;
-private final boolean flushes;
-private final CapturedSnapshot.Parts parts;
-private final boolean hasReferences;
-private final boolean ownsFiles;
-private final int deletions;
-private final int purgedBefore;
-private final List<Blob> archives;
-private final List<List<Layer>> buckets = new ArrayList<>();
-private final @Nullable FrozenEventIds eventIds;
+import org.tallyring.shardserver.engine.layer.LayerFlush;
+import org.tallyring.shardserver.engine.state.EvictionCost;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.NamespaceFiles;
+import org.tallyring.shardserver.engine.state.RangeNamespaces;
+import org.tallyring.shardserver.history.Blob;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.topology.name.KeyRules;
 
 /**
- * Freezes the references.
- *
- * @param layers before storage format 6, shared with the other namespaces
+ * One loaded namespace in a {@link Checkpoint}: its references before and after the flush, if any.
  */
-NamespaceFlush(NamespaceCounts namespace, LayerFlush layers, boolean flushes, CapturedSnapshot.Parts parts) {
-NamespaceFiles files = namespace.files();
-EventIds ids = namespace.eventIds();
-this.namespace = namespace; this.layers = layers; this.flushes = flushes; this.parts = parts;
-this.hasReferences = flushes && !files.isEmpty();
-this.ownsFiles = namespace.history().isAtLeast(StorageFormat.V6);
-this.deletions = namespace.deletedKeys().count();
-this.purgedBefore = files.purgedDeletions();
-this.archives = files.archives();
-this.eventIds = ids == null ? null : ids.frozen();
-if (flushes) {
-files.setFlushing(hasReferences);
-if (ownsFiles && hasReferences && purgesEarly()) { layers.purge(); }
-} }
+final class NamespaceFlush {
 
-/** A purge is free without stored layers. A namespace from an older format needs one before it can be evicted. Any other waits for the erasure that follows a deletion. */
-private boolean purgesEarly() {
-return purgedBefore != deletions && (namespace.files().layers().stream().allMatch(layer -> layer.reference() == null)
-|| (purgedBefore == NamespaceFiles.NEVER_PURGED && namespace.history().isPaging() && namespace.size().bytes() <= EvictionCost.MAX_BYTES));
-}
+  private final NamespaceCounts namespace;
+  private final LayerFlush layers;
+  private final boolean flushes;
+  private final CapturedSnapshot.Parts parts;
+  private final boolean hasReferences;
+  private final boolean ownsFiles;
+  private final int deletions;
+  private final int purgedBefore;
+  private final List<Blob> archives;
+  private final List<List<Layer>> buckets = new ArrayList<>();
+  private final @Nullable FrozenEventIds eventIds;
 
-boolean writesCompactSketches() { return namespace.history().isAtLeast(StorageFormat.V5); }
+  /**
+   * Freezes the references.
+   *
+   * @param layers before storage format 6, shared with the other namespaces
+   */
+  NamespaceFlush(
+      NamespaceCounts namespace, LayerFlush layers, boolean flushes, CapturedSnapshot.Parts parts) {
+    NamespaceFiles files = namespace.files();
+    EventIds ids = namespace.eventIds();
+    this.namespace = namespace;
+    this.layers = layers;
+    this.flushes = flushes;
+    this.parts = parts;
+    this.hasReferences = flushes && !files.isEmpty();
+    this.ownsFiles = namespace.history().isAtLeast(StorageFormat.V6);
+    this.deletions = namespace.deletedKeys().count();
+    this.purgedBefore = files.purgedDeletions();
+    this.archives = files.archives();
+    this.eventIds = ids == null ? null : ids.frozen();
+    if (flushes) {
+      files.setFlushing(hasReferences);
+      if (ownsFiles && hasReferences && purgesEarly()) {
+        layers.purge();
+      }
+    }
+  }
 
-/** Adds a bucket, and returns its layers. */
-List<Layer> add(BucketCounts bucket) {
-if (flushes) { bucket.exact().unshareLayers(); }
-List<Layer> ofBucket = bucket.exact().layers();
-if (!ofBucket.isEmpty()) { buckets.add(ofBucket); layers.add(bucket.level(), ofBucket); }
-return ofBucket;
-}
+  /**
+   * A purge is free without stored layers. A namespace from an older format needs one before it can
+   * be evicted. Any other waits for the erasure that follows a deletion.
+   */
+  private boolean purgesEarly() {
+    return purgedBefore != deletions
+        && (namespace.files().layers().stream().allMatch(layer -> layer.reference() == null)
+            || (purgedBefore == NamespaceFiles.NEVER_PURGED
+                && namespace.history().isPaging()
+                && namespace.size().bytes() <= EvictionCost.MAX_BYTES));
+  }
 
-@Nullable FrozenEventIds eventIds() { return eventIds; }
+  boolean writesCompactSketches() {
+    return namespace.history().isAtLeast(StorageFormat.V5);
+  }
 
-List<Layer> flushed(List<Layer> before) { return before.isEmpty() ? before : layers.apply(before); }
+  /** Adds a bucket, and returns its layers. */
+  List<Layer> add(BucketCounts bucket) {
+    if (flushes) {
+      bucket.exact().unshareLayers();
+    }
+    List<Layer> ofBucket = bucket.exact().layers();
+    if (!ofBucket.isEmpty()) {
+      buckets.add(ofBucket);
+      layers.add(bucket.level(), ofBucket);
+    }
+    return ofBucket;
+  }
 
-/** The blobs that the namespace refers to after the flush. */
-List<Blob> blobs() {
-return NamespaceFiles.blobs(archives, buckets.stream().flatMap(before -> flushed(before).stream()).toList(), eventIds == null ? List.of() : eventIds.blobs());
-}
+  @Nullable FrozenEventIds eventIds() {
+    return eventIds;
+  }
 
-/** {@link NamespaceFiles#purgedDeletions} after the flush. */
-int purgedDeletions() { return ownsFiles && layers.hasPurged() ? deletions : purgedBefore; }
+  List<Layer> flushed(List<Layer> before) {
+    return before.isEmpty() ? before : layers.apply(before);
+  }
 
-/** Notes that the snapshot refers to a file. The piece of a blob names its shared file. */
-void name(long file) { if (!Blob.isBlob(file)) { parts.files.add(file); } }
+  /** The blobs that the namespace refers to after the flush. */
+  List<Blob> blobs() {
+    return NamespaceFiles.blobs(
+        archives,
+        buckets.stream().flatMap(before -> flushed(before).stream()).toList(),
+        eventIds == null ? List.of() : eventIds.blobs());
+  }
 
-void install(RangeNamespaces namespaces) {
-if (!hasReferences) { return; }
-namespace.buckets().forEach(each -> each.install(layers));
-if (eventIds != null) { eventIds.install(); }
-if (!layers.skippedFiles()) { namespace.deletedKeys().dropNames(deletions); }
-namespace.files().setPurgedDeletions(purgedDeletions());
-namespace.files().setFlushing(false);
-namespaces.flushed(namespace);
-}
+  /** {@link NamespaceFiles#purgedDeletions} after the flush. */
+  int purgedDeletions() {
+    return ownsFiles && layers.hasPurged() ? deletions : purgedBefore;
+  }
 
-/** Writes the keys that a metric's layers still hide. An erasure requires omitting all others. */
-void addDeletedNames(int metricIndex, List<DeletedNames> names, int maxContentBytes) { int perPiece = maxContentBytes / (KeyRules.MAX_LENGTH + 3); parts.later( pieces -> { if (flushes && !layers.skippedFiles()) { return; } for (DeletedNames deleted : names) { SnapshotPiece.Builder piece = SnapshotPiece.newBuilder(); SnapshotLayers.Builder content = piece.getLayersBuilder().setMetricIndex(metricIndex); content.setDeleted(deleted.toBuilder().clearKeys()); pieces.accept(piece.build()); for (List<ByteString> keys : Lists.partition(deleted.getKeysList(), perPiece)) { content.setDeleted( DeletedNames.newBuilder().setNumber(deleted.getNumber()).addAllKeys(keys)); pieces.accept(piece.build()); } } }); }
+  /** Notes that the snapshot refers to a file. The piece of a blob names its shared file. */
+  void name(long file) {
+    if (!Blob.isBlob(file)) {
+      parts.files.add(file);
+    }
+  }
+
+  void install(RangeNamespaces namespaces) {
+    if (!hasReferences) {
+      return;
+    }
+    namespace.buckets().forEach(each -> each.install(layers));
+    if (eventIds != null) {
+      eventIds.install();
+    }
+    if (!layers.skippedFiles()) {
+      namespace.deletedKeys().dropNames(deletions);
+    }
+    namespace.files().setPurgedDeletions(purgedDeletions());
+    namespace.files().setFlushing(false);
+    namespaces.flushed(namespace);
+  }
+
+  /** Writes the keys that a metric's layers still hide. An erasure requires omitting all others. */
+  void addDeletedNames(int metricIndex, List<DeletedNames> names, int maxContentBytes) {
+    int perPiece = maxContentBytes / (KeyRules.MAX_LENGTH + 3);
+    parts.later(
+        pieces -> {
+          if (flushes && !layers.skippedFiles()) {
+            return;
+          }
+          for (DeletedNames deleted : names) {
+            SnapshotPiece.Builder piece = SnapshotPiece.newBuilder();
+            SnapshotLayers.Builder content = piece.getLayersBuilder().setMetricIndex(metricIndex);
+            content.setDeleted(deleted.toBuilder().clearKeys());
+            pieces.accept(piece.build());
+            for (List<ByteString> keys : Lists.partition(deleted.getKeysList(), perPiece)) {
+              content.setDeleted(
+                  DeletedNames.newBuilder().setNumber(deleted.getNumber()).addAllKeys(keys));
+              pieces.accept(piece.build());
+            }
+          }
+        });
+  }
 }

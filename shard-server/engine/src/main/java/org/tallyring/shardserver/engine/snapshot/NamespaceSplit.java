@@ -148,7 +148,10 @@ public final class NamespaceSplit {
           LAYERS,
           METRIC_DELETIONS,
           EVENT_ID_RUN,
-          LABEL_DICTIONARY, BLOB, DIRECTORY_ENTRY, PAGES,
+          LABEL_DICTIONARY,
+          BLOB,
+          DIRECTORY_ENTRY,
+          PAGES,
           CONTENT_NOT_SET ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());

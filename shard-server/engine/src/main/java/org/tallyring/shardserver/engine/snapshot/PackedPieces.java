@@ -1,11 +1,9 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
 
 /** Produces the snapshot pieces in a namespace's record. Immutable. */
 final class PackedPieces implements Consumer<Consumer<SnapshotPiece>> {
@@ -13,7 +11,10 @@ final class PackedPieces implements Consumer<Consumer<SnapshotPiece>> {
   private final byte[] packed;
   private final @Nullable NamespaceDefinition definition;
 
-PackedPieces(byte[] packed, @Nullable NamespaceDefinition definition) { this.packed = packed; this.definition = definition; }
+  PackedPieces(byte[] packed, @Nullable NamespaceDefinition definition) {
+    this.packed = packed;
+    this.definition = definition;
+  }
 
   @Override
   public void accept(Consumer<SnapshotPiece> pieces) {

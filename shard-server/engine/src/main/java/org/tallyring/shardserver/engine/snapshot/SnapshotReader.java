@@ -1,13 +1,9 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import org.tallyring.shardserver.history.BlobTable;
-import com.google.protobuf.ByteString;
-import org.tallyring.shardserver.engine.state.DirectoryEntry;
-import org.tallyring.shardserver.history.Blob;
-import org.tallyring.proto.internal.v1.SnapshotPages;
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.requireEqual;
 
+import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -18,6 +14,7 @@ import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotHead;
 import org.tallyring.proto.internal.v1.SnapshotLayers;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
+import org.tallyring.proto.internal.v1.SnapshotPages;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
@@ -30,10 +27,13 @@ import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.PrunedLayer;
 import org.tallyring.shardserver.engine.layer.StoredLayer;
+import org.tallyring.shardserver.engine.state.DirectoryEntry;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
+import org.tallyring.shardserver.history.Blob;
+import org.tallyring.shardserver.history.BlobTable;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
@@ -46,21 +46,24 @@ public final class SnapshotReader {
 
   private final EngineState state;
   private final BlobPieces nextBlobs;
-private boolean headRead;
+  private boolean headRead;
   private @Nullable NamespaceCounts namespace;
 
-/** Resolves the references of the current namespace. */
-private BlobTable files;
+  /** Resolves the references of the current namespace. */
+  private BlobTable files;
 
-private ByteString partialPages = ByteString.EMPTY;
+  private ByteString partialPages = ByteString.EMPTY;
 
   /**
-   * In storage format 5, collects the bytes of the current namespace for its record while they are few.
+   * In storage format 5, collects the bytes of the current namespace for its record while they are
+   * few.
    */
   private @Nullable ChunkWriter packed;
 
   private SnapshotReader(EngineState state) {
-    this.state = state; this.nextBlobs = new BlobPieces(state.history); this.files = new BlobTable(state.history.files(), List.of());
+    this.state = state;
+    this.nextBlobs = new BlobPieces(state.history);
+    this.files = new BlobTable(state.history.files(), List.of());
   }
 
   /**
@@ -79,12 +82,15 @@ private ByteString partialPages = ByteString.EMPTY;
   /** Restores a namespace from its record, without adding it to the state. */
   static NamespaceCounts load(EngineState state, PackedPieces packed, List<Blob> blobs) {
     SnapshotReader reader = new SnapshotReader(state);
-    reader.headRead = true; blobs.forEach(reader.files::add);
+    reader.headRead = true;
+    blobs.forEach(reader.files::add);
     packed.accept(
         piece -> {
           if (piece.hasNamespace()) {
             reader.namespace = reader.readNamespace(piece.getNamespace());
-          } else if (piece.hasEvents()) { EventPieces.readFired(piece.getEvents(), uid -> reader.currentNamespace()); } else {
+          } else if (piece.hasEvents()) {
+            EventPieces.readFired(piece.getEvents(), uid -> reader.currentNamespace());
+          } else {
             reader.read(piece);
           }
         });
@@ -130,7 +136,11 @@ private ByteString partialPages = ByteString.EMPTY;
               piece.getResults().getSequence(),
               piece.getResults().getResults());
       case REJECTION -> state.rejections.add(piece.getRejection());
-      case NAMESPACE -> addNamespace(piece); case BLOB -> nextBlobs.read(piece.getBlob()); case DIRECTORY_ENTRY -> addEntry(DirectoryPieces.read(piece.getDirectoryEntry(), nextBlobs.take())); case PAGES -> readPages(currentNamespace(), piece.getPages());
+      case NAMESPACE -> addNamespace(piece);
+      case BLOB -> nextBlobs.read(piece.getBlob());
+      case DIRECTORY_ENTRY ->
+          addEntry(DirectoryPieces.read(piece.getDirectoryEntry(), nextBlobs.take()));
+      case PAGES -> readPages(currentNamespace(), piece.getPages());
       case KEYS -> KeyPieces.read(currentNamespace(), piece.getKeys(), state.ttlStartMillis());
       case METRIC_DELETIONS -> KeyPieces.read(currentNamespace(), piece.getMetricDeletions());
       case EVENT_IDS -> readEventIds(currentNamespace(), piece.getEventIds());
@@ -149,9 +159,7 @@ private ByteString partialPages = ByteString.EMPTY;
           LabelPieces.readDictionary(currentNamespace(), piece.getLabelDictionary());
       case LAYERS -> readLayers(currentNamespace(), piece.getLayers());
       case EVENT_ID_RUN ->
-          currentNamespace()
-              .eventIdsForWriting()
-              .restore(files, piece.getEventIdRun());
+          currentNamespace().eventIdsForWriting().restore(files, piece.getEventIdRun());
       case EVENTS -> EventPieces.read(state, piece.getEvents());
       case CONTENT_NOT_SET ->
           throw new IllegalArgumentException("the snapshot has a piece of an unknown type");
@@ -184,7 +192,10 @@ private ByteString partialPages = ByteString.EMPTY;
     restored.restore(
         header.hasDefinition() ? header.getDefinition() : null, header.getWatermarkMillis());
     restored.deletedKeys().restoreCount(header.getDeletions());
-    if (header.hasPurgedDeletions()) { restored.files().setPurgedDeletions(header.getPurgedDeletions()); } restored.restoreValueOrder(header.getNextValueOrder());
+    if (header.hasPurgedDeletions()) {
+      restored.files().setPurgedDeletions(header.getPurgedDeletions());
+    }
+    restored.restoreValueOrder(header.getNextValueOrder());
     for (int i = 0; i < RetentionCutoffs.LEVELS.length; i++) {
       restored.edges().restore(RetentionCutoffs.LEVELS[i], header.getKeptFromMillis(i));
     }
@@ -202,38 +213,46 @@ private ByteString partialPages = ByteString.EMPTY;
 
   private void addNamespace(SnapshotPiece piece) {
     SnapshotNamespace header = piece.getNamespace();
-    namespace = readNamespace(header); files = new BlobTable(state.history.files(), nextBlobs.take());
+    namespace = readNamespace(header);
+    files = new BlobTable(state.history.files(), nextBlobs.take());
     if (header.hasRestore()) {
       state.restores.restore(new NamespaceRestores.Restore(namespace, header.getRestore()));
     } else {
       require(
           state.namespaces.find(header.getUid()) == null, "the snapshot has a duplicate namespace");
       state.namespaces.put(namespace);
-      if (state.history.format() == StorageFormat.V5) { packed =
-          new ChunkWriter(
-              SnapshotWriter.MAX_PIECE_BYTES,
-              bytes -> state.namespaces.evictAs(currentNamespace(), bytes));
-      packed.write(NamespaceCodec.withoutDefinition(piece)); }
+      if (state.history.format() == StorageFormat.V5) {
+        packed =
+            new ChunkWriter(
+                SnapshotWriter.MAX_PIECE_BYTES,
+                bytes -> state.namespaces.evictAs(currentNamespace(), bytes));
+        packed.write(NamespaceCodec.withoutDefinition(piece));
+      }
     }
   }
 
-private void addEntry(DirectoryEntry entry) {
-require(state.namespaces.find(entry.uid()) == null, "the snapshot has a duplicate namespace");
-namespace = null;
-state.namespaces.restore(entry);
-}
+  private void addEntry(DirectoryEntry entry) {
+    require(state.namespaces.find(entry.uid()) == null, "the snapshot has a duplicate namespace");
+    namespace = null;
+    state.namespaces.restore(entry);
+  }
 
-private void readPages(NamespaceCounts namespace, SnapshotPages piece) {
-partialPages = partialPages.concat(piece.getData());
-if (!piece.getContinued()) {
-state.history.markCrowded();
-counts(namespace, piece.getMetricIndex(), piece.getLabelled()).buckets().restorePages(partialPages.toByteArray(), files);
-partialPages = ByteString.EMPTY;
-} }
+  private void readPages(NamespaceCounts namespace, SnapshotPages piece) {
+    partialPages = partialPages.concat(piece.getData());
+    if (!piece.getContinued()) {
+      state.history.markCrowded();
+      counts(namespace, piece.getMetricIndex(), piece.getLabelled())
+          .buckets()
+          .restorePages(partialPages.toByteArray(), files);
+      partialPages = ByteString.EMPTY;
+    }
+  }
 
-private static MetricCounts counts(NamespaceCounts namespace, int metricIndex, boolean labelled) {
-return labelled ? LabelPieces.labelled(namespace, metricIndex).counts() : metric(namespace, metricIndex);
-}
+  private static MetricCounts counts(NamespaceCounts namespace, int metricIndex, boolean labelled) {
+    return labelled
+        ? LabelPieces.labelled(namespace, metricIndex).counts()
+        : metric(namespace, metricIndex);
+  }
 
   private static void readEventIds(NamespaceCounts namespace, SnapshotEventIds piece) {
     int count = piece.getSlotsCount();
@@ -309,7 +328,8 @@ return labelled ? LabelPieces.labelled(namespace, metricIndex).counts() : metric
   }
 
   private void readLayers(NamespaceCounts namespace, SnapshotLayers piece) {
-    MetricCounts metric = counts(namespace, piece.getMetricIndex(), piece.getLabelled());if (piece.hasDeleted()) {
+    MetricCounts metric = counts(namespace, piece.getMetricIndex(), piece.getLabelled());
+    if (piece.hasDeleted()) {
       namespace.deletedKeys().addNames(metric.name(), piece.getDeleted());
       return;
     }
@@ -324,8 +344,7 @@ return labelled ? LabelPieces.labelled(namespace, metricIndex).counts() : metric
       int before =
           reference.hasDeletionsBefore() ? reference.getDeletionsBefore() : deletions.count();
       require(before >= 0 && before <= deletions.count(), "the snapshot has an unknown deletion");
-      Layer stored =
-          new StoredLayer(files, reference.toBuilder().clearDeletionsBefore().build());
+      Layer stored = new StoredLayer(files, reference.toBuilder().clearDeletionsBefore().build());
       require(
           bucket.summary() == null
               ? reference.getGeneration() == 0 && reference.getRule() == metric.valueRule()

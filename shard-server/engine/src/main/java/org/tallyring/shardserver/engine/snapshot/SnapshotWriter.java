@@ -1,20 +1,13 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import org.tallyring.shardserver.engine.state.EvictionCost;
-import java.util.Objects;
-import org.tallyring.shardserver.engine.counts.BucketPages;
-import com.google.protobuf.UnsafeByteOperations;
-import org.tallyring.shardserver.engine.state.DirectoryEntry;
-import java.util.function.Supplier;
-import java.util.function.Predicate;
-import org.tallyring.shardserver.engine.layer.LayerFlush;
-import org.tallyring.shardserver.engine.state.NamespaceFiles;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.proto.internal.v1.SnapshotPages;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.BatchRejected;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
@@ -22,23 +15,29 @@ import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotEvents;
 import org.tallyring.proto.internal.v1.SnapshotHead;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
+import org.tallyring.proto.internal.v1.SnapshotPages;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotRestore;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.internal.v1.SnapshotSources;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.BucketPages;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
+import org.tallyring.shardserver.engine.layer.LayerFlush;
+import org.tallyring.shardserver.engine.state.DirectoryEntry;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.EvictionCost;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.engine.state.NamespaceFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -99,47 +98,66 @@ public final class SnapshotWriter {
       EngineState state,
       int maxChunkBytes,
       CapturedSnapshot.Parts parts,
-      @Nullable Checkpoint checkpoint, Predicate<HeldNamespace> included) { SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
+      @Nullable Checkpoint checkpoint,
+      Predicate<HeldNamespace> included) {
+    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
     writer.writeHead(state, state.deletedNamespaceUids);
     writer.parts.later(new SessionPieces(state, writer.maxContentBytes)::write);
     for (BatchRejected rejection : state.rejections.all()) {
       writer.parts.now(SnapshotPiece.newBuilder().setRejection(rejection).build());
     }
-    state.namespaces.all().stream().filter(included).forEach(each -> writer.writeHeld(state, each, maxChunkBytes));
+    state.namespaces.all().stream()
+        .filter(included)
+        .forEach(each -> writer.writeHeld(state, each, maxChunkBytes));
     state
         .restores
         .all()
         .forEach(restore -> writer.writeNamespace(restore.counts(), restore.stored()));
-    writer.writeEvents(EventPieces.cut(state, writer.maxContentBytes));return new CapturedSnapshot(writer.parts, maxChunkBytes);
+    writer.writeEvents(EventPieces.cut(state, writer.maxContentBytes));
+    return new CapturedSnapshot(writer.parts, maxChunkBytes);
   }
 
   /** Captures a range that has only one of its namespaces. */
-static CapturedSnapshot cutWithHead(EngineState state, HeldNamespace held, int maxChunkBytes, CapturedSnapshot.Parts parts, Checkpoint checkpoint) {
-SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
-writer.writeHead(state, Set.of());
-writer.writeHeld(state, held, maxChunkBytes);
-return new CapturedSnapshot(parts, maxChunkBytes);
-}
+  static CapturedSnapshot cutWithHead(
+      EngineState state,
+      HeldNamespace held,
+      int maxChunkBytes,
+      CapturedSnapshot.Parts parts,
+      Checkpoint checkpoint) {
+    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
+    writer.writeHead(state, Set.of());
+    writer.writeHeld(state, held, maxChunkBytes);
+    return new CapturedSnapshot(parts, maxChunkBytes);
+  }
 
-/** Captures one namespace for any number of ranges, without the range's header. */
-public static CapturedSnapshot cutPortable(EngineState state, HeldNamespace held, int maxChunkBytes) {
-SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, false);
-writer.writeHeld(state, held, maxChunkBytes);
-return new CapturedSnapshot(writer.parts, maxChunkBytes);
-}
+  /** Captures one namespace for any number of ranges, without the range's header. */
+  public static CapturedSnapshot cutPortable(
+      EngineState state, HeldNamespace held, int maxChunkBytes) {
+    SnapshotWriter writer =
+        new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, false);
+    writer.writeHeld(state, held, maxChunkBytes);
+    return new CapturedSnapshot(writer.parts, maxChunkBytes);
+  }
 
-/** Captures the record of a namespace, as one chunk. */
-static CapturedSnapshot cutRecord(NamespaceCounts namespace) {
-SnapshotWriter writer = new SnapshotWriter(Integer.MAX_VALUE, new CapturedSnapshot.Parts(), null, true);
-writer.writeNamespace(namespace, SnapshotNamespace.newBuilder(), new NamespaceFlush(namespace, new LayerFlush(), /* flushes= */ false, writer.parts));
-return new CapturedSnapshot(writer.parts, Integer.MAX_VALUE);
-}
+  /** Captures the record of a namespace, as one chunk. */
+  static CapturedSnapshot cutRecord(NamespaceCounts namespace) {
+    SnapshotWriter writer =
+        new SnapshotWriter(Integer.MAX_VALUE, new CapturedSnapshot.Parts(), null, true);
+    writer.writeNamespace(
+        namespace,
+        SnapshotNamespace.newBuilder(),
+        new NamespaceFlush(namespace, new LayerFlush(), /* flushes= */ false, writer.parts));
+    return new CapturedSnapshot(writer.parts, Integer.MAX_VALUE);
+  }
 
-private void writeEvents(Consumer<Consumer<SnapshotEvents>> events) {
-parts.later(pieces -> events.accept(piece -> pieces.accept(SnapshotPiece.newBuilder().setEvents(piece).build())));
-}
+  private void writeEvents(Consumer<Consumer<SnapshotEvents>> events) {
+    parts.later(
+        pieces ->
+            events.accept(
+                piece -> pieces.accept(SnapshotPiece.newBuilder().setEvents(piece).build())));
+  }
 
-private void writeHead(EngineState state, Set<Long> deletedUids) {
+  private void writeHead(EngineState state, Set<Long> deletedUids) {
     parts.now(
         SnapshotPiece.newBuilder()
             .setHead(
@@ -155,44 +173,64 @@ private void writeHead(EngineState state, Set<Long> deletedUids) {
             .build());
   }
 
-private void writeHeld(EngineState state, HeldNamespace held, int maxChunkBytes) {
-if (checkpoint != null && state.history.isPaging() && checkpoint.addToDirectory(held, maxContentBytes)) { return; }
-DirectoryEntry entry = held.entry();
-NamespaceCounts counts = held.counts();
-if (checkpoint != null && entry != null && maxChunkBytes >= Math.min(entry.record().length(), MAX_PIECE_BYTES)) {
-parts.later(new PackedPieces(entry.record().readAll(), entry.definition()));
-} else if (counts != null && (checkpoint != null || counts.files().pages().isEmpty() || counts.size().bytes() > EvictionCost.MAX_BYTES)) {
-writeNamespace(counts, null);
-} else {
-// Loaded one at a time and off the writer, because all of them may not fit in the heap.
-Supplier<NamespaceCounts> copy = state.namespaces.copy(held);
-parts.later(pieces -> {
-SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, wholeRange);
-writer.writeNamespace(copy.get(), null);
-new CapturedSnapshot(writer.parts, maxChunkBytes).forEachPiece(pieces);
-}); } }
+  private void writeHeld(EngineState state, HeldNamespace held, int maxChunkBytes) {
+    if (checkpoint != null
+        && state.history.isPaging()
+        && checkpoint.addToDirectory(held, maxContentBytes)) {
+      return;
+    }
+    DirectoryEntry entry = held.entry();
+    NamespaceCounts counts = held.counts();
+    if (checkpoint != null
+        && entry != null
+        && maxChunkBytes >= Math.min(entry.record().length(), MAX_PIECE_BYTES)) {
+      parts.later(new PackedPieces(entry.record().readAll(), entry.definition()));
+    } else if (counts != null
+        && (checkpoint != null
+            || counts.files().pages().isEmpty()
+            || counts.size().bytes() > EvictionCost.MAX_BYTES)) {
+      writeNamespace(counts, null);
+    } else {
+      // Loaded one at a time and off the writer, because all of them may not fit in the heap.
+      Supplier<NamespaceCounts> copy = state.namespaces.copy(held);
+      parts.later(
+          pieces -> {
+            SnapshotWriter writer =
+                new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, wholeRange);
+            writer.writeNamespace(copy.get(), null);
+            new CapturedSnapshot(writer.parts, maxChunkBytes).forEachPiece(pieces);
+          });
+    }
+  }
 
   private void writeNamespace(NamespaceCounts namespace, @Nullable SnapshotRestore restore) {
-    SnapshotNamespace.Builder header =
-        SnapshotNamespace.newBuilder();
-if (namespace.definitionRevision() != NamespaceCounts.UNDEFINED) { header.setDefinition(namespace.definition()); }
-if (restore != null) { header.setRestore(restore); }
-writeNamespace(namespace, header, checkpoint == null ? null : checkpoint.add(namespace, maxContentBytes));
-}
+    SnapshotNamespace.Builder header = SnapshotNamespace.newBuilder();
+    if (namespace.definitionRevision() != NamespaceCounts.UNDEFINED) {
+      header.setDefinition(namespace.definition());
+    }
+    if (restore != null) {
+      header.setRestore(restore);
+    }
+    writeNamespace(
+        namespace, header, checkpoint == null ? null : checkpoint.add(namespace, maxContentBytes));
+  }
 
-/** Without a flush, it writes the contents of files and pages instead of references. */
-private void writeNamespace(NamespaceCounts namespace, SnapshotNamespace.Builder header, @Nullable NamespaceFlush flush) {
-if (flush == null) { namespace.buckets().forEach(MetricBuckets::pageIn); }
-header
-            .setUid(namespace.uid())
-            .setName(namespace.name())
-            .setWatermarkMillis(namespace.watermarkMillis())
-            .setNextValueOrder(namespace.nextValueOrder());
-    
+  /** Without a flush, it writes the contents of files and pages instead of references. */
+  private void writeNamespace(
+      NamespaceCounts namespace, SnapshotNamespace.Builder header, @Nullable NamespaceFlush flush) {
+    if (flush == null) {
+      namespace.buckets().forEach(MetricBuckets::pageIn);
+    }
+    header
+        .setUid(namespace.uid())
+        .setName(namespace.name())
+        .setWatermarkMillis(namespace.watermarkMillis())
+        .setNextValueOrder(namespace.nextValueOrder());
+
     if (wholeRange && namespace.history().isAtLeast(StorageFormat.V5)) {
       header.setDeletions(namespace.deletedKeys().count());
     }
-    
+
     for (WindowLevel level : RetentionCutoffs.LEVELS) {
       header.addKeptFromMillis(namespace.edges().of(level));
     }
@@ -203,15 +241,20 @@ header
           .addLateIncrements(metric.lateIncrements())
           .addBeyondRetention(metric.beyondRetention());
     }
-    parts.later(pieces -> {
-if (flush != null && flush.purgedDeletions() != NamespaceFiles.NEVER_PURGED) { header.setPurgedDeletions(flush.purgedDeletions()); }
-pieces.accept(SnapshotPiece.newBuilder().setNamespace(header).build()); });
+    parts.later(
+        pieces -> {
+          if (flush != null && flush.purgedDeletions() != NamespaceFiles.NEVER_PURGED) {
+            header.setPurgedDeletions(flush.purgedDeletions());
+          }
+          pieces.accept(SnapshotPiece.newBuilder().setNamespace(header).build());
+        });
     writeSources(namespace.sources().stored());
     KeyPieces keys = new KeyPieces(namespace, !wholeRange);
     parts.later(pieces -> keys.write(maxContentBytes, pieces));
     EventIds eventIds = namespace.eventIds();
     if (eventIds != null) {
-      FrozenEventIds frozenIds = flush == null ? eventIds.frozen() : Objects.requireNonNull(flush.eventIds());
+      FrozenEventIds frozenIds =
+          flush == null ? eventIds.frozen() : Objects.requireNonNull(flush.eventIds());
       parts.later(pieces -> writeEventIds(frozenIds, keys, flush, pieces));
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
@@ -219,29 +262,47 @@ pieces.accept(SnapshotPiece.newBuilder().setNamespace(header).build()); });
       StrategyWriter strategy = new StrategyWriter(i, maxContentBytes, parts);
       strategy.writeMetric(metric);
       if (flush != null) {
-        flush.addDeletedNames(
-            i, namespace.deletedKeys().namesOf(metric.name()), maxContentBytes);
+        flush.addDeletedNames(i, namespace.deletedKeys().namesOf(metric.name()), maxContentBytes);
       }
       metric.buckets().unpaged().forEach(bucket -> strategy.writeBucket(bucket, flush));
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
       LabelledCounts labelled = namespace.labelled(namespace.metrics().get(i).name());
       if (labelled != null) {
-        writeLabelled(i, labelled, namespace.history().isEnabled(), header.hasRestore(), flush); writePages(i, true, labelled.counts().buckets().pages()); }
-writePages(i, false, namespace.metrics().get(i).buckets().pages()); }
-if (wholeRange && namespace.history().isAtLeast(StorageFormat.V6) && namespace.definition().getRulesCount() > 0) { writeEvents(EventPieces.cutFired(namespace, maxContentBytes)); }
-}
+        writeLabelled(i, labelled, namespace.history().isEnabled(), header.hasRestore(), flush);
+        writePages(i, true, labelled.counts().buckets().pages());
+      }
+      writePages(i, false, namespace.metrics().get(i).buckets().pages());
+    }
+    if (wholeRange
+        && namespace.history().isAtLeast(StorageFormat.V6)
+        && namespace.definition().getRulesCount() > 0) {
+      writeEvents(EventPieces.cutFired(namespace, maxContentBytes));
+    }
+  }
 
-private void writePages(int metricIndex, boolean labelled, @Nullable BucketPages pages) {
-byte[] bytes = pages == null ? new byte[0] : pages.serialize();
-for (int start = 0; start < bytes.length; start += maxContentBytes) {
-int length = Math.min(maxContentBytes, bytes.length - start);
-parts.now(SnapshotPiece.newBuilder().setPages(SnapshotPages.newBuilder().setMetricIndex(metricIndex).setLabelled(labelled).setData(UnsafeByteOperations.unsafeWrap(bytes, start, length)).setContinued(start + length < bytes.length)).build());
-}
+  private void writePages(int metricIndex, boolean labelled, @Nullable BucketPages pages) {
+    byte[] bytes = pages == null ? new byte[0] : pages.serialize();
+    for (int start = 0; start < bytes.length; start += maxContentBytes) {
+      int length = Math.min(maxContentBytes, bytes.length - start);
+      parts.now(
+          SnapshotPiece.newBuilder()
+              .setPages(
+                  SnapshotPages.newBuilder()
+                      .setMetricIndex(metricIndex)
+                      .setLabelled(labelled)
+                      .setData(UnsafeByteOperations.unsafeWrap(bytes, start, length))
+                      .setContinued(start + length < bytes.length))
+              .build());
+    }
   }
 
   private void writeLabelled(
-      int metricIndex, LabelledCounts labelled, boolean withHistory, boolean restoring, @Nullable NamespaceFlush flush) {
+      int metricIndex,
+      LabelledCounts labelled,
+      boolean withHistory,
+      boolean restoring,
+      @Nullable NamespaceFlush flush) {
     LabelSets.Frozen sets = labelled.sets().frozen();
     if ((withHistory || labelled.counts().cellStrategy() != null) && wholeRange) {
       parts.later(LabelPieces.dictionary(metricIndex, sets, labelled.limits(), maxContentBytes));
@@ -285,7 +346,11 @@ parts.now(SnapshotPiece.newBuilder().setPages(SnapshotPages.newBuilder().setMetr
   }
 
   /** Writes at least one piece, because the expiry tick is part of the state. */
-  private void writeEventIds(FrozenEventIds table, KeyPieces keys, @Nullable NamespaceFlush flush, Consumer<SnapshotPiece> pieces) {
+  private void writeEventIds(
+      FrozenEventIds table,
+      KeyPieces keys,
+      @Nullable NamespaceFlush flush,
+      Consumer<SnapshotPiece> pieces) {
     if (flush != null) {
       for (EventIdRunReference run : table.references()) {
         flush.name(run.getFile());

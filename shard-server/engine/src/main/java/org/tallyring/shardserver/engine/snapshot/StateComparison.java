@@ -1,9 +1,5 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import java.util.stream.Stream;
-import java.util.Optional;
-import org.tallyring.shardserver.engine.state.DirectoryEntry;
-import org.tallyring.shardserver.history.Blob;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
@@ -14,7 +10,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.namespace.Values;
@@ -23,12 +21,14 @@ import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.Session;
+import org.tallyring.shardserver.engine.state.DirectoryEntry;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -75,28 +75,50 @@ public final class StateComparison {
     return new StateDifferences(comparison.count, List.copyOf(comparison.first));
   }
 
-/** Reads the history files, holding one piece in memory at a time. Consecutive pieces of one kind share a digest, because a range can have millions of buckets. */
-private static List<Digest> digests(EngineState state, EngineState other) {
-List<Digest> digests = new ArrayList<>();
-SnapshotWriter.cut(state, CHUNK_BYTES, new CapturedSnapshot.Parts(), null, held -> !hasSameRecord(held, other)).forEachPiece(piece -> {
-int last = digests.size() - 1;
-long before = last >= 0 && digests.get(last).kind() == piece.getContentCase() ? digests.remove(last).hash() : 0;
-digests.add(new Digest(piece.getContentCase(), 31 * before + Hashing.xxh3_64().hashBytesToLong(piece.toByteArray())));
-});
-return digests;
-}
+  /**
+   * Reads the history files, holding one piece in memory at a time. Consecutive pieces of one kind
+   * share a digest, because a range can have millions of buckets.
+   */
+  private static List<Digest> digests(EngineState state, EngineState other) {
+    List<Digest> digests = new ArrayList<>();
+    SnapshotWriter.cut(
+            state,
+            CHUNK_BYTES,
+            new CapturedSnapshot.Parts(),
+            null,
+            held -> !hasSameRecord(held, other))
+        .forEachPiece(
+            piece -> {
+              int last = digests.size() - 1;
+              long before =
+                  last >= 0 && digests.get(last).kind() == piece.getContentCase()
+                      ? digests.remove(last).hash()
+                      : 0;
+              digests.add(
+                  new Digest(
+                      piece.getContentCase(),
+                      31 * before + Hashing.xxh3_64().hashBytesToLong(piece.toByteArray())));
+            });
+    return digests;
+  }
 
-/** Whether both states have a namespace as the same stored bytes, which then need not be read. */
-private static boolean hasSameRecord(HeldNamespace held, EngineState other) {
-HeldNamespace counterpart = other.namespaces.find(held.uid());
-DirectoryEntry one = held.entry();
-DirectoryEntry two = counterpart == null ? null : counterpart.entry();
-return one != null && two != null && one.record().location() != null && locations(one).equals(locations(two)) && DirectoryPieces.write(one).equals(DirectoryPieces.write(two));
-}
+  /** Whether both states have a namespace as the same stored bytes, which then need not be read. */
+  private static boolean hasSameRecord(HeldNamespace held, EngineState other) {
+    HeldNamespace counterpart = other.namespaces.find(held.uid());
+    DirectoryEntry one = held.entry();
+    DirectoryEntry two = counterpart == null ? null : counterpart.entry();
+    return one != null
+        && two != null
+        && one.record().location() != null
+        && locations(one).equals(locations(two))
+        && DirectoryPieces.write(one).equals(DirectoryPieces.write(two));
+  }
 
-private static List<Optional<Blob.Location>> locations(DirectoryEntry entry) {
-return Stream.concat(Stream.of(entry.record()), entry.blobs().stream()).map(blob -> Optional.ofNullable(blob.location())).toList();
-}
+  private static List<Optional<Blob.Location>> locations(DirectoryEntry entry) {
+    return Stream.concat(Stream.of(entry.record()), entry.blobs().stream())
+        .map(blob -> Optional.ofNullable(blob.location()))
+        .toList();
+  }
 
   /** The kind of the first piece that differs, for example {@code events}. */
   private static String firstDifference(List<Digest> one, List<Digest> other) {
@@ -144,7 +166,8 @@ return Stream.concat(Stream.of(entry.record()), entry.blobs().stream()).map(blob
       HeldNamespace other = replayed.namespaces.find(namespace.uid());
       if (other == null) {
         compare("namespace", namespace.name(), "", 1, 0);
-      } else if (!hasSameRecord(namespace, replayed)) { compare(stored.namespaces.peek(namespace), replayed.namespaces.peek(other));
+      } else if (!hasSameRecord(namespace, replayed)) {
+        compare(stored.namespaces.peek(namespace), replayed.namespaces.peek(other));
       }
     }
     for (HeldNamespace other : replayed.namespaces.all()) {

@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 
 /**
  * Limits each label to {@value LabelValues#MAX_VALUES} values per day of event time, so that old
@@ -97,9 +96,11 @@ public final class DailyLabelLimits {
   public void restore(long dayStartMillis, int label, List<Integer> values) {
     SnapshotChecks.require(label >= 0 && label < labels, "the snapshot has an unknown label");
     int[][] day = day(dayStartMillis);
-    day[label] = Ints.concat(day[label], Ints.toArray(values)); Arrays.sort(day[label]); }
+    day[label] = Ints.concat(day[label], Ints.toArray(values));
+    Arrays.sort(day[label]);
+  }
 
-long bytes() {
+  long bytes() {
     long[] bytes = {64L * days.size()};
     forEach((start, label, values) -> bytes[0] += (long) Integer.BYTES * values.length);
     return bytes[0];

@@ -1,21 +1,19 @@
 package org.tallyring.shardserver.engine.state;
 
-import org.tallyring.shardserver.history.Blob;
-import java.util.function.Consumer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.RejectionTable;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -76,19 +74,30 @@ public final class EngineState {
     return all;
   }
 
-
-
-/** The history files that the state refers to. */
-public Set<Long> historyFiles() {
-Set<Long> files = new TreeSet<>();
-Consumer<Blob> addFileOf = blob -> { Blob.Location location = blob.location(); if (location != null) { files.add(location.file()); } };
-for (NamespaceCounts namespace : loaded()) { files.addAll(namespace.files().ledgers()); namespace.files().blobs().forEach(addFileOf); }
-for (HeldNamespace held : namespaces.all()) {
-DirectoryEntry entry = held.entry();
-if (entry != null) { files.addAll(entry.ledgers()); addFileOf.accept(entry.record()); entry.blobs().forEach(addFileOf); }
-}
-return files;
-}
+  /** The history files that the state refers to. */
+  public Set<Long> historyFiles() {
+    Set<Long> files = new TreeSet<>();
+    Consumer<Blob> addFileOf =
+        blob -> {
+          Blob.Location location = blob.location();
+          if (location != null) {
+            files.add(location.file());
+          }
+        };
+    for (NamespaceCounts namespace : loaded()) {
+      files.addAll(namespace.files().ledgers());
+      namespace.files().blobs().forEach(addFileOf);
+    }
+    for (HeldNamespace held : namespaces.all()) {
+      DirectoryEntry entry = held.entry();
+      if (entry != null) {
+        files.addAll(entry.ledgers());
+        addFileOf.accept(entry.record());
+        entry.blobs().forEach(addFileOf);
+      }
+    }
+    return files;
+  }
 
   /**
    * The namespace that a query reads, or null if the range holds none. If a restore has replaced

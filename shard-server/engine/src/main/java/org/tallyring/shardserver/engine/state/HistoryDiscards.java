@@ -1,21 +1,18 @@
 package org.tallyring.shardserver.engine.state;
 
-import org.tallyring.shardserver.engine.deduplication.EventIdTable;
-import java.util.Objects;
-import org.tallyring.proto.internal.v1.DiscardedArchive;
-import org.tallyring.shardserver.engine.strategy.StrategySwap.CountedSince;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import org.tallyring.proto.internal.v1.DiscardedArchive;
 import org.tallyring.proto.internal.v1.DiscardedBucket;
 import org.tallyring.proto.internal.v1.HistoryDiscarded;
-import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
-import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.strategy.StrategySwap.CountedSince;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -30,23 +27,38 @@ public final class HistoryDiscards {
 
   private HistoryDiscards() {}
 
-
-
-
-
   /** The journal entry that discards some parts. */
   public static HistoryDiscarded entryFor(List<StoredPart> parts) {
     HistoryDiscarded.Builder entry = HistoryDiscarded.newBuilder();
     for (StoredPart part : parts) {
       long uid = part.namespaceUid();
       switch (part.kind()) {
-case RECORD -> entry.addNamespaceUids(uid);
-case ARCHIVE -> entry.addArchivesBuilder().setNamespaceUid(uid).setMetric(part.metric()).setEndMillis(part.endMillis());
-case LAYER -> { Interval bucket = Objects.requireNonNull(part.bucket());
-entry .addBucketsBuilder() .setNamespaceUid(uid) .setMetric(part.metric()) .setLabelled(part.labelled()) .setWindow(SnapshotFormat.numberOf(bucket.level())) .setStartMillis(bucket.startMillis()); }
-case EVENT_IDS -> entry.putEventIdsUntil(uid, Math.max(EventIdTable.tickOf(part.endMillis() - 1), entry.getEventIdsUntilOrDefault(uid, 0)));
-} }
-return entry.build();
+        case RECORD -> entry.addNamespaceUids(uid);
+        case ARCHIVE ->
+            entry
+                .addArchivesBuilder()
+                .setNamespaceUid(uid)
+                .setMetric(part.metric())
+                .setEndMillis(part.endMillis());
+        case LAYER -> {
+          Interval bucket = Objects.requireNonNull(part.bucket());
+          entry
+              .addBucketsBuilder()
+              .setNamespaceUid(uid)
+              .setMetric(part.metric())
+              .setLabelled(part.labelled())
+              .setWindow(SnapshotFormat.numberOf(bucket.level()))
+              .setStartMillis(bucket.startMillis());
+        }
+        case EVENT_IDS ->
+            entry.putEventIdsUntil(
+                uid,
+                Math.max(
+                    EventIdTable.tickOf(part.endMillis() - 1),
+                    entry.getEventIdsUntilOrDefault(uid, 0)));
+      }
+    }
+    return entry.build();
   }
 
   /**
@@ -55,8 +67,10 @@ return entry.build();
    * @param batch an unused batch number
    */
   public static void apply(EngineState state, HistoryDiscarded entry, long batch) {
-    entry.getNamespaceUidsList().forEach(uid -> reset(state, uid)); Set<Long> affected = new HashSet<>(entry.getEventIdsUntilMap().keySet());
-    entry.getArchivesList().forEach(archive -> affected.add(archive.getNamespaceUid())); entry.getBucketsList().forEach(bucket -> affected.add(bucket.getNamespaceUid()));
+    entry.getNamespaceUidsList().forEach(uid -> reset(state, uid));
+    Set<Long> affected = new HashSet<>(entry.getEventIdsUntilMap().keySet());
+    entry.getArchivesList().forEach(archive -> affected.add(archive.getNamespaceUid()));
+    entry.getBucketsList().forEach(bucket -> affected.add(bucket.getNamespaceUid()));
     for (HeldNamespace held : state.namespaces.all()) {
       if (affected.contains(held.uid())) {
         apply(state, state.namespaces.forWriting(held.uid(), held.name()), entry, batch);
@@ -72,13 +86,19 @@ return entry.build();
       ids.expireUntil(entry.getEventIdsUntilOrThrow(namespace.uid()));
     }
     for (DiscardedArchive archive : entry.getArchivesList()) {
-MetricCounts metric = archive.getNamespaceUid() == namespace.uid() ? namespace.metric(archive.getMetric()) : null;
-if (metric != null) {
-metric.discardUntil(archive.getEndMillis());
-LabelledCounts labelled = namespace.labelled(metric.name());
-if (labelled != null) { labelled.counts().discardUntil(archive.getEndMillis()); }
-} }
-for (DiscardedBucket bucket : entry.getBucketsList()) {
+      MetricCounts metric =
+          archive.getNamespaceUid() == namespace.uid()
+              ? namespace.metric(archive.getMetric())
+              : null;
+      if (metric != null) {
+        metric.discardUntil(archive.getEndMillis());
+        LabelledCounts labelled = namespace.labelled(metric.name());
+        if (labelled != null) {
+          labelled.counts().discardUntil(archive.getEndMillis());
+        }
+      }
+    }
+    for (DiscardedBucket bucket : entry.getBucketsList()) {
       if (bucket.getNamespaceUid() == namespace.uid()) {
         discard(state, namespace, bucket, batch);
       }
@@ -86,23 +106,27 @@ for (DiscardedBucket bucket : entry.getBucketsList()) {
     namespace.afterFreeze();
   }
 
-/** Empties a namespace. Its results then report that they lack the counts up to now. */
-private static void reset(EngineState state, long uid) {
-HeldNamespace held = state.namespaces.find(uid);
-if (held == null) { return; }
-NamespaceReport lost = held.briefReport();
-long since = Math.max(state.journalTimeMillis, lost.watermarkMillis()) + 1;
-NamespaceCounts empty = new NamespaceCounts(uid, held.name(), state.history);
-empty.restore(held.definition(), lost.watermarkMillis());
-for (MetricCounters counters : lost.counters()) {
-MetricCounts metric = empty.metricForWriting(counters.metric());
-metric.restoreStrategy(new CountedSince(since, since), counters.hits(), counters.pruned());
-// Aggregators drop cached results when the number of corrections rises. The old one is lost, but far lower than a time.
-metric.restore(state.journalTimeMillis, counters.lateIncrements(), counters.beyondRetention());
-}
-state.namespaces.put(empty);
-state.redefinitions++;
-}
+  /** Empties a namespace. Its results then report that they lack the counts up to now. */
+  private static void reset(EngineState state, long uid) {
+    HeldNamespace held = state.namespaces.find(uid);
+    if (held == null) {
+      return;
+    }
+    NamespaceReport lost = held.briefReport();
+    long since = Math.max(state.journalTimeMillis, lost.watermarkMillis()) + 1;
+    NamespaceCounts empty = new NamespaceCounts(uid, held.name(), state.history);
+    empty.restore(held.definition(), lost.watermarkMillis());
+    for (MetricCounters counters : lost.counters()) {
+      MetricCounts metric = empty.metricForWriting(counters.metric());
+      metric.restoreStrategy(new CountedSince(since, since), counters.hits(), counters.pruned());
+      // Aggregators drop cached results when the number of corrections rises. The old one is lost,
+      // but far lower than a time.
+      metric.restore(
+          state.journalTimeMillis, counters.lateIncrements(), counters.beyondRetention());
+    }
+    state.namespaces.put(empty);
+    state.redefinitions++;
+  }
 
   private static void discard(
       EngineState state, NamespaceCounts namespace, DiscardedBucket lost, long batch) {
@@ -130,6 +154,4 @@ state.redefinitions++;
         Namespaces.latenessMillis(namespace.definition()),
         state.events);
   }
-
-
 }

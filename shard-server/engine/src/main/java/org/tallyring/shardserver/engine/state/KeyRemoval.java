@@ -41,9 +41,12 @@ public final class KeyRemoval {
         : KeyActivity.dayOf(namespace.watermarkMillis() - namespace.definition().getKeyTtlMillis());
   }
 
-/** Whether a batch with this highest event time would advance the {@link #expiryDay}. */
-public static boolean expiresKeysAt(NamespaceCounts namespace, long timeMillis) {
-return namespace.activity() != null && KeyActivity.dayOf(timeMillis - namespace.definition().getKeyTtlMillis()) > expiryDay(namespace); }
+  /** Whether a batch with this highest event time would advance the {@link #expiryDay}. */
+  public static boolean expiresKeysAt(NamespaceCounts namespace, long timeMillis) {
+    return namespace.activity() != null
+        && KeyActivity.dayOf(timeMillis - namespace.definition().getKeyTtlMillis())
+            > expiryDay(namespace);
+  }
 
   /**
    * Deletes the idle keys if the expiry day has advanced. Runs after a batch, because the batch

@@ -129,7 +129,8 @@ public final class LabelledCounts {
   /** Removes the counts of some keys. */
   void remove(BitSet keySlots, Deletions deletions) {
     // First, because pages can add sets.
-counts.buckets().pageIn(); BitSet setSlots = new BitSet();
+    counts.buckets().pageIn();
+    BitSet setSlots = new BitSet();
     keySlots.stream().flatMap(sets::setsOf).forEach(setSlots::set);
     counts.remove(setSlots, deletions);
   }

@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.engine.state;
 
-import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 
 /**
  * The additive statistics of a namespace in a range, or of all of them.
@@ -30,19 +30,36 @@ public record Measurement(
         runHits - before.runHits + after.runHits);
   }
 
-static Measurement of(NamespaceCounts counts, StateSize size, long headBytes) {
-long late = 0; long beyond = 0;
-for (MetricCounts metric : counts.metrics()) { late += metric.lateIncrements(); beyond += metric.beyondRetention(); }
-EventIds ids = counts.eventIds();
-return new Measurement(size, headBytes, counts.keys().keyCount(), late, beyond, ids == null ? 0 : ids.runHits());
-}
+  static Measurement of(NamespaceCounts counts, StateSize size, long headBytes) {
+    long late = 0;
+    long beyond = 0;
+    for (MetricCounts metric : counts.metrics()) {
+      late += metric.lateIncrements();
+      beyond += metric.beyondRetention();
+    }
+    EventIds ids = counts.eventIds();
+    return new Measurement(
+        size, headBytes, counts.keys().keyCount(), late, beyond, ids == null ? 0 : ids.runHits());
+  }
 
-/** The statistics of a namespace that is not loaded. */
-static Measurement of(NamespaceReport report) {
-long late = 0; long beyond = 0;
-for (MetricCounters metric : report.counters()) { late += metric.lateIncrements(); beyond += metric.beyondRetention(); }
-return new Measurement(StateSize.NONE, 0, report.keys(), late, beyond, 0);
-}
+  /** The statistics of a namespace that is not loaded. */
+  static Measurement of(NamespaceReport report) {
+    long late = 0;
+    long beyond = 0;
+    for (MetricCounters metric : report.counters()) {
+      late += metric.lateIncrements();
+      beyond += metric.beyondRetention();
+    }
+    return new Measurement(StateSize.NONE, 0, report.keys(), late, beyond, 0);
+  }
 
-Measurement plusBytes(long bytes) { return new Measurement(size.plus(new StateSize(bytes, 0)), headBytes, keys, lateIncrements, beyondRetention, runHits); }
+  Measurement plusBytes(long bytes) {
+    return new Measurement(
+        size.plus(new StateSize(bytes, 0)),
+        headBytes,
+        keys,
+        lateIncrements,
+        beyondRetention,
+        runHits);
+  }
 }

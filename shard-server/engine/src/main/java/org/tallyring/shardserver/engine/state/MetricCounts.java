@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine.state;
 
-import org.tallyring.shardserver.engine.counts.BucketPages;
 import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
 
 import java.util.BitSet;
@@ -14,6 +13,7 @@ import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.BucketPages;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
@@ -291,11 +291,14 @@ public final class MetricCounts {
     }
   }
 
-/** See {@link MetricBuckets#pageOut}. */
-void pageOut(ToLongFunction<WindowLevel> cutoffs) {
-if (buckets.pageOut(cutoffs)) { cursor.drop();
-// A page has no batch numbers, so the version could otherwise return to an earlier one.
-invalidations++; } }
+  /** See {@link MetricBuckets#pageOut}. */
+  void pageOut(ToLongFunction<WindowLevel> cutoffs) {
+    if (buckets.pageOut(cutoffs)) {
+      cursor.drop();
+      // A page has no batch numbers, so the version could otherwise return to an earlier one.
+      invalidations++;
+    }
+  }
 
   /** See {@link MetricBuckets#remove}. */
   void remove(BitSet slots, Deletions deletions) {
@@ -356,11 +359,15 @@ invalidations++; } }
     }
   }
 
-/** Drops the buckets that end by a time, because some of them cannot be read. */
-void discardUntil(long endMillis) {
-buckets.dropUntil(endMillis); cursor.drop(); openWindows = new OpenWindows();
-since = since.with(NOTHING_MISSING, endMillis); noteGaps(); invalidateResults();
-}
+  /** Drops the buckets that end by a time, because some of them cannot be read. */
+  void discardUntil(long endMillis) {
+    buckets.dropUntil(endMillis);
+    cursor.drop();
+    openWindows = new OpenWindows();
+    since = since.with(NOTHING_MISSING, endMillis);
+    noteGaps();
+    invalidateResults();
+  }
 
   /**
    * Gives a bucket a permanent error bound, because its counts or its counts by label were
@@ -387,10 +394,12 @@ since = since.with(NOTHING_MISSING, endMillis); noteGaps(); invalidateResults();
     invalidations++;
   }
 
-/** The size of its layers and archived pages in history files. */
-public long diskBytes() {
-BucketPages pages = buckets.pages();
-return buckets.storedLayers().mapToLong(LayerReference::getLength).sum() + (pages == null ? 0 : pages.diskBytes()); }
+  /** The size of its layers and archived pages in history files. */
+  public long diskBytes() {
+    BucketPages pages = buckets.pages();
+    return buckets.storedLayers().mapToLong(LayerReference::getLength).sum()
+        + (pages == null ? 0 : pages.diskBytes());
+  }
 
   /** The start of the cursor's base-resolution bucket. */
   long finestStartMillis() {
@@ -518,7 +527,10 @@ return buckets.storedLayers().mapToLong(LayerReference::getLength).sum() + (page
     HitLog hitLog = log;
     long entries = hitLog == null ? 0 : hitLog.entries();
     long bytes = hitLog == null ? 0 : hitLog.bytes();
-    BucketPages pages = buckets.pages(); entries += pages == null ? 0 : pages.entries(); for (BucketCounts bucket : buckets.unpaged()) { entries += bucket.size();
+    BucketPages pages = buckets.pages();
+    entries += pages == null ? 0 : pages.entries();
+    for (BucketCounts bucket : buckets.unpaged()) {
+      entries += bucket.size();
       bytes += bucket.bytes();
     }
     BucketCounts total = buckets.find(WindowLevel.ALL, 0);
@@ -537,7 +549,8 @@ return buckets.storedLayers().mapToLong(LayerReference::getLength).sum() + (page
     if (to.equals(from)) {
       return;
     }
-    buckets.pageIn(); HitLog oldLog = log;
+    buckets.pageIn();
+    HitLog oldLog = log;
     HitLog oldSlidingLog = log();
     setStrategy(to);
     openWindows = new OpenWindows();

@@ -75,8 +75,8 @@ public final class NamespaceCounts {
   /** Null without a key TTL. */
   private @Nullable KeyActivity activity;
 
-private final NamespaceFiles files = new NamespaceFiles(this);
-private Runnable onResize = () -> {};
+  private final NamespaceFiles files = new NamespaceFiles(this);
+  private Runnable onResize = () -> {};
 
   public NamespaceCounts(long uid, String name, History history) {
     this.history = history;
@@ -368,28 +368,38 @@ private Runnable onResize = () -> {};
         : metric.stats().plusBytes(byLabel.size().bytes(), byLabel.counts().diskBytes());
   }
 
-public NamespaceFiles files() { return files; }
+  public NamespaceFiles files() {
+    return files;
+  }
 
-/** The buckets of all metrics, and of their counts by label. */
-public List<MetricBuckets> buckets() {
-List<MetricBuckets> buckets = new ArrayList<>();
-metrics.forEach(metric -> buckets.addAll(bucketsOf(metric)));
-return buckets;
-}
+  /** The buckets of all metrics, and of their counts by label. */
+  public List<MetricBuckets> buckets() {
+    List<MetricBuckets> buckets = new ArrayList<>();
+    metrics.forEach(metric -> buckets.addAll(bucketsOf(metric)));
+    return buckets;
+  }
 
-/** The buckets of a metric, and of its counts by label. */
-public List<MetricBuckets> bucketsOf(MetricCounts metric) {
-LabelledCounts byLabel = labelled(metric.name());
-return byLabel == null ? List.of(metric.buckets()) : List.of(metric.buckets(), byLabel.counts().buckets());
-}
+  /** The buckets of a metric, and of its counts by label. */
+  public List<MetricBuckets> bucketsOf(MetricCounts metric) {
+    LabelledCounts byLabel = labelled(metric.name());
+    return byLabel == null
+        ? List.of(metric.buckets())
+        : List.of(metric.buckets(), byLabel.counts().buckets());
+  }
 
-/** See {@link UncompressedBuckets#takeAdded}. */
-boolean takeAddedBuckets(int atLeast) { return uncompressed.takeAdded(atLeast); }
+  /** See {@link UncompressedBuckets#takeAdded}. */
+  boolean takeAddedBuckets(int atLeast) {
+    return uncompressed.takeAdded(atLeast);
+  }
 
-/** Sets the listener for reads that take heap. */
-void onResize(Runnable listener) { onResize = listener; }
+  /** Sets the listener for reads that take heap. */
+  void onResize(Runnable listener) {
+    onResize = listener;
+  }
 
-void resized() { onResize.run(); }
+  void resized() {
+    onResize.run();
+  }
 
   /** The metrics that have been counted, in the order of their first increments. */
   public List<MetricCounts> metrics() {
@@ -407,7 +417,8 @@ void resized() { onResize.run(); }
     if (counts == null) {
       Strategy strategy = strategyOf(metric);
       counts = new MetricCounts(name, metric, keys, newBuckets(strategy), strategy, history);
-      counts.buckets().setPageOwner(new BucketCodec(this, counts, null)); metricsByName.put(metric, counts);
+      counts.buckets().setPageOwner(new BucketCodec(this, counts, null));
+      metricsByName.put(metric, counts);
       metrics.add(counts);
       if (!definitionOf(metric).getLabelsList().isEmpty()) {
         countByLabels(counts);
@@ -420,12 +431,15 @@ void resized() { onResize.run(); }
     if (labelled == null) {
       labelled = new LabelledMetrics();
     }
-    LabelledCounts added = labelled.add(
-        definitionOf(metric.name()).getLabelsList(),
-        keys,
-        metric,
-        newBuckets(metric.strategy()),
-        history); added.counts().buckets().setPageOwner(new BucketCodec(this, added.counts(), added.sets())); return added;
+    LabelledCounts added =
+        labelled.add(
+            definitionOf(metric.name()).getLabelsList(),
+            keys,
+            metric,
+            newBuckets(metric.strategy()),
+            history);
+    added.counts().buckets().setPageOwner(new BucketCodec(this, added.counts(), added.sets()));
+    return added;
   }
 
   private MetricBuckets newBuckets(Strategy strategy) {

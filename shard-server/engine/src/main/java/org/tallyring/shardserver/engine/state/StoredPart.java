@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.topology.window.Interval;
 
 /**
@@ -11,10 +10,29 @@ import org.tallyring.topology.window.Interval;
  * @param metric empty for a record and for event ids
  * @param labelled whether the part holds only counts by label
  * @param bucket the interval of a layer; otherwise null
- * @param endMillis for event ids, the time before which all of them were accepted; for an archive, the time by which the lost buckets end
+ * @param endMillis for event ids, the time before which all of them were accepted; for an archive,
+ *     the time by which the lost buckets end
  */
-public record StoredPart(Kind kind, long file, long offset, int length, long namespaceUid, String namespace, String metric, boolean labelled, @Nullable Interval bucket, long endMillis) {
+public record StoredPart(
+    Kind kind,
+    long file,
+    long offset,
+    int length,
+    long namespaceUid,
+    String namespace,
+    String metric,
+    boolean labelled,
+    @Nullable Interval bucket,
+    long endMillis) {
 
-/** The contents of a part. A discard can need those of the earlier kinds, so it handles them first. */
-public enum Kind { RECORD, ARCHIVE, LAYER, EVENT_IDS }
+  /**
+   * The contents of a part. A discard can need those of the earlier kinds, so it handles them
+   * first.
+   */
+  public enum Kind {
+    RECORD,
+    ARCHIVE,
+    LAYER,
+    EVENT_IDS
+  }
 }
