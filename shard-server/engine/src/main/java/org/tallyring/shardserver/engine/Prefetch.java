@@ -135,13 +135,11 @@ public final class Prefetch {
     return ready;
   }
 
-  private static long lowestTimeMillis(AcceptedBatch batch, BatchColumns columns) {
-    long lowest = Long.MAX_VALUE;
-    for (int row = 0; row < columns.rows(); row++) {
-      lowest = Math.min(lowest, columns.baseTimeMillis(batch, row) + columns.timeOffsetMillis(row));
-    }
-    return lowest;
-  }
+/** Only for a batch without quotas, whose rows share their base time. */
+private static long lowestTimeMillis(AcceptedBatch batch, BatchColumns columns) {
+long lowest = 0;
+for (int row = 0; row < columns.rows(); row++) { lowest = row == 0 ? columns.timeOffsetMillis(row) : Math.min(lowest, columns.timeOffsetMillis(row)); }
+return columns.baseTimeMillis(batch) + lowest; }
 
   /** Runs a step that needs a blob if it has been read, and otherwise adds it to the reads. */
   private boolean fetch(Blob blob, Runnable step) {

@@ -302,7 +302,7 @@ public final class BucketCounts {
   /** Whether the bucket belongs into {@link BucketPages} once it is closed. */
   boolean isSmall() {
     return exact.layers().isEmpty()
-        && bytes() - OBJECT_BYTES <= MAX_SMALL_BYTES
+        && (summary == null ? exact.freezableBytes() : summary.bytes()) <= MAX_SMALL_BYTES
         && size() <= MAX_SMALL_ENTRIES;
   }
 

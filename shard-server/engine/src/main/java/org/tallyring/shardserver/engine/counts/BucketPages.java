@@ -53,7 +53,7 @@ public final class BucketPages {
   private static final int MIN_ARCHIVED_BYTES = 384;
 
   private static final int ARCHIVE_DIVISOR = 8;
-  private static final int OBJECT_BYTES = 360;
+  private static final int OBJECT_BYTES = 416;
   private static final int PAGE_BYTES = 128;
 
   private final MetricBuckets buckets;
@@ -69,11 +69,14 @@ public final class BucketPages {
   private long entries;
   private int count;
 
+/** By level, no page has a later start. Spares writes in time order a search. */
+private final long[] latestStarts = new long[LEVELS.length + 1];
+
   BucketPages(MetricBuckets buckets, Owner owner) {
     this.buckets = buckets;
     this.owner = owner;
     for (int level = 0; level <= WindowLevel.ALL.ordinal(); level++) {
-      byLevel.add(new TreeMap<>());
+      byLevel.add(new TreeMap<>()); latestStarts[level] = Long.MIN_VALUE;
     }
   }
 
@@ -83,6 +86,8 @@ public final class BucketPages {
     BucketPage.Builder builder = new BucketPage.Builder();
     Consumer<BucketPage> add = page -> add(level, page);
     PageBuffer contents = new PageBuffer();
+// Usually all buckets are newer than all pages.
+long pagedUntil = latestStarts[level.ordinal()]; long previous = Long.MIN_VALUE;
     for (Iterator<BucketCounts> closed = buckets.of(level).values().iterator();
         closed.hasNext(); ) {
       BucketCounts bucket = closed.next();
@@ -90,9 +95,7 @@ public final class BucketPages {
         break;
       }
       boolean isSmall = bucket.isSmall();
-      if (!isSmall || builder.isInterrupted(of(level), bucket.startMillis())) {
-        builder.end(add);
-      }
+      if (!isSmall || (previous < pagedUntil && builder.isInterrupted(of(level), bucket.startMillis()))) { builder.end(add); } previous = bucket.startMillis();
       if (isSmall) {
         contents.clear();
         owner.write(bucket, contents);
@@ -108,7 +111,7 @@ public final class BucketPages {
 
   /** Moves the buckets that start in {@code [start, end)} to the heap. May fetch the archive. */
   void pageIn(WindowLevel level, long start, long end) {
-    Map.Entry<Long, BucketPage> latest = of(level).lowerEntry(end);
+    Map.Entry<Long, BucketPage> latest = start > latestStarts[level.ordinal()] ? null : of(level).lowerEntry(end);
     if (latest == null || latest.getValue().last < start) {
       return;
     }
@@ -327,7 +330,7 @@ public final class BucketPages {
 
   private void add(WindowLevel level, BucketPage page) {
     of(level).put(page.first, page);
-    account(page, 1);
+    latestStarts[level.ordinal()] = Math.max(latestStarts[level.ordinal()], page.last); account(page, 1);
   }
 
   private void remove(WindowLevel level, BucketPage page) {

@@ -194,11 +194,7 @@ public final class ExactStore {
   }
 
   long entries() {
-    long entries = head.size();
-    for (Layer layer : layers) {
-      entries += layer.cells();
-    }
-    return entries;
+    return head.size() + (layers.isEmpty() ? 0 : layers.stream().mapToLong(Layer::cells).sum());
   }
 
   long bytes() {

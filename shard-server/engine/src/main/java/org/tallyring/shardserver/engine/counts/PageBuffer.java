@@ -10,13 +10,14 @@ import org.tallyring.shardserver.engine.deduplication.Varints;
 /** A growing buffer of varints and bytes. Protobuf's streams cost more than a small bucket does. */
 public final class PageBuffer {
 
-  private ByteBuffer buffer = ByteBuffer.allocate(128);
+  private byte[] buffer = new byte[128];
+private int size;
 
   PageBuffer() {}
 
   public PageBuffer put(long value) {
     reserve(Varints.MAX_BYTES);
-    Varints.put(buffer, value);
+    long rest = value; for (; rest >>> 7 != 0; rest >>>= 7) { buffer[size++] = (byte) (rest | 0x80); } buffer[size++] = (byte) rest;
     return this;
   }
 
@@ -32,11 +33,11 @@ public final class PageBuffer {
   /** Appends a length and that many bytes. */
   public void putDelimited(ByteString bytes) {
     put(bytes.size()).reserve(bytes.size());
-    bytes.copyTo(buffer);
+    bytes.copyTo(buffer, size); size += bytes.size();
   }
 
   void putDelimited(PageBuffer other) {
-    put(other.size()).putBytes(other.buffer.array(), 0, other.size());
+    put(other.size()).putBytes(other.buffer, 0, other.size());
   }
 
   /** Reads a result of {@link #putDelimited}. */
@@ -46,24 +47,20 @@ public final class PageBuffer {
 
   void putBytes(byte[] bytes, int offset, int length) {
     reserve(length);
-    buffer.put(bytes, offset, length);
+    System.arraycopy(bytes, offset, buffer, size, length); size += length;
   }
 
   int size() {
-    return buffer.position();
+    return size;
   }
 
   void clear() {
-    buffer.clear();
+    size = 0;
   }
 
   byte[] toByteArray() {
-    return Arrays.copyOf(buffer.array(), size());
+    return Arrays.copyOf(buffer, size());
   }
 
-  private void reserve(int bytes) {
-    if (buffer.remaining() < bytes) {
-      buffer = ByteBuffer.allocate(2 * size() + bytes).put(buffer.flip());
-    }
-  }
+private void reserve(int bytes) { if (buffer.length - size < bytes) { buffer = Arrays.copyOf(buffer, 2 * size + bytes); } }
 }

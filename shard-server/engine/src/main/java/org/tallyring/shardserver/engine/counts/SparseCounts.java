@@ -121,6 +121,8 @@ final class SparseCounts implements ExactCounts, CountPage {
     return counts[indexOf(slot)];
   }
 
+@Override public int size() { int nonZero = 0; for (long count : counts) { nonZero += count == 0 ? 0 : 1; } return nonZero; }
+
   @Override
   public int forEach(long lowest, Consumer consumer) {
     return forEach(0, lowest, consumer);

@@ -27,7 +27,7 @@ public final class UncompressedBuckets {
   private record Queued(BucketCounts bucket, long idleSinceMillis) {}
 
   private final PriorityQueue<Queued> buckets =
-      new PriorityQueue<>(Comparator.comparingLong(Queued::idleSinceMillis));
+      new PriorityQueue<>((one, other) -> Long.compare(one.idleSinceMillis, other.idleSinceMillis));
 
   private long watermarkMillis = Long.MIN_VALUE;
   private int added;

@@ -9,7 +9,7 @@ public final class Varints {
 
   private Varints() {}
 
-  public static void put(ByteBuffer out, long value) {
+  static void put(ByteBuffer out, long value) {
     long rest = value;
     for (; rest >>> 7 != 0; rest >>>= 7) {
       out.put((byte) (rest | 0x80));

@@ -47,7 +47,7 @@ final class BucketCodec implements BucketPages.Owner, Strategy.Restore {
   public void write(BucketCounts bucket, PageBuffer out) {
     Summary summary = bucket.summary();
     CountQuality inherited = bucket.inheritedQuality();
-    boolean exact = inherited.equals(CountQuality.EXACT);
+    boolean exact = inherited.maxError() == 0 && inherited.standardError() == 0;
     out.put(
         (bucket.revision() << FLAG_BITS) | (summary == null ? 0 : SUMMARY) | (exact ? 0 : INEXACT));
     if (!exact) {
