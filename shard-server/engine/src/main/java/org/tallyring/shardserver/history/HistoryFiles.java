@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.history;
 
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
 
 /** Reads immutable history files. All methods block, and are thread-safe. */
 public interface HistoryFiles {
@@ -32,5 +34,13 @@ public interface HistoryFiles {
   /** The reader that a reference to a file should retain: its {@link Blob}, if it is one. */
   default HistoryFiles resolve(long file) {
     return this;
+  }
+
+  /**
+   * Runs an independent read for each item, concurrently if the storage is remote. Returns when all
+   * have ended, and throws the exception of one that failed.
+   */
+  default <T> void readEach(List<T> items, Consumer<T> read) {
+    items.forEach(read);
   }
 }

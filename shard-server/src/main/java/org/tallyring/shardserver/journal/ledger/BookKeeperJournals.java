@@ -13,9 +13,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.WriteHandle;
+import org.apache.bookkeeper.proto.BookieClient;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.coordination.RangeStore;
@@ -49,9 +51,6 @@ public final class BookKeeperJournals implements RangeJournals {
    * bookie is replaced, and the replacement can fail too.
    */
   private static final int STALL_TIMEOUTS = 4;
-
-  /** Enough to saturate a bookie and the event loops. */
-  private static final int MAX_CONCURRENT_REPLAYS = 8;
 
   private final JournalSettings settings;
   private final RangeStore store;
@@ -171,7 +170,12 @@ public final class BookKeeperJournals implements RangeJournals {
    */
   public static BookKeeperJournals connect(
       JournalSettings settings, RangeStore store, JournalBookie bookie) {
-    ReroutedBookKeeper client = BookKeeperClient.connect(settings, bookie::inProcessClient);
+    return connect(settings, store, bookie::inProcessClient);
+  }
+
+  static BookKeeperJournals connect(
+      JournalSettings settings, RangeStore store, UnaryOperator<BookieClient> transport) {
+    ReroutedBookKeeper client = BookKeeperClient.connect(settings, transport);
     return new BookKeeperJournals(settings, store, InstantSource.system(), client).start();
   }
 
