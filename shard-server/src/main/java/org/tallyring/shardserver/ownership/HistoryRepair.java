@@ -3,6 +3,7 @@ package org.tallyring.shardserver.ownership;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -55,6 +57,7 @@ public final class HistoryRepair {
         ranges
             .apply(rangeId)
             .map(range -> range.read(engine -> engine.history().storedParts()).join())
+            .map(Supplier::get)
             .orElseGet(() -> partsOfSnapshot(rangeId));
     return parts.stream()
         .collect(Collectors.groupingBy(StoredPart::file, TreeMap::new, Collectors.toList()));
@@ -67,7 +70,8 @@ public final class HistoryRepair {
           : RangeEngine.restore(
                   rangeId, stored.snapshot(stored.snapshots().get(0)).join(), journals.history())
               .history()
-              .storedParts();
+              .storedParts()
+              .get();
     }
   }
 
@@ -107,7 +111,10 @@ public final class HistoryRepair {
    */
   public void discard(int rangeId, List<StoredPart> parts, Runnable beforeRetry) {
     List<JournalEntry> entries =
-        Lists.partition(parts, PARTS_PER_ENTRY).stream()
+        Lists.partition(
+                parts.stream().sorted(Comparator.comparing(StoredPart::kind)).toList(),
+                PARTS_PER_ENTRY)
+            .stream()
             .map(
                 some ->
                     JournalEntry.newBuilder()

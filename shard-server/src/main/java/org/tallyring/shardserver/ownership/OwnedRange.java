@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
 import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -203,6 +204,9 @@ public final class OwnedRange implements EventSource {
               .whenComplete(
                   (applied, failure) -> {
                     try {
+                      if (failure instanceof StatusRuntimeException rejected) {
+                        throw rejected;
+                      }
                       result.complete(failure == null ? reader.apply(open.engine()) : null);
                     } catch (RuntimeException | Error error) {
                       result.completeExceptionally(error);
@@ -287,9 +291,7 @@ public final class OwnedRange implements EventSource {
    */
   public CompletableFuture<@Nullable Publication> published(RankingFloors floors) {
     return dispatcher.dispatch(
-        open ->
-            CompletableFuture.completedFuture(
-                new Publication(open.epoch(), open.published(floors))));
+        open -> open.query(engine -> new Publication(open.epoch(), open.published(floors))));
   }
 
   @Override
@@ -300,6 +302,11 @@ public final class OwnedRange implements EventSource {
           meters.handedOver(page);
           return page;
         });
+  }
+
+  @Override
+  public <T> CompletableFuture<@Nullable T> readAlerts(Function<EngineReads, T> reader) {
+    return readServed(engine -> reader.apply(engine.reads()));
   }
 
   @Override

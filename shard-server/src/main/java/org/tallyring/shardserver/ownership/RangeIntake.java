@@ -1,18 +1,21 @@
 package org.tallyring.shardserver.ownership;
 
+import io.grpc.StatusRuntimeException;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.admission.Admission;
@@ -22,11 +25,11 @@ import org.tallyring.shardserver.admission.Verdict;
 import org.tallyring.shardserver.admission.WritePipeline;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.memory.StateReservation;
+import org.tallyring.shardserver.ownership.PrefetchQueue.Attempt;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.window.Elapsed;
 
@@ -34,8 +37,8 @@ import org.tallyring.topology.window.Elapsed;
  * The write path of a serving range: passes batches through {@link Admission} to {@link
  * GroupAppend}, and responds. Confined to the range's loop.
  *
- * <p>While a batch waits for a lookup or for the writes in flight, later batches wait behind it, so
- * that batches are admitted in the order of their arrival.
+ * <p>While a batch waits for its prefetch or for the writes in flight, later batches wait behind it
+ * in a {@link PrefetchQueue}, so that batches are admitted in the order of their arrival.
  *
  * <p>Losing the journal is terminal. Appended batches are reported as in doubt, and queued ones are
  * rejected.
@@ -48,15 +51,15 @@ final class RangeIntake implements WritePipeline {
   private final RangeEngine engine;
   private final RangeJournal journal;
   private final InstantSource clock;
-  private final Executor loop;
+
   private final Consumer<Throwable> onLost;
   private final GroupAppend groupAppend;
   private final Admission admission;
-  private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
+  private final PrefetchQueue waiting;
   private final List<CompletableFuture<Void>> drains = new ArrayList<>();
 
-  /** The batch whose event ids are being looked up. */
-  private @Nullable Submission lookingUp;
+  /** By uid, the definitions whose namespaces could not be loaded. */
+  private final Map<Long, NamespaceDefinition> unapplied = new TreeMap<>();
 
   private long lastClockEntryMillis;
 
@@ -77,7 +80,7 @@ final class RangeIntake implements WritePipeline {
     this.engine = engine;
     this.journal = journal;
     this.clock = clock;
-    this.loop = loop;
+
     this.onLost = onLost;
     this.groupAppend =
         new GroupAppend(
@@ -91,28 +94,34 @@ final class RangeIntake implements WritePipeline {
             this::onIdle,
             this::lose);
     this.admission = new Admission(engine, this, validator, clock, reservation, quotas);
+    this.waiting =
+        new PrefetchQueue(loop, journal.history().lookups(), groupAppend, this::completeDrains);
   }
 
   /** Admits or rejects a batch. The response goes to the submission's callback. */
   void submit(Submission submission) {
-    if (groupAppend.isLost()) {
-      submission.respond(BatchResponses.recovering(rangeId));
-    } else if (lookingUp != null || !waiting.isEmpty()) {
-      waiting.add(submission);
-    } else {
-      admit(submission, null);
-      flush();
-    }
+    waiting.add(new WaitingBatch(submission));
   }
 
   /**
    * Journals a control entry. Completes when it is applied. Fails if the range is lost, in which
-   * case the entry may still be in the journal.
+   * case the entry may still be in the journal. Fails with a status if the state that it changes
+   * cannot be read.
    */
   CompletableFuture<Void> append(JournalEntry control) {
-    CompletableFuture<Void> applied = enqueue(control);
+    return appendUnstamped(stamped(control));
+  }
+
+  /** A control entry overtakes waiting batches, unless it must wait itself. */
+  private CompletableFuture<Void> appendUnstamped(JournalEntry control) {
+    WaitingControl write = new WaitingControl(control);
+    if (write.prefetch.shouldWait() || write.admit() != Attempt.DONE) {
+      // It pins its namespaces again in its turn.
+      write.prefetch.release();
+      waiting.add(write);
+    }
     flush();
-    return applied;
+    return write.applied;
   }
 
   /**
@@ -141,10 +150,35 @@ final class RangeIntake implements WritePipeline {
 
   /** Journals newer definitions of the namespaces that the range holds. */
   void redefineNamespaces(Collection<NamespaceDefinition> namespaces) {
-    if (!groupAppend.isLost()) {
-      namespaces.forEach(admission::redefine);
-      flush();
+    if (groupAppend.isLost()) {
+      return;
     }
+    for (NamespaceDefinition namespace : namespaces) {
+      if (admission.lacks(namespace)) {
+        var unused =
+            append(
+                    JournalEntry.newBuilder()
+                        .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
+                        .build())
+                .exceptionally(
+                    failure -> {
+                      unapplied.merge(
+                          namespace.getUid(),
+                          namespace,
+                          BinaryOperator.maxBy(
+                              Comparator.comparingLong(NamespaceDefinition::getRevision)));
+                      return null;
+                    });
+      }
+      admission.reportKeys(namespace);
+    }
+  }
+
+  /** Repeats {@link #redefineNamespaces} where it has failed. */
+  void retryDefinitions() {
+    List<NamespaceDefinition> failed = List.copyOf(unapplied.values());
+    unapplied.clear();
+    redefineNamespaces(failed);
   }
 
   /** See {@link Admission#reportKeys}. */
@@ -177,7 +211,11 @@ final class RangeIntake implements WritePipeline {
 
   @Override
   public CompletableFuture<Void> enqueue(JournalEntry control) {
-    return enqueueUnstamped(control.toBuilder().setAcceptedAtMillis(clock.millis()).build());
+    return enqueueUnstamped(stamped(control));
+  }
+
+  private JournalEntry stamped(JournalEntry control) {
+    return control.toBuilder().setAcceptedAtMillis(clock.millis()).build();
   }
 
   private CompletableFuture<Void> enqueueUnstamped(JournalEntry control) {
@@ -199,50 +237,9 @@ final class RangeIntake implements WritePipeline {
       lastClockEntryMillis = now;
       JournalEntry time = engine.clockEntry(now);
       if (time != null) {
-        var unused = enqueueUnstamped(time);
-        flush();
+        var unused = appendUnstamped(time);
       }
     }
-  }
-
-  private void admit(Submission submission, @Nullable EventIdLookup lookup) {
-    Verdict verdict = admission.submit(submission, lookup);
-    if (verdict instanceof Verdict.Admit admit) {
-      groupAppend.add(new PendingWrite.Batch(admit));
-    } else if (verdict instanceof Verdict.AwaitOriginal duplicate) {
-      groupAppend.add(new PendingWrite.Duplicate(duplicate.submission()));
-    } else if (verdict instanceof Verdict.AwaitIdle) {
-      waiting.add(submission);
-    } else if (verdict instanceof Verdict.AwaitLookup await) {
-      lookingUp = submission;
-      var unused =
-          CompletableFuture.runAsync(await.lookup()::run, journal.history().lookups())
-              .whenCompleteAsync((done, failure) -> lookedUp(await.lookup(), failure), loop);
-    }
-  }
-
-  private void lookedUp(EventIdLookup lookup, @Nullable Throwable failure) {
-    Submission submission = lookingUp;
-    if (submission == null) {
-      // The range was lost meanwhile.
-      return;
-    }
-    lookingUp = null;
-    List<Submission> later = takeWaiting();
-    if (failure == null) {
-      admit(submission, lookup);
-    } else {
-      String cause = "event ids were not checked: " + Errors.unwrap(failure).getMessage();
-      submission.respond(BatchResponses.refused(HistoryQueries.unavailable(cause)));
-    }
-    later.forEach(this::submit);
-    flush();
-  }
-
-  private List<Submission> takeWaiting() {
-    List<Submission> taken = List.copyOf(waiting);
-    waiting.clear();
-    return taken;
   }
 
   private void flush() {
@@ -252,8 +249,7 @@ final class RangeIntake implements WritePipeline {
 
   private void onIdle() {
     admission.idle();
-    takeWaiting().forEach(this::submit);
-    completeDrains();
+    waiting.idle();
   }
 
   /** Acknowledges an applied group, while the engine still has the outcomes of its rows. */
@@ -281,11 +277,7 @@ final class RangeIntake implements WritePipeline {
 
   private void lose(Throwable cause) {
     groupAppend.abandon(pending -> abandon(pending, true), pending -> abandon(pending, false));
-    if (lookingUp != null) {
-      waiting.addFirst(lookingUp);
-      lookingUp = null;
-    }
-    takeWaiting().forEach(submission -> submission.respond(BatchResponses.recovering(rangeId)));
+    waiting.advance();
     completeDrains();
     onLost.accept(cause);
   }
@@ -306,10 +298,95 @@ final class RangeIntake implements WritePipeline {
   }
 
   private void completeDrains() {
-    if (groupAppend.isLost() || (groupAppend.isIdle() && lookingUp == null && waiting.isEmpty())) {
+    if (groupAppend.isLost() || (groupAppend.isIdle() && waiting.isEmpty())) {
       List<CompletableFuture<Void>> done = List.copyOf(drains);
       drains.clear();
       done.forEach(drain -> drain.complete(null));
+    }
+  }
+
+  private final class WaitingBatch extends PrefetchQueue.Write {
+    private final Submission submission;
+
+    WaitingBatch(Submission submission) {
+      super(engine.history().prefetch());
+      this.submission = submission;
+    }
+
+    @Override
+    boolean prepare() {
+      return admission.prefetch(submission, prefetch);
+    }
+
+    @Override
+    Attempt admit() {
+      Verdict verdict = admission.submit(submission, prefetch);
+      if (verdict instanceof Verdict.Admit admit) {
+        groupAppend.add(new PendingWrite.Batch(admit));
+        return Attempt.DONE;
+      } else if (verdict instanceof Verdict.AwaitIdle) {
+        return Attempt.NEEDS_IDLE;
+      } else if (verdict instanceof Verdict.AwaitPrefetch) {
+        return Attempt.NEEDS_READS;
+      } else if (verdict instanceof Verdict.AwaitOriginal duplicate) {
+        groupAppend.add(new PendingWrite.Duplicate(duplicate.submission()));
+      }
+      prefetch.release();
+      return Attempt.DONE;
+    }
+
+    @Override
+    void reject(StatusRuntimeException error) {
+      submission.respond(BatchResponses.refused(error));
+    }
+
+    @Override
+    void abandon() {
+      submission.respond(BatchResponses.recovering(rangeId));
+    }
+  }
+
+  private final class WaitingControl extends PrefetchQueue.Write {
+    private final JournalEntry control;
+    private final CompletableFuture<Void> applied = new CompletableFuture<>();
+
+    WaitingControl(JournalEntry control) {
+      super(engine.history().prefetch());
+      this.control = control;
+    }
+
+    @Override
+    boolean prepare() {
+      return prefetch.prepare(control);
+    }
+
+    @Override
+    Attempt admit() {
+      if (!prepare()) {
+        return Attempt.NEEDS_READS;
+      }
+      var unused =
+          enqueueUnstamped(control)
+              .whenComplete(
+                  (done, failure) -> {
+                    prefetch.release();
+                    if (failure == null) {
+                      applied.complete(null);
+                    } else {
+                      applied.completeExceptionally(failure);
+                    }
+                  });
+      return Attempt.DONE;
+    }
+
+    @Override
+    void reject(StatusRuntimeException error) {
+      applied.completeExceptionally(error);
+    }
+
+    @Override
+    void abandon() {
+      applied.completeExceptionally(new JournalLostException("range " + rangeId + ": lost"));
     }
   }
 }

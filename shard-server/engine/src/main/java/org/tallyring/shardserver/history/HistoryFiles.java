@@ -31,6 +31,11 @@ public interface HistoryFiles {
     return ByteBuffer.wrap(read(file, offset, length));
   }
 
+  /** The reader that a reference to a file should retain: its {@link Blob}, if it is one. */
+  default HistoryFiles resolve(long file) {
+    return this;
+  }
+
   /**
    * Runs an independent read for each item, concurrently if the storage is remote. Returns when all
    * have ended, and throws the exception of one that failed.

@@ -194,7 +194,7 @@ public final class ExactStore {
   }
 
   long entries() {
-    return head.size() + layers.stream().mapToLong(Layer::cells).sum();
+    return head.size() + (layers.isEmpty() ? 0 : layers.stream().mapToLong(Layer::cells).sum());
   }
 
   long bytes() {

@@ -27,14 +27,23 @@ public final class UncompressedBuckets {
   private record Queued(BucketCounts bucket, long idleSinceMillis) {}
 
   private final PriorityQueue<Queued> buckets =
-      new PriorityQueue<>(Comparator.comparingLong(Queued::idleSinceMillis));
+      new PriorityQueue<>((one, other) -> Long.compare(one.idleSinceMillis, other.idleSinceMillis));
 
   private long watermarkMillis = Long.MIN_VALUE;
+  private int added;
 
   /** The bucket that the last call left partly compressed. */
   private @Nullable BucketCounts partlyCompressed;
 
+  /** Whether this many buckets were created since the last call that returned true. */
+  public boolean takeAdded(int atLeast) {
+    boolean enough = added >= atLeast;
+    added = enough ? 0 : added;
+    return enough;
+  }
+
   void addNew(BucketCounts bucket) {
+    added++;
     // The all-time bucket never becomes idle.
     if (bucket.level() != WindowLevel.ALL) {
       buckets.add(new Queued(bucket, bucket.endMillis()));

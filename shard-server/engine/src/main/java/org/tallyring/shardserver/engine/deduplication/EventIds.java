@@ -14,6 +14,7 @@ import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.proto.internal.v1.FileRegion;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable.Verdict;
 import org.tallyring.shardserver.engine.key.Tombstone;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
@@ -267,6 +268,25 @@ public final class EventIds {
     return storedRuns().mapToLong(StoredRun::fileBytes).sum();
   }
 
+  /** The blobs among those files. */
+  public List<Blob> blobs() {
+    return StoredRun.blobsOf(runs);
+  }
+
+  public boolean hasRuns() {
+    return !runs.isEmpty();
+  }
+
+  /** Whether a run awaits a flush. */
+  public boolean hasFrozenRun() {
+    return hasRuns() && runs.get(runs.size() - 1) instanceof FrozenRun;
+  }
+
+  /** The number of ids in the head. */
+  public long headSize() {
+    return head.size();
+  }
+
   /**
    * Loads the filters of those files, and adds the ones outside the heap to a map by file. Blocks.
    */
@@ -280,9 +300,9 @@ public final class EventIds {
     }
   }
 
-  /** The locations of those filters. */
+  /** The locations of those filters, except in blobs, which are not mapped. */
   public Stream<FileRegion> filterRegions() {
-    return storedRuns().map(StoredRun::filterRegion);
+    return storedRuns().map(StoredRun::filterRegion).filter(region -> !Blob.isBlob(region.getFile()));
   }
 
   private Stream<StoredRun> storedRuns() {

@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.proto.internal.v1.FileRegion;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
 
@@ -43,7 +44,7 @@ final class StoredRun implements EventIdRun {
     if (reference.getCount() <= 0 || reference.getFilterBlocks() <= 0) {
       throw new IllegalArgumentException("the snapshot has an empty run of event ids");
     }
-    this.files = files;
+    this.files = files.resolve(reference.getFile());
     this.reference = reference;
     this.generation = generation;
   }
@@ -92,6 +93,17 @@ final class StoredRun implements EventIdRun {
 
   long fileBytes() {
     return count() * ENTRY_BYTES + filterBytes() + (long) blocks() * Long.BYTES;
+  }
+
+  /** The blobs among the files of some runs. */
+  static List<Blob> blobsOf(List<EventIdRun> runs) {
+    List<Blob> blobs = new ArrayList<>();
+    for (EventIdRun run : runs) {
+      if (run instanceof StoredRun stored && stored.files instanceof Blob blob) {
+        blobs.add(blob);
+      }
+    }
+    return blobs;
   }
 
   @Override

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.engine.layer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.shardserver.history.Blob;
 
 /**
  * A view of a layer that hides the cells of keys deleted after it was written, so that a deletion
@@ -103,6 +104,11 @@ public final class PrunedLayer implements Layer {
   @Override
   public Layer copy() {
     return new PrunedLayer(base.copy(), before, deletions);
+  }
+
+  @Override
+  public @Nullable Blob blob() {
+    return base.blob();
   }
 
   @Override

@@ -2,8 +2,10 @@ package org.tallyring.shardserver.engine.layer;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
 
@@ -21,7 +23,7 @@ public final class StoredLayer implements Layer {
   private final LayerReference reference;
 
   public StoredLayer(HistoryFiles files, LayerReference reference) {
-    this.files = files;
+    this.files = files.resolve(reference.getFile());
     this.reference = reference;
     if (reference.getCells() <= 0
         || reference.getOffset() < 0
@@ -105,6 +107,11 @@ public final class StoredLayer implements Layer {
   @Override
   public Layer copy() {
     return new StoredLayer(files, reference);
+  }
+
+  @Override
+  public @Nullable Blob blob() {
+    return files instanceof Blob blob ? blob : null;
   }
 
   @Override

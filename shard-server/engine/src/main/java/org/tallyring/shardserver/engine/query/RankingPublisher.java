@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.CountQuality;
@@ -17,6 +18,7 @@ import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.counts.RankingHeap;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.topology.window.RankingKey;
@@ -59,7 +61,7 @@ public final class RankingPublisher {
   /** Ranks the largest namespaces, whose first publication would otherwise be slow. */
   public void prepare(long nowMillis, int k) {
     List<NamespaceCounts> largest =
-        state.unpacked().stream()
+        state.loaded().stream()
             .filter(namespace -> namespace.keys().size() >= MIN_PREPARED_KEYS)
             .sorted(Comparator.comparingInt(namespace -> -namespace.keys().size()))
             .limit(MAX_EAGER_NAMESPACES)
@@ -77,6 +79,19 @@ public final class RankingPublisher {
    * @return the previous instance if the content is unchanged
    */
   public PublishedRankings publish(long nowMillis, int k, RankingFloors floors, long maxBytes) {
+    Set<RankingKey> selected = floors.selected();
+    Stream<HeldNamespace> needed =
+        selected == null
+            ? state.namespaces.all().stream()
+            : selected.stream()
+                .flatMap(key -> Stream.ofNullable(state.namespaces.find(key.namespaceUid())));
+    return state.history.afterFetching(
+        needed.flatMap(held -> Stream.ofNullable(held.unloadedRecord())).toList(),
+        () -> publishFetched(nowMillis, k, floors, maxBytes));
+  }
+
+  private PublishedRankings publishFetched(
+      long nowMillis, int k, RankingFloors floors, long maxBytes) {
     long next = last == null ? 1 : last.version() + 1;
     Map<WindowKey, Scanned> open = new HashMap<>();
     List<PublishedRanking> rankings = new ArrayList<>();

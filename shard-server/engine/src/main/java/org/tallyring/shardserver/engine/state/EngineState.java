@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.RejectionTable;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -66,37 +66,34 @@ public final class EngineState {
     return history.isAtLeast(StorageFormat.V4) ? journalTimeMillis : Long.MIN_VALUE;
   }
 
-  /** The served namespaces that are not packed, then those that are being restored. */
-  public List<NamespaceCounts> unpacked() {
+  /** The served namespaces that are loaded, then those that are being restored. */
+  public List<NamespaceCounts> loaded() {
     List<NamespaceCounts> all = new ArrayList<>();
     namespaces.all().stream().map(HeldNamespace::counts).filter(Objects::nonNull).forEach(all::add);
     restores.all().forEach(restore -> all.add(restore.counts()));
     return all;
   }
 
-  /** The buckets of all unpacked metrics, and of their labels. */
-  public List<MetricBuckets> buckets() {
-    List<MetricBuckets> buckets = new ArrayList<>();
-    for (NamespaceCounts namespace : unpacked()) {
-      for (MetricCounts metric : namespace.metrics()) {
-        buckets.add(metric.buckets());
-        LabelledCounts labelled = namespace.labelled(metric.name());
-        if (labelled != null) {
-          buckets.add(labelled.counts().buckets());
-        }
-      }
-    }
-    return buckets;
-  }
-
   /** The history files that the state refers to. */
   public Set<Long> historyFiles() {
     Set<Long> files = new TreeSet<>();
-    buckets().forEach(each -> each.storedLayers().forEach(layer -> files.add(layer.getFile())));
-    for (NamespaceCounts namespace : unpacked()) {
-      EventIds ids = namespace.eventIds();
-      if (ids != null) {
-        ids.references().forEach(run -> files.add(run.getFile()));
+    Consumer<Blob> addFileOf =
+        blob -> {
+          Blob.Location location = blob.location();
+          if (location != null) {
+            files.add(location.file());
+          }
+        };
+    for (NamespaceCounts namespace : loaded()) {
+      files.addAll(namespace.files().ledgers());
+      namespace.files().blobs().forEach(addFileOf);
+    }
+    for (HeldNamespace held : namespaces.all()) {
+      DirectoryEntry entry = held.entry();
+      if (entry != null) {
+        files.addAll(entry.ledgers());
+        addFileOf.accept(entry.record());
+        entry.blobs().forEach(addFileOf);
       }
     }
     return files;
