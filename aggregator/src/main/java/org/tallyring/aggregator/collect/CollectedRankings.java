@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.RangePublication.Metric;
 import org.tallyring.aggregator.merge.RangePart;
@@ -32,6 +33,7 @@ import org.tallyring.topology.window.WindowKey;
  *
  * Selection. With many namespaces, shards publish only selected rankings. An absent ranking then
  * does not mean that a range has no counts, so a ranking is read only if every publication covers it.
+ * The same holds around a restore, which gives a namespace a new uid that already has counts.
  *
  * Eviction. A shard sends only changed rankings, and never reports that a window was closed or a
  * namespace deleted. Instead, each range is fetched in full once per REFRESH_PERIOD, which replaces
@@ -142,16 +144,12 @@ public final class CollectedRankings {
           }
           return held;
         });
+    Predicate<RankingKey> covered = covered(selected, response);
     List<String> errors = new ArrayList<>();
     received.forEach(
         (rangeId, collected) -> {
           try {
-            accept(
-                shardId,
-                rangeId,
-                requestedById.get(rangeId),
-                response.getSelective() ? selected : null,
-                collected);
+            accept(shardId, rangeId, requestedById.get(rangeId), covered, collected);
           } catch (IllegalArgumentException corrupt) {
             ranges.remove(rangeId);
             ownershipChanges++;
@@ -162,11 +160,20 @@ public final class CollectedRankings {
     return errors;
   }
 
+  private static Predicate<RankingKey> covered(
+      Set<RankingKey> selected, CollectTopKResponse response) {
+    boolean selective = response.getSelective();
+    Set<Long> uids = response.hasCovered() ? Set.copyOf(response.getCovered().getUidsList()) : null;
+    return key ->
+        (!selective || selected.contains(key))
+            && (uids == null || uids.contains(key.namespaceUid()));
+  }
+
   private void accept(
       String shardId,
       int rangeId,
       @Nullable RangeVersion requested,
-      @Nullable Set<RankingKey> selected,
+      Predicate<RankingKey> covered,
       CollectedRange collected) {
     long epoch = collected.getVersion().getEpoch();
     RangePublication held = ranges.get(rangeId);
@@ -185,8 +192,8 @@ public final class CollectedRankings {
     ranges.put(
         rangeId,
         isDelta && held != null
-            ? held.changed(collected, selected, now)
-            : RangePublication.complete(shardId, collected, selected, now));
+            ? held.changed(collected, covered, now)
+            : RangePublication.complete(shardId, collected, covered, now));
     if (held == null || held.epoch() != epoch) {
       ownershipChanges++;
     }
@@ -245,9 +252,9 @@ public final class CollectedRankings {
     return OptionalLong.of(sum);
   }
 
-  /** Whether any range publishes only selected rankings. */
-  public boolean isSelective() {
-    return ranges.values().stream().anyMatch(held -> held.selected() != null);
+  /** Whether every held range publishes a ranking. */
+  public boolean covers(RankingKey ranking) {
+    return ranges.values().stream().allMatch(held -> held.covers(ranking));
   }
 
   /** Increases with every ownership change, which can invalidate cached results. */

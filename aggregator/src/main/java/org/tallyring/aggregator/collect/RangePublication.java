@@ -4,9 +4,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.merge.RangePart;
 import org.tallyring.aggregator.merge.Ranking;
 import org.tallyring.proto.internal.v1.CollectedRange;
@@ -29,7 +28,7 @@ import org.tallyring.topology.window.WindowKey;
  * @param rankings the rankings of the open windows
  * @param nothing the empty part returned for a window without counts
  * @param lateCorrections the number of corrections to final windows, by metric
- * @param selected the only rankings that are known to be current; null if all are
+ * @param covered whether a ranking is known to be current
  */
 record RangePublication(
     String shardId,
@@ -40,13 +39,13 @@ record RangePublication(
     Map<WindowKey, RangePart> rankings,
     RangePart nothing,
     Map<Metric, Long> lateCorrections,
-    @Nullable Set<RankingKey> selected) {
+    Predicate<RankingKey> covered) {
 
   record Metric(long namespaceUid, String name) {}
 
   /** Creates a publication from a full collection response. */
   static RangePublication complete(
-      String shardId, CollectedRange collected, @Nullable Set<RankingKey> selected, long nowNanos) {
+      String shardId, CollectedRange collected, Predicate<RankingKey> covered, long nowNanos) {
     return new RangePublication(
         shardId,
         collected.getVersion(),
@@ -62,12 +61,11 @@ record RangePublication(
             RangePart.NO_FLOOR,
             OptionalLong.of(0)),
         corrections(collected),
-        selected);
+        covered);
   }
 
   /** Returns a copy with a delta from the same owner applied. */
-  RangePublication changed(
-      CollectedRange collected, @Nullable Set<RankingKey> selected, long nowNanos) {
+  RangePublication changed(CollectedRange collected, Predicate<RankingKey> covered, long nowNanos) {
     return new RangePublication(
         shardId,
         collected.getVersion(),
@@ -77,7 +75,7 @@ record RangePublication(
         with(rankings, collected),
         nothing,
         corrections(collected),
-        selected);
+        covered);
   }
 
   /** Returns a copy marking that the publishing shard no longer owns the range. */
@@ -91,12 +89,12 @@ record RangePublication(
         rankings,
         nothing,
         lateCorrections,
-        selected);
+        covered);
   }
 
   /** Whether this has the current state of a ranking, and of its metric's late corrections. */
   boolean covers(RankingKey key) {
-    return selected == null || selected.contains(key);
+    return covered.test(key);
   }
 
   long epoch() {

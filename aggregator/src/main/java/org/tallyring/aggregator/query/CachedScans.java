@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.query;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.cache.ScanCache;
@@ -43,6 +44,15 @@ final class CachedScans {
     this.collected = collected;
   }
 
+  private boolean isCollected(QueryPlan plan) {
+    return Arrays.stream(WindowLevel.values())
+        .filter(WindowLevel::isWindow)
+        .allMatch(
+            level ->
+                collected.covers(
+                    new RankingKey(plan.namespace().getUid(), plan.metric().getName(), level)));
+  }
+
   int rangeCount() {
     return collected.topology().rangeCount();
   }
@@ -82,7 +92,7 @@ final class CachedScans {
         settled
             ? FINAL_LIFETIME
             : built.getPlan().getRankKeys() ? RANKING_LIFETIME : GROUPS_LIFETIME;
-    if (endMillis > nowMillis && collected.isSelective() && OpenWindowPlan.isPlain(plan)) {
+    if (endMillis > nowMillis && OpenWindowPlan.isPlain(plan) && !isCollected(plan)) {
       // The scan replaces a collection, and must be as fresh.
       lifetime = GROUPS_LIFETIME;
     }

@@ -327,6 +327,7 @@ public final class FakeShards {
                 UID));
       }
     }
+    namespaces.values().forEach(each -> response.getCoveredBuilder().addUids(each.getUid()));
     response.setSelective(request.getSelective() && selectiveShards.contains(shardId));
     if (response.getSelective() && request.getSelectedCount() == 0) {
       response

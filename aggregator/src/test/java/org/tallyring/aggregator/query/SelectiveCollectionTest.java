@@ -23,6 +23,8 @@ import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.Window;
@@ -161,6 +163,39 @@ final class SelectiveCollectionTest {
     shards.correct(FINAL, "key-0", 1);
     loop.advance(PERIOD);
     assertThat(top(FINAL).getTotalCount()).isEqualTo(22);
+  }
+
+  @Test
+  void aRestoredNamespaceIsScannedUntilItsRankingsAreCollected() {
+    shards.selectiveShards = Set.of();
+    loop.advance(PERIOD);
+    restoreWithTotal(42);
+
+    assertThat(top(OPEN).getTotalCount()).isEqualTo(42);
+    int scans = shards.queries();
+    assertThat(top(OPEN).getTotalCount()).isEqualTo(42);
+    assertThat(shards.queries()).isEqualTo(scans);
+  }
+
+  @Test
+  void aCachedDefinitionDoesNotHideARestore() {
+    shards.selectiveShards = Set.of();
+    poll(OPEN);
+    restoreWithTotal(42);
+    loop.advance(PERIOD);
+
+    assertThat(top(OPEN).getTotalCount()).isEqualTo(42);
+  }
+
+  private void restoreWithTotal(long total) {
+    long uid = FakeShards.UID + 1;
+    shards.count(new WindowKey(uid, OPEN.metric(), OPEN.level(), OPEN.startMillis()), "key", total);
+    shards.define(
+        NamespaceDefinition.newBuilder()
+            .setName("default")
+            .setUid(uid)
+            .addMetrics(MetricDefinition.newBuilder().setName(OPEN.metric()))
+            .build());
   }
 
   /** Queries for 3 s, as a watch does. */

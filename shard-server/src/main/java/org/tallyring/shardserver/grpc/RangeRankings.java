@@ -9,14 +9,19 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CollectedRange;
+import org.tallyring.proto.internal.v1.CoveredNamespaces;
 import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.topology.window.RankingKey;
 
 /** Serves the local ranges' rankings, which aggregators merge into cluster-wide rankings. */
 final class RangeRankings {
@@ -25,6 +30,7 @@ final class RangeRankings {
 
   private final String shardId;
   private final ShardRanges ranges;
+  private final Supplier<NamespaceCatalog> namespaces;
   private final RankingSelection selection;
   private final InstantSource clock;
 
@@ -37,13 +43,20 @@ final class RangeRankings {
    * @param latest the change notifier's version before the response was built
    */
   private record IdleResponse(
-      long latest, CollectTopKRequest request, CollectTopKResponse response) {}
+      long latest,
+      NamespaceCatalog catalog,
+      CollectTopKRequest request,
+      CollectTopKResponse response) {}
 
   RangeRankings(
-      String shardId, ShardRanges ranges, IntSupplier namespaceCount, InstantSource clock) {
+      String shardId,
+      ShardRanges ranges,
+      Supplier<NamespaceCatalog> namespaces,
+      InstantSource clock) {
     this.shardId = shardId;
     this.ranges = ranges;
-    this.selection = new RankingSelection(namespaceCount, clock);
+    this.namespaces = namespaces;
+    this.selection = new RankingSelection(() -> namespaces.get().size(), clock);
     this.clock = clock;
   }
 
@@ -64,8 +77,12 @@ final class RangeRankings {
             .next(timeout.compareTo(MAX_POLL_TIMEOUT) > 0 ? MAX_POLL_TIMEOUT : timeout);
     // A reused response must keep its rankings selected too.
     selection.renew(request);
+    NamespaceCatalog catalog = namespaces.get();
     IdleResponse before = idleResponse;
-    return (before != null && before.latest() == latest && before.request().equals(request)
+    return (before != null
+                && before.latest() == latest
+                && before.catalog().equals(catalog)
+                && before.request().equals(request)
             ? CompletableFuture.completedFuture(before.response())
             : collectNow(request))
         .thenCompose(
@@ -81,7 +98,7 @@ final class RangeRankings {
                         idleResponse = null;
                         return collectNow(request);
                       }
-                      idleResponse = new IdleResponse(latest, request, response);
+                      idleResponse = new IdleResponse(latest, catalog, request, response);
                       return ifStillReadable(asOf(now, response), request);
                     });
               }
@@ -151,16 +168,28 @@ final class RangeRankings {
         CollectTopKResponse.newBuilder()
             .setShardId(shardId)
             .setSelective(floors.selected() != null);
+    Set<Long> uids = uidsOf(floors.selected());
+    Set<Long> covered = new HashSet<>(uids);
     return RangeFanOut.fromEach(
         ranges.all(),
-        range -> range.published(floors),
-        (range, published) ->
-            response.addRanges(
-                RankingMessages.collected(
-                    range.rangeId(),
-                    published.epoch(),
-                    published.rankings(),
-                    known.get(range.rangeId()))),
-        response::build);
+        range -> range.published(floors, uids),
+        (range, published) -> {
+          covered.retainAll(published.covered());
+          response.addRanges(
+              RankingMessages.collected(
+                  range.rangeId(),
+                  published.epoch(),
+                  published.rankings(),
+                  known.get(range.rangeId())));
+        },
+        () -> response.setCovered(CoveredNamespaces.newBuilder().addAllUids(covered)).build());
+  }
+
+  /** The namespaces to publish. A restore reveals its uid only after every range has its counts. */
+  private Set<Long> uidsOf(@Nullable Set<RankingKey> selected) {
+    return (selected == null
+            ? namespaces.get().unsorted().stream().map(NamespaceDefinition::getUid)
+            : selected.stream().map(RankingKey::namespaceUid))
+        .collect(Collectors.toSet());
   }
 }

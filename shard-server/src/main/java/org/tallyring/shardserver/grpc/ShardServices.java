@@ -116,7 +116,7 @@ public final class ShardServices implements AutoCloseable {
             ranges,
             counts,
             series,
-            new RangeRankings(shardId, ranges, () -> watch.view().namespaces().size(), clock),
+            new RangeRankings(shardId, ranges, () -> watch.view().namespaces(), clock),
             scans,
             router,
             namespaces,

@@ -4,6 +4,7 @@ import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -248,22 +249,28 @@ public final class OwnedRange implements EventSource {
   public CompletableFuture<@Nullable CapturedNamespace> capture(
       NamespaceDefinition namespace, Function<RangeEngine, @Nullable CapturedSnapshot> form) {
     long uid = namespace.getUid();
-    return readServed(engine -> engine.reads().definitionRevision(uid))
+    return readServed(engine -> isBehind(engine.reads(), namespace))
         .thenCompose(
-            revision ->
-                revision == null
-                        || revision == EngineReads.UNDEFINED
-                        || revision >= namespace.getRevision()
-                    ? CompletableFuture.completedFuture(revision)
+            behind ->
+                behind == null || !behind
+                    ? CompletableFuture.completedFuture(behind)
                     : append(
                         JournalEntry.newBuilder()
                             .setNamespaceDefined(
                                 NamespaceDefined.newBuilder().setDefinition(namespace))
                             .build(),
-                        engine -> engine.reads().definitionRevision(uid)))
-        .thenCompose(revision -> queryServed(open -> open.capture(uid, form.apply(open.engine()))))
+                        engine -> true))
+        .thenCompose(defined -> queryServed(open -> open.capture(uid, form.apply(open.engine()))))
         .thenCompose(
             captured -> dispatcher.dispatch(open -> CompletableFuture.completedFuture(captured)));
+  }
+
+  /** A restored namespace looks empty until the range has applied its definition. */
+  private static boolean isBehind(EngineReads reads, NamespaceDefinition stored) {
+    long revision = reads.definitionRevision(stored.getUid());
+    return revision == EngineReads.UNDEFINED
+        ? reads.restoredUpTo(stored.getUid()) > 0
+        : revision < stored.getRevision();
   }
 
   /**
@@ -277,19 +284,21 @@ public final class OwnedRange implements EventSource {
   /**
    * Rankings with the epoch of the state that they came from. Their version is valid only in that
    * epoch, and the range may have been reopened by the time that they are sent.
+   *
+   * @param covered the requested namespaces whose counts the rankings reflect
    */
-  public record Publication(long epoch, PublishedRankings rankings) {}
+  public record Publication(long epoch, PublishedRankings rankings, Set<Long> covered) {}
 
   /**
    * The rankings of the open windows, recomputed if they are stale or too short.
    *
    * @param floors the counts below which keys may be omitted
+   * @param namespaceUids the namespaces that are known to exist
    */
-  public CompletableFuture<@Nullable Publication> published(RankingFloors floors) {
+  public CompletableFuture<@Nullable Publication> published(
+      RankingFloors floors, Set<Long> namespaceUids) {
     return dispatcher.dispatch(
-        open ->
-            CompletableFuture.completedFuture(
-                new Publication(open.epoch(), open.published(floors))));
+        open -> CompletableFuture.completedFuture(open.published(floors, namespaceUids)));
   }
 
   @Override

@@ -2,9 +2,11 @@ package org.tallyring.shardserver.ownership;
 
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -36,6 +38,7 @@ final class RangeQueries {
 
   private @Nullable PublishedRankings latest;
   private RankingFloors latestFloors = RankingFloors.NO_FLOORS;
+  private Set<Long> latestCovered = Set.of();
   private boolean ended;
 
   /**
@@ -91,7 +94,18 @@ final class RangeQueries {
   }
 
   /** See {@link OwnedRange#published}. */
-  PublishedRankings published(RankingFloors floors) {
+  OwnedRange.Publication published(RankingFloors floors, Set<Long> namespaceUids) {
+    Set<Long> covered =
+        namespaceUids.stream().filter(engine.reads()::isCurrent).collect(Collectors.toSet());
+    if (!latestCovered.containsAll(covered)) {
+      // The last publication may be older than a restore.
+      latest = null;
+    }
+    latestCovered = covered;
+    return new OwnedRange.Publication(epoch, rankings(floors), covered);
+  }
+
+  private PublishedRankings rankings(RankingFloors floors) {
     long now = clock.millis();
 
     PublishedRankings known = latest;

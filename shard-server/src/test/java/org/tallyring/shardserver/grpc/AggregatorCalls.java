@@ -5,6 +5,7 @@ import java.util.Set;
 import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
@@ -16,7 +17,8 @@ public final class AggregatorCalls {
     return TopologyMessages.of("simulation", view, SessionState.CONNECTED, Set.of());
   }
 
-  public static InProcessShard rankings(String shardId, ShardRanges ranges, InstantSource clock) {
-    return new RangeRankings(shardId, ranges, () -> 1, clock)::collect;
+  public static InProcessShard rankings(
+      String shardId, ShardRanges ranges, ClusterWatch watch, InstantSource clock) {
+    return new RangeRankings(shardId, ranges, () -> watch.view().namespaces(), clock)::collect;
   }
 }

@@ -20,9 +20,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.PortableBlock;
+import org.tallyring.proto.internal.v1.PortableChunk;
+import org.tallyring.proto.internal.v1.RangeRanking;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -263,6 +267,65 @@ class SnapshotsTest {
     record("shop", 3);
 
     assertCounts("shop", 4);
+  }
+
+  @Test
+  void rankingsCoverOnlyTheUidWhoseCountsTheyHave() {
+    snapshot("monday", "shop");
+    long replaced = shop().getUid();
+    assertThat(collect().getCovered().getUidsList()).contains(replaced);
+
+    admin
+        .restoreSnapshot(RestoreSnapshotRequest.newBuilder().setName("monday").build())
+        .forEachRemaining(response -> {});
+    assertThat(collect().getCovered().getUidsList()).doesNotContain(replaced, shop().getUid());
+
+    cluster.tell();
+    CollectTopKResponse after = collect();
+    assertThat(after.getCovered().getUidsList()).contains(shop().getUid());
+    assertThat(after.getRanges(0).getRankingsList())
+        .extracting(RangeRanking::getNamespaceUid)
+        .containsOnly(shop().getUid());
+  }
+
+  @Test
+  void aSnapshotIncludesARestoreThatTheRangesHaveNotSettled() throws Exception {
+    snapshot("monday", "shop");
+    NamespaceDefinition restored =
+        shop().toBuilder().setUid(4711).setRevision(2).setReplacesUid(shop().getUid()).build();
+    List<ByteString> blocks = export("monday");
+    for (ByteString block : blocks.subList(1, blocks.size())) {
+      PortableChunk chunk = PortableBlock.parseFrom(block).getChunk();
+      StageNamespaceRequest.Builder stage =
+          StageNamespaceRequest.newBuilder().setRangeId(chunk.getPart());
+      stage
+          .getPieceBuilder()
+          .setNamespaceUid(restored.getUid())
+          .setSequence(1)
+          .setDefinition(restored)
+          .setPieces(chunk.getPieces());
+      String owner = chunk.getPart() < 2 ? ShardCluster.FIRST : ShardCluster.SECOND;
+      RangeServiceGrpc.newBlockingStub(cluster.channel(owner)).stageNamespace(stage.build());
+    }
+    cluster.coordination.namespaces().tamper("shop", before -> restored);
+    cluster.tell();
+    assertThat(collect().getCovered().getUidsList()).doesNotContain(restored.getUid());
+
+    snapshot("tuesday", "shop");
+
+    restore("tuesday", "then");
+    assertCounts("then", 1);
+  }
+
+  private NamespaceDefinition shop() {
+    return cluster.coordination.namespaces().stored("shop").value();
+  }
+
+  private CollectTopKResponse collect() {
+    return cluster
+        .services(ShardCluster.FIRST)
+        .collectTopK(CollectTopKRequest.getDefaultInstance())
+        .join();
   }
 
   @Test

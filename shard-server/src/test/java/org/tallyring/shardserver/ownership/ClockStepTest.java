@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -107,7 +108,8 @@ final class ClockStepTest {
   }
 
   private long publishedVersion() {
-    CompletableFuture<OwnedRange.Publication> published = range.published(RankingFloors.NO_FLOORS);
+    CompletableFuture<OwnedRange.Publication> published =
+        range.published(RankingFloors.NO_FLOORS, Set.of());
     harness.loop.runAll();
     return published.join().rankings().version();
   }

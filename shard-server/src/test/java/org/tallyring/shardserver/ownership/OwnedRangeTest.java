@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -506,7 +507,8 @@ final class OwnedRangeTest {
   }
 
   private PublishedRankings published(OwnedRange range) {
-    CompletableFuture<OwnedRange.Publication> published = range.published(RankingFloors.NO_FLOORS);
+    CompletableFuture<OwnedRange.Publication> published =
+        range.published(RankingFloors.NO_FLOORS, Set.of());
     harness.loop.runAll();
     return published.join().rankings();
   }

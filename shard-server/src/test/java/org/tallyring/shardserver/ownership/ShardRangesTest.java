@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -814,7 +815,7 @@ final class ShardRangesTest {
     for (long delay : new long[] {100, 200}) {
       OwnedRange waiting = ranges.find(0).orElseThrow();
       assertThat(clicks(waiting)).isEqualTo(1);
-      assertThat(waiting.published(RankingFloors.NO_FLOORS).join()).isNotNull();
+      assertThat(waiting.published(RankingFloors.NO_FLOORS, Set.of()).join()).isNotNull();
       assertThat(send(waiting, 2).getOutcome()).isEqualTo(Outcome.OUTCOME_REFUSED);
       assertThat(waiting.status().join()).isNull();
       ManualScheduler.Scheduled retry = scheduler.take();

@@ -47,7 +47,7 @@ final class SimulatedShard {
             new SimulatedPeers(cluster, process),
             process,
             new CompositeMeterRegistry(new MockClock()));
-    rankings = AggregatorCalls.rankings(id, shard.ranges(), process.clock());
+    rankings = AggregatorCalls.rankings(id, shard.ranges(), coordination, process.clock());
     Member details = Member.newBuilder().setAddress(id).build();
     shard.start(() -> details);
   }

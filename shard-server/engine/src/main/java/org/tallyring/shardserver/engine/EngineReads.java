@@ -72,6 +72,11 @@ public final class EngineReads {
     return state.restores.lastSequence(namespaceUid);
   }
 
+  /** Whether a namespace is neither awaiting the end of its restore, nor deleted or replaced. */
+  public boolean isCurrent(long namespaceUid) {
+    return restoredUpTo(namespaceUid) == 0 && !state.deletedNamespaceUids.contains(namespaceUid);
+  }
+
   /** The newest definitions of all namespaces that have one. */
   public List<NamespaceDefinition> definitions() {
     return state.namespaces.all().stream()
