@@ -29,6 +29,11 @@ final class BackedUpHistory implements HistoryFiles {
     manifest.getFilesList().forEach(file -> files.put(file.getFile().getId(), file));
   }
 
+  /** The size of a file; 0 if the backup lacks it. */
+  long bytesOf(long file) {
+    return files.getOrDefault(file, BackedUpFile.getDefaultInstance()).getFile().getBytes();
+  }
+
   @Override
   public synchronized byte[] read(long file, long offset, int length) {
     ByteBuffer result = ByteBuffer.allocate(length);

@@ -1,9 +1,9 @@
 package org.tallyring.cli.backup;
 
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ import org.tallyring.cli.output.Listing;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.internal.v1.BackedUpRange;
+import org.tallyring.proto.internal.v1.BackedUpNamespace;
 import org.tallyring.proto.internal.v1.BackupManifest;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
 import org.tallyring.proto.namespace.NamespacePages;
@@ -113,28 +113,22 @@ public final class BackupCommand extends AdminCommand {
       BackupRepository repository = new BackupRepository(store);
       IncrementalBackup backup =
           new IncrementalBackup(connection(), repository, Instant.now(), console);
-      List<Long> addedBytes = new ArrayList<>();
       int started = 0;
-      for (NamespaceDefinition namespace : namespaces) {
-        console.note(
-            "backing up %s (%d of %d)"
-                .formatted(namespace.getName(), ++started, namespaces.size()));
-        long before = repository.blocks().writtenBytes();
-        if (add(backup, namespace)) {
-          addedBytes.add(repository.blocks().writtenBytes() - before);
+      for (List<NamespaceDefinition> batch :
+          Lists.partition(namespaces, IncrementalBackup.BATCH_SIZE)) {
+        for (NamespaceDefinition namespace : batch) {
+          console.note(
+              "backing up %s (%d of %d)"
+                  .formatted(namespace.getName(), ++started, namespaces.size()));
         }
+        addAll(backup, batch);
       }
       BackupManifest manifest = backup.manifest();
       String id = repository.add(manifest);
       Listing listing = new Listing("namespaces", "namespace", "keys", "bytes", "backup");
-      for (int i = 0; i < addedBytes.size(); i++) {
-        listing.add(
-            manifest.getNamespaces(i).getDefinition().getName(),
-            manifest.getNamespaces(i).getRangesList().stream()
-                .mapToLong(BackedUpRange::getKeys)
-                .sum(),
-            addedBytes.get(i),
-            id);
+      for (BackedUpNamespace namespace : manifest.getNamespacesList()) {
+        String name = namespace.getDefinition().getName();
+        listing.add(name, BackupRepository.keysOf(namespace), backup.addedBytes(name), id);
       }
       complete(listing);
       if (keep != null) {
@@ -143,21 +137,37 @@ public final class BackupCommand extends AdminCommand {
     }
   }
 
-  /** Adds a namespace that may have changed since it was listed; false if it was deleted. */
-  private boolean add(IncrementalBackup backup, NamespaceDefinition listed) throws IOException {
+  private void addAll(IncrementalBackup backup, List<NamespaceDefinition> batch)
+      throws IOException {
+    try {
+      backup.add(batch, this::secrets);
+    } catch (ConnectorException e) {
+      ErrorReason reason = Errors.reasonOf(e);
+      if (reason != ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND
+          && reason != ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT) {
+        throw e;
+      }
+      for (NamespaceDefinition listed : batch) {
+        add(backup, listed);
+      }
+    }
+  }
+
+  /** Adds a namespace that may have changed since it was listed, unless it was deleted. */
+  private void add(IncrementalBackup backup, NamespaceDefinition listed) throws IOException {
     GetNamespaceRequest request =
         GetNamespaceRequest.newBuilder().setName(listed.getName()).build();
     for (int attempt = 1; ; attempt++) {
       try {
         NamespaceDefinition namespace =
             attempt == 1 ? listed : callAdmin(stub -> stub.getNamespace(request)).getNamespace();
-        backup.add(namespace, secrets(namespace));
-        return true;
+        backup.add(List.of(namespace), this::secrets);
+        return;
       } catch (ConnectorException e) {
         ErrorReason reason = Errors.reasonOf(e);
         if (reason == ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
           console.note("skipping " + listed.getName() + ", which was deleted");
-          return false;
+          return;
         }
         if (reason != ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT || attempt == MAX_ATTEMPTS) {
           throw e;

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.cli.snapshot.SnapshotFile;
@@ -123,7 +124,11 @@ final class BackupDirectory {
       }
       namespaces.add(
           new SavedNamespace(
-              file.header().getNamespace(), secrets, snapshots -> snapshots.upload(file)));
+              file.header().getNamespace(),
+              secrets,
+              file.file().toFile().length(),
+              Optional::empty,
+              snapshots -> snapshots.upload(file)));
     }
     return namespaces;
   }

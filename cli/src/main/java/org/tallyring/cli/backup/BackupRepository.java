@@ -1,6 +1,7 @@
 package org.tallyring.cli.backup;
 
 import com.google.common.collect.Comparators;
+import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -41,7 +42,7 @@ import org.tallyring.storage.ObjectStore;
  */
 final class BackupRepository {
 
-  static final int FORMAT = 2;
+  static final int FORMAT = 3;
 
   private static final String MANIFESTS = "backups/";
   private static final DateTimeFormatter ID =
@@ -180,10 +181,11 @@ final class BackupRepository {
   }
 
   static long keysOf(BackupManifest manifest) {
-    return manifest.getNamespacesList().stream()
-        .flatMap(namespace -> namespace.getRangesList().stream())
-        .mapToLong(BackedUpRange::getKeys)
-        .sum();
+    return manifest.getNamespacesList().stream().mapToLong(BackupRepository::keysOf).sum();
+  }
+
+  static long keysOf(BackedUpNamespace namespace) {
+    return namespace.getRangesList().stream().mapToLong(BackedUpRange::getKeys).sum();
   }
 
   /** All blocks of a backup. */
@@ -199,7 +201,10 @@ final class BackupRepository {
         ranges.stream()
             .flatMap(range -> range.getFileIdsList().stream())
             .collect(Collectors.toSet());
-    return Stream.concat(
+    return Streams.concat(
+            namespaces.stream()
+                .filter(BackedUpNamespace::hasSmallStates)
+                .map(BackedUpNamespace::getSmallStates),
             ranges.stream().flatMap(range -> range.getStateList().stream()),
             manifest.getFilesList().stream()
                 .filter(file -> files.contains(file.getFile().getId()))

@@ -2,10 +2,10 @@ package org.tallyring.cli.backup;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.OutputOption;
@@ -146,7 +146,7 @@ public final class BackupsCommand {
     private @Nullable String selected;
 
     /** By block, whether it is intact. Backups share most of their blocks. */
-    private final Map<BackupBlock, Boolean> checked = new HashMap<>();
+    private final Map<BackupBlock, Boolean> checked = new ConcurrentHashMap<>();
 
     Check(Console console) {
       super(console);
@@ -181,12 +181,14 @@ public final class BackupsCommand {
       }
       try (TaskProgress progress =
           TaskProgress.of(id, "blocks", console.terminal().err(), System.err)) {
-        for (int i = 0; i < blocks.size(); i++) {
-          progress.at(i, blocks.size());
-          if (!checked.containsKey(blocks.get(i))) {
-            checked.put(blocks.get(i), isIntact(repository.blocks(), blocks.get(i)));
-          }
-        }
+        Workers.forEach(
+            blocks.size(),
+            i -> progress.at(i, blocks.size()),
+            i -> {
+              if (!checked.containsKey(blocks.get(i))) {
+                checked.put(blocks.get(i), isIntact(repository.blocks(), blocks.get(i)));
+              }
+            });
       }
       return blocks.stream().allMatch(block -> checked.getOrDefault(block, false));
     }

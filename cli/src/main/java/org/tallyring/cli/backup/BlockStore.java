@@ -7,6 +7,7 @@ import com.github.luben.zstd.ZstdException;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
 import com.google.common.hash.Hashing;
+import com.google.common.util.concurrent.Striped;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -17,6 +18,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.locks.Lock;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.BackupBlock;
@@ -24,7 +28,7 @@ import org.tallyring.storage.ObjectStore;
 
 /**
  * Stores compressed blocks under the SHA-256 of their content, so that equal blocks are stored once
- * and every read is verified. Not thread-safe.
+ * and every read is verified. Thread-safe, except for {@link #retainOnly}.
  *
  * <p>A stalled delete can reach S3 after its lock has expired, so no backup may rely on a file that
  * was ever due for deletion. A tombstone lists such files before they are deleted, and a random
@@ -51,7 +55,8 @@ final class BlockStore {
 
   private final SecureRandom random = new SecureRandom();
 
-  private long writtenBytes;
+  /** Concurrent writers of one block would each create a file. */
+  private final Striped<Lock> writeLocks = Striped.lock(256);
 
   BlockStore(ObjectStore store) throws IOException {
     this.store = store;
@@ -60,7 +65,7 @@ final class BlockStore {
           .read(name)
           .ifPresent(list -> tombstones.putAll(name, new String(list, UTF_8).lines().toList()));
     }
-    sizes = store.list(DIRECTORY);
+    sizes = new ConcurrentSkipListMap<>(store.list(DIRECTORY));
     sizes.keySet().removeIf(FILE.asMatchPredicate().negate());
   }
 
@@ -101,12 +106,12 @@ final class BlockStore {
         .sum();
   }
 
-  /** The compressed size of the blocks that this instance has added. */
-  long writtenBytes() {
-    return writtenBytes;
-  }
-
-  BackupBlock put(byte[] content) throws IOException {
+  /**
+   * Stores a block, unless it exists.
+   *
+   * @param onWrite receives the compressed size of a new block
+   */
+  BackupBlock put(byte[] content, LongConsumer onWrite) throws IOException {
     byte[] compressed = Zstd.compress(content, COMPRESSION_LEVEL);
     BackupBlock block =
         BackupBlock.newBuilder()
@@ -114,11 +119,17 @@ final class BlockStore {
             .setBytes(content.length)
             .setStoredBytes(compressed.length)
             .build();
-    if (!contains(block)) {
-      String file = fileOf(block).orElse("%s-%016x".formatted(nameOf(block), random.nextLong()));
-      store.write(file, compressed);
-      sizes.put(file, (long) compressed.length);
-      writtenBytes += compressed.length;
+    Lock lock = writeLocks.get(block.getSha256());
+    lock.lock();
+    try {
+      if (!contains(block)) {
+        String file = fileOf(block).orElse("%s-%016x".formatted(nameOf(block), random.nextLong()));
+        store.write(file, compressed);
+        sizes.put(file, (long) compressed.length);
+        onWrite.accept(compressed.length);
+      }
+    } finally {
+      lock.unlock();
     }
     return block;
   }

@@ -8,6 +8,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
@@ -26,6 +28,8 @@ final class FullBackup {
 
   private static final String TEMPORARY_NAME = "backup-%016x";
   private static final String TEMPORARY_PATTERN = "backup-[0-9a-f]{16}";
+
+  private record Exported(String namespace, long keys, SnapshotFile file) {}
 
   private final SnapshotClient snapshots;
   private final ServerOption server;
@@ -46,22 +50,26 @@ final class FullBackup {
     reportLeftovers();
     BackupDirectory backup = new BackupDirectory(to);
     backup.prepare();
+    // The cluster already captures the ranges of a namespace in parallel, so a few namespaces,
+    // which may be large, take turns.
+    boolean few = namespaces.size() <= Workers.THREADS;
+    SnapshotClient client = few ? snapshots : snapshots.withoutProgress();
+    Map<Integer, Exported> exported = new ConcurrentSkipListMap<>();
+    Workers.forEach(
+        namespaces.size(),
+        few ? 1 : Workers.THREADS,
+        i ->
+            console.note(
+                "backing up %s (%d of %d)".formatted(namespaces.get(i), i + 1, namespaces.size())),
+        i ->
+            exportUnlessDeleted(client, namespaces.get(i), backup)
+                .ifPresent(done -> exported.put(i, done)));
     Listing listing = new Listing("namespaces", "namespace", "keys", "bytes", "file");
     List<SnapshotFile> files = new ArrayList<>();
-    for (String namespace : namespaces) {
-      console.note(
-          "backing up %s (%d of %d)".formatted(namespace, files.size() + 1, namespaces.size()));
-      Path file = backup.fileOf(namespace);
-      try {
-        long keys = export(namespace, file);
-        files.add(SnapshotFile.check(file));
-        listing.add(namespace, keys, Files.size(file), file.toString());
-      } catch (CliException | ConnectorException e) {
-        if (Errors.reasonOf(e) != ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
-          throw e;
-        }
-        console.note("skipping " + namespace + ", which was deleted");
-      }
+    for (Exported each : exported.values()) {
+      Path file = each.file().file();
+      listing.add(each.namespace(), each.keys(), Files.size(file), file.toString());
+      files.add(each.file());
     }
     backup.writeManifest(started, files, secrets);
     return listing;
@@ -81,11 +89,26 @@ final class FullBackup {
     }
   }
 
+  private Optional<Exported> exportUnlessDeleted(
+      SnapshotClient client, String namespace, BackupDirectory backup) throws IOException {
+    Path file = backup.fileOf(namespace);
+    try {
+      long keys = export(client, namespace, file);
+      return Optional.of(new Exported(namespace, keys, SnapshotFile.check(file)));
+    } catch (CliException | ConnectorException e) {
+      if (Errors.reasonOf(e) != ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
+        throw e;
+      }
+      console.note("skipping " + namespace + ", which was deleted");
+      return Optional.empty();
+    }
+  }
+
   /** Returns the number of keys. */
-  private long export(String namespace, Path file) throws IOException {
+  private long export(SnapshotClient client, String namespace, Path file) throws IOException {
     String name = TEMPORARY_NAME.formatted(new SecureRandom().nextLong());
     try {
-      long keys = snapshots.create(name, namespace).getKeys();
+      long keys = client.create(name, namespace).getKeys();
       // If the command is interrupted earlier, the cluster discards the incomplete snapshot.
       // The command may close its connection while the hook runs, so the hook opens its own.
       Thread onStop =
@@ -94,7 +117,7 @@ final class FullBackup {
               "discard-snapshot");
       Runtime.getRuntime().addShutdownHook(onStop);
       try {
-        snapshots.export(name, file);
+        client.export(name, file);
       } finally {
         if (unregister(onStop)) {
           discard(snapshots, name);

@@ -1,7 +1,7 @@
 package org.tallyring.cli.backup;
 
-import com.google.common.collect.HashBasedTable;
-import com.google.common.collect.Table;
+import com.google.common.collect.Lists;
+import com.google.common.util.concurrent.AtomicLongMap;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -10,19 +10,23 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.internal.v1.BackedUpFile;
 import org.tallyring.proto.internal.v1.BackedUpNamespace;
-import org.tallyring.proto.internal.v1.BackedUpRange;
 import org.tallyring.proto.internal.v1.BackupBlock;
 import org.tallyring.proto.internal.v1.BackupManifest;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
@@ -38,9 +42,15 @@ import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Copies namespaces from the range owners to a repository. It skips the history files that the
- * cluster's newest backup has, because those never change. Not thread-safe.
+ * cluster's newest backup has, because those never change. The small states of a namespace share a
+ * block, and namespaces never do. Not thread-safe.
  */
 final class IncrementalBackup {
+
+  /**
+   * The namespaces per call. Their small states stay on the heap until all ranges have responded.
+   */
+  static final int BATCH_SIZE = 32;
 
   /** How long a range may be unavailable, as during a failover. */
   private static final Duration RETRY_LIMIT = Duration.ofMinutes(2);
@@ -54,7 +64,9 @@ final class IncrementalBackup {
   private final BackupManifest.Builder manifest;
 
   /** The files whose blocks are in the repository, by range. */
-  private final Table<Integer, HistoryFile, BackedUpFile> known = HashBasedTable.create();
+  private final Map<Integer, Map<HistoryFile, BackedUpFile>> known = new ConcurrentHashMap<>();
+
+  private final AtomicLongMap<String> addedBytes = AtomicLongMap.create();
 
   /** Those that this backup refers to, by id. */
   private final Map<Long, BackedUpFile> used = new TreeMap<>();
@@ -84,26 +96,70 @@ final class IncrementalBackup {
         // A shard that is not upgraded yet sends the token 0 for every file.
         if (file.getFile().getToken() != 0
             && file.getBlocksList().stream().allMatch(blocks::contains)) {
-          known.put(file.getRangeId(), file.getFile(), file);
+          knownOf(file.getRangeId()).put(file.getFile(), file);
         }
       }
     }
   }
 
-  /** Backs up a namespace. */
-  void add(NamespaceDefinition definition, List<WebhookSecrets> secrets) throws IOException {
-    BackedUpNamespace.Builder namespace =
-        BackedUpNamespace.newBuilder().setDefinition(definition).addAllWebhooks(secrets);
+  private Map<HistoryFile, BackedUpFile> knownOf(int rangeId) {
+    return known.computeIfAbsent(rangeId, first -> new HashMap<>());
+  }
+
+  /** Backs up at most {@link #BATCH_SIZE} namespaces, or none of them if it fails. */
+  void add(
+      List<NamespaceDefinition> batch, Function<NamespaceDefinition, List<WebhookSecrets>> secrets)
+      throws IOException {
+    List<RangeCopy> ranges =
+        IntStream.range(0, rangeCount).mapToObj(rangeId -> new RangeCopy(rangeId, batch)).toList();
     try (TaskProgress progress =
         TaskProgress.of("backup", "ranges", console.terminal().err(), System.err)) {
-      for (int rangeId = 0; rangeId < rangeCount; rangeId++) {
-        progress.at(rangeId, rangeCount);
-        namespace.addRanges(copyWithRetries(definition, rangeId));
-      }
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+      AtomicInteger copied = new AtomicInteger();
+      Workers.forEach(
+          rangeCount,
+          started -> {},
+          rangeId -> {
+            ranges.get(rangeId).run();
+            synchronized (progress) {
+              progress.at(copied.incrementAndGet(), rangeCount);
+            }
+          });
     }
-    manifest.addNamespaces(namespace);
+    BackedUpNamespace[] namespaces = new BackedUpNamespace[batch.size()];
+    Workers.forEach(
+        batch.size(),
+        started -> {},
+        i ->
+            namespaces[i] =
+                join(batch.get(i), Lists.transform(ranges, range -> range.parts.get(i)))
+                    .addAllWebhooks(secrets.apply(batch.get(i)))
+                    .build());
+    manifest.addAllNamespaces(List.of(namespaces));
+    for (RangeCopy range : ranges) {
+      for (RangeDownload.Result part : range.parts) {
+        part.files().forEach(file -> used.put(file.getFile().getId(), file));
+        manifest.setAbsoluteSum(Math.max(manifest.getAbsoluteSum(), part.absoluteSum()));
+      }
+    }
+  }
+
+  private BackedUpNamespace.Builder join(
+      NamespaceDefinition definition, List<RangeDownload.Result> parts) throws IOException {
+    BackedUpNamespace.Builder namespace = BackedUpNamespace.newBuilder().setDefinition(definition);
+    parts.forEach(part -> namespace.addRanges(part.range()));
+    ByteString small =
+        ByteString.copyFrom(Lists.transform(parts, RangeDownload.Result::smallState));
+    return small.isEmpty() ? namespace : namespace.setSmallStates(put(definition, small));
+  }
+
+  private BackupBlock put(NamespaceDefinition namespace, ByteString content) throws IOException {
+    return blocks.put(
+        content.toByteArray(), bytes -> addedBytes.addAndGet(namespace.getName(), bytes));
+  }
+
+  /** The compressed size of the blocks that this backup has written for a namespace. */
+  long addedBytes(String namespace) {
+    return addedBytes.get(namespace);
   }
 
   /** The manifest of the namespaces added so far. */
@@ -111,117 +167,91 @@ final class IncrementalBackup {
     return manifest.clone().addAllFiles(used.values()).build();
   }
 
-  private BackedUpRange copyWithRetries(NamespaceDefinition definition, int rangeId) {
-    long deadlineNanos = 0;
-    for (boolean first = true; ; first = false) {
-      try {
-        return copy(definition, rangeId);
-      } catch (ConnectorException e) {
-        deadlineNanos = first ? System.nanoTime() + RETRY_LIMIT.toNanos() : deadlineNanos;
-        boolean unreachable =
-            !(e.getCause() instanceof StatusRuntimeException) && !e.isInvalidArgument() && !first;
-        if ((!unreachable && Status.fromThrowable(e).getCode() != Status.Code.UNAVAILABLE)
-            || System.nanoTime() - deadlineNanos >= 0
-            || Thread.currentThread().isInterrupted()) {
-          throw e;
-        }
-        if (first) {
-          console.note(e.getMessage() + "; retrying");
-        }
-        LockSupport.parkNanos(RETRY_DELAY.toNanos());
-      }
-    }
-  }
-
-  private BackedUpRange copy(NamespaceDefinition definition, int rangeId) {
-    BackUpRangeRequest.Builder request =
-        BackUpRangeRequest.newBuilder()
-            .setRangeId(rangeId)
-            .setNamespace(definition.getName())
-            .setNamespaceUid(definition.getUid())
-            .setRevision(definition.getRevision());
-    request.addAllKnownFiles(known.row(rangeId).keySet());
-    Download download = new Download(rangeId);
-    connection.read(
-        () -> AdminServiceGrpc.newBlockingStub(connection.channel()).backUpRange(request.build()),
-        download::accept);
-    download.endPart();
-    download.files.forEach(file -> used.put(file.getFile().getId(), file));
-    return download.range.build();
-  }
-
-  /** Cuts the state and the files of one response stream into blocks. */
-  private final class Download {
+  /** Copies one range's parts of a batch. */
+  private final class RangeCopy {
 
     private final int rangeId;
-    private final BackedUpRange.Builder range = BackedUpRange.newBuilder();
-    private final List<BackedUpFile> files = new ArrayList<>();
-    private final ByteString.Output buffer = ByteString.newOutput();
-    private final List<BackupBlock> stored = new ArrayList<>();
+    private final List<NamespaceDefinition> batch;
+    private final List<RangeDownload.Result> parts = new ArrayList<>();
+    private @Nullable RangeDownload download;
 
-    /** The file being received; null during the state. */
-    private @Nullable HistoryFile file;
-
-    Download(int rangeId) {
+    RangeCopy(int rangeId, List<NamespaceDefinition> batch) {
       this.rangeId = rangeId;
+      this.batch = batch;
     }
 
-    void accept(BackUpRangeResponse response) {
-      switch (response.getContentCase()) {
-        case KEYS -> range.setKeys(response.getKeys());
-        case STATE -> append(response.getState());
-        case FILE -> {
-          endPart();
-          file = response.getFile();
+    /** A shard before 0.6.0 sends one namespace per call. */
+    void run() throws IOException {
+      long deadlineNanos = 0;
+      int progressAtFailure = -1;
+      while (parts.size() < batch.size()) {
+        try {
+          copyRest();
+        } catch (ConnectorException e) {
+          boolean unreachable =
+              !(e.getCause() instanceof StatusRuntimeException)
+                  && !e.isInvalidArgument()
+                  && progressAtFailure >= 0;
+          if ((!unreachable && Status.fromThrowable(e).getCode() != Status.Code.UNAVAILABLE)
+              || Thread.currentThread().isInterrupted()) {
+            throw e;
+          }
+          int progress = parts.size() + knownOf(rangeId).size();
+          if (progress > progressAtFailure) {
+            progressAtFailure = progress;
+            deadlineNanos = System.nanoTime() + RETRY_LIMIT.toNanos();
+            console.note(e.getMessage() + "; retrying");
+          } else if (System.nanoTime() - deadlineNanos >= 0) {
+            throw e;
+          }
+          LockSupport.parkNanos(RETRY_DELAY.toNanos());
         }
-        case FILE_DATA -> append(response.getFileData());
-        case CONTENT_NOT_SET ->
-            throw CliException.usage("the server is of a later release. Back up with that release");
       }
     }
 
-    /** Does not split a message, so that a block of the state has whole pieces. */
-    private void append(ByteString bytes) {
-      buffer.write(bytes.toByteArray(), 0, bytes.size());
-      if (buffer.size() >= BlockStore.BLOCK_BYTES) {
-        endBlock();
+    private void copyRest() throws IOException {
+      NamespaceDefinition first = batch.get(parts.size());
+      BackUpRangeRequest.Builder request =
+          BackUpRangeRequest.newBuilder()
+              .setRangeId(rangeId)
+              .setNamespace(first.getName())
+              .setNamespaceUid(first.getUid())
+              .setRevision(first.getRevision())
+              .setStorageFormat(StorageFormat.LATEST)
+              .addAllKnownFiles(knownOf(rangeId).keySet());
+      for (NamespaceDefinition each : batch.subList(parts.size() + 1, batch.size())) {
+        request
+            .addFurtherNamespacesBuilder()
+            .setName(each.getName())
+            .setUid(each.getUid())
+            .setRevision(each.getRevision());
       }
+      download = null;
+      connection.read(
+          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).backUpRange(request.build()),
+          this::accept);
+      parts.add(Objects.requireNonNull(download).finish());
     }
 
-    private void endBlock() {
+    private void accept(BackUpRangeResponse response) {
       try {
-        stored.add(blocks.put(buffer.toByteString().toByteArray()));
+        if (download != null && response.hasKeys()) {
+          parts.add(download.finish());
+          download = null;
+        }
+        if (download == null) {
+          NamespaceDefinition namespace = batch.get(parts.size());
+          download =
+              new RangeDownload(
+                  rangeId,
+                  BlockStore.BLOCK_BYTES / rangeCount,
+                  knownOf(rangeId),
+                  content -> put(namespace, content));
+        }
+        download.accept(response);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      buffer.reset();
-    }
-
-    void endPart() {
-      if (buffer.size() > 0) {
-        endBlock();
-      }
-      HistoryFile ended = file;
-      if (ended == null) {
-        range.addAllState(stored);
-      } else {
-        BackedUpFile skipped = stored.isEmpty() ? known.get(rangeId, ended) : null;
-        files.add(skipped == null ? received(ended) : skipped);
-        range.addFileIds(ended.getId());
-      }
-      stored.clear();
-    }
-
-    private BackedUpFile received(HistoryFile ended) {
-      if (stored.stream().mapToLong(BackupBlock::getBytes).sum() != ended.getBytes()) {
-        throw CliException.failed(
-            "history file %d of range %d is incomplete. Run `tally verify`"
-                .formatted(ended.getId(), rangeId));
-      }
-      BackedUpFile complete =
-          BackedUpFile.newBuilder().setFile(ended).setRangeId(rangeId).addAllBlocks(stored).build();
-      known.put(rangeId, ended, complete);
-      return complete;
     }
   }
 }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -17,10 +18,12 @@ import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.storage.ObjectStore;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -125,7 +128,7 @@ public final class RestoreCommand extends AdminCommand {
    *
    * @param source the arguments that select the backup
    */
-  private void restore(List<SavedNamespace> verified, String source) {
+  private void restore(List<SavedNamespace> verified, String source) throws IOException {
     List<String> names = verified.stream().map(each -> each.definition().getName()).toList();
     if (startAt != null && !names.contains(startAt)) {
       throw CliException.usage("--start-at", startAt, "one of " + SavedNamespace.abbreviate(names));
@@ -136,26 +139,60 @@ public final class RestoreCommand extends AdminCommand {
         NamespacePages.all(request -> callAdmin(stub -> stub.listNamespaces(request))).stream()
             .collect(Collectors.toMap(NamespaceDefinition::getName, Function.identity()));
     checkConflicts(saved, existing);
+    long[] keys = new long[saved.size()];
+    SnapshotClient snapshots = new SnapshotClient(console, connection());
+    forEach(
+        saved,
+        i -> {
+          SavedNamespace each = saved.get(i);
+          try {
+            keys[i] =
+                restore(
+                    each,
+                    existing.get(each.definition().getName()),
+                    each.isLarge() ? snapshots : snapshots.withoutProgress());
+          } catch (CliException | ConnectorException e) {
+            throw resumable(e, source, names.subList(first + i, names.size()));
+          }
+        });
     Listing listing = new Listing("restored", "namespace", "keys", "webhooks");
     for (int i = 0; i < saved.size(); i++) {
-      NamespaceDefinition wanted = saved.get(i).definition();
-      console.note("restoring %s (%d of %d)".formatted(wanted.getName(), i + 1, saved.size()));
-      try {
-        long keys = restore(saved.get(i), existing.get(wanted.getName()));
-        listing.add(wanted.getName(), keys, wanted.getWebhooksCount());
-      } catch (CliException | ConnectorException e) {
-        // Thousands of names would exceed the size limit of an argument.
-        String remaining =
-            selected.isEmpty() && saved.size() - i > SavedNamespace.MAX_LISTED
-                ? "--start-at " + wanted.getName()
-                : "--namespace " + String.join(",", names.subList(first + i, names.size()));
-        throw CliException.failed(
-            "cannot restore namespace %s: %s. Resume with `tally restore %s --replace %s`"
-                .formatted(wanted.getName(), e.getMessage(), source, remaining),
-            e);
-      }
+      NamespaceDefinition restored = saved.get(i).definition();
+      listing.add(restored.getName(), keys[i], restored.getWebhooksCount());
     }
     listing.print(output.format(), console.out());
+  }
+
+  /** Runs the tasks of consecutive small namespaces in parallel, and that of a large one alone. */
+  private void forEach(List<SavedNamespace> saved, Workers.Task task) throws IOException {
+    for (int end = 0; end < saved.size(); ) {
+      int start = end++;
+      while (end < saved.size() && !saved.get(start).isLarge() && !saved.get(end).isLarge()) {
+        end++;
+      }
+      Workers.forEach(
+          end - start,
+          i ->
+              console.note(
+                  "restoring %s (%d of %d)"
+                      .formatted(
+                          saved.get(start + i).definition().getName(),
+                          start + i + 1,
+                          saved.size())),
+          i -> task.run(start + i));
+    }
+  }
+
+  private CliException resumable(RuntimeException failure, String source, List<String> remaining) {
+    // Thousands of names would exceed the size limit of an argument.
+    String selection =
+        selected.isEmpty() && remaining.size() > SavedNamespace.MAX_LISTED
+            ? "--start-at " + remaining.get(0)
+            : "--namespace " + String.join(",", remaining);
+    return CliException.failed(
+        "cannot restore namespace %s: %s. Resume with `tally restore %s --replace %s`"
+            .formatted(remaining.get(0), failure.getMessage(), source, selection),
+        failure);
   }
 
   private void checkConflicts(
@@ -184,14 +221,24 @@ public final class RestoreCommand extends AdminCommand {
   }
 
   /** Returns the number of keys. */
-  private long restore(SavedNamespace saved, @Nullable NamespaceDefinition present) {
-    SnapshotClient snapshots = new SnapshotClient(console, connection());
+  private long restore(
+      SavedNamespace saved, @Nullable NamespaceDefinition present, SnapshotClient snapshots) {
     NamespaceDefinition wanted = saved.definition();
     String name = wanted.getName();
+    boolean compatible =
+        present == null || withoutIdentity(present).equals(withoutIdentity(wanted));
+    Optional<Long> inline =
+        compatible
+            ? saved.inline().get().flatMap(request -> tryInline(request, snapshots))
+            : Optional.empty();
+    if (inline.isPresent()) {
+      new RestoredSecrets(this, saved).apply();
+      return inline.get();
+    }
     // Upload first, so that nothing is deleted before the cluster has its replacement.
     String snapshot = saved.upload().apply(snapshots);
     long keys;
-    if (present == null || withoutIdentity(present).equals(withoutIdentity(wanted))) {
+    if (present == null || compatible) {
       keys = snapshots.restore(snapshot, name).getKeys();
     } else if (name.equals(Namespaces.DEFAULT)) {
       DefaultNamespace namespace = new DefaultNamespace(this, present, wanted);
@@ -207,6 +254,22 @@ public final class RestoreCommand extends AdminCommand {
     new RestoredSecrets(this, saved).apply();
     snapshots.delete(snapshot);
     return keys;
+  }
+
+  /** Returns the number of keys; empty if the cluster has other ranges, or a shard before 0.6.0. */
+  private static Optional<Long> tryInline(
+      RestoreSnapshotRequest request, SnapshotClient snapshots) {
+    try {
+      return Optional.of(snapshots.restore(request).getKeys());
+    } catch (ConnectorException e) {
+      return switch (Errors.reasonOf(e)) {
+        case ERROR_REASON_SNAPSHOT_MISMATCH,
+            ERROR_REASON_SNAPSHOT_NOT_FOUND,
+            ERROR_REASON_UPGRADE_REQUIRED ->
+            Optional.empty();
+        default -> throw e;
+      };
+    }
   }
 
   private static NamespaceDefinition withoutIdentity(NamespaceDefinition definition) {

@@ -4,25 +4,39 @@ import com.google.common.collect.Iterables;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RestoreSnapshotRequest;
 
 /**
  * A namespace of a verified backup.
  *
  * @param secrets those of its webhooks; empty in a backup of an earlier release
+ * @param bytes its uncompressed size
+ * @param inline builds a request that restores it without an upload, if it is small enough
  * @param upload stores it as a named snapshot of the cluster, and returns the name
  */
 record SavedNamespace(
     NamespaceDefinition definition,
     List<WebhookSecrets> secrets,
+    long bytes,
+    Supplier<Optional<RestoreSnapshotRequest>> inline,
     Function<SnapshotClient, String> upload) {
 
   static final int MAX_LISTED = 20;
+
+  private static final long LARGE_BYTES = 4 << 20;
+
+  /** Whether it is restored alone, to bound the heap of this process and of the shards. */
+  boolean isLarge() {
+    return bytes > LARGE_BYTES;
+  }
 
   /**
    * Selects some of a backup's namespaces by name.

@@ -27,12 +27,21 @@ import org.tallyring.proto.v1.SnapshotInfo;
  */
 public final class SnapshotClient {
 
-  private final Console console;
+  private final boolean showsProgress;
   private final ServerConnection connection;
 
   public SnapshotClient(Console console, ServerConnection connection) {
-    this.console = console;
+    this(console.terminal().err(), connection);
+  }
+
+  private SnapshotClient(boolean showsProgress, ServerConnection connection) {
+    this.showsProgress = showsProgress;
     this.connection = connection;
+  }
+
+  /** Returns a client for several threads, whose progress bars would overwrite each other. */
+  public SnapshotClient withoutProgress() {
+    return new SnapshotClient(false, connection);
   }
 
   /** Takes a snapshot of a namespace. */
@@ -134,8 +143,11 @@ public final class SnapshotClient {
    * @param into empty for the namespace that the snapshot was taken of
    */
   public RestoreSnapshotResponse restore(String name, String into) {
-    RestoreSnapshotRequest request =
-        RestoreSnapshotRequest.newBuilder().setName(name).setNamespace(into).build();
+    return restore(RestoreSnapshotRequest.newBuilder().setName(name).setNamespace(into).build());
+  }
+
+  /** Sends a restore request, and returns the last response. */
+  public RestoreSnapshotResponse restore(RestoreSnapshotRequest request) {
     RestoreSnapshotResponse[] last = {RestoreSnapshotResponse.getDefaultInstance()};
     try (TaskProgress progress = progress("restore")) {
       connection.read(
@@ -162,6 +174,6 @@ public final class SnapshotClient {
   }
 
   private TaskProgress progress(String task) {
-    return TaskProgress.of(task, "", console.terminal().err(), System.err);
+    return TaskProgress.of(task, "", showsProgress, System.err);
   }
 }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +35,7 @@ final class BlockStoreTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aDeleteThatOutlivesItsLockDamagesNoLaterBackup(boolean retrySucceeds) throws IOException {
-    new BlockStore(store).put(CONTENT);
+    new BlockStore(store).put(CONTENT, bytes -> {});
     List<String> stalled = new ArrayList<>();
     BlockStore pruner =
         new BlockStore(
@@ -55,7 +56,7 @@ final class BlockStoreTest {
       assertThatThrownBy(() -> pruner.retainOnly(Set.of())).hasMessage("timeout");
     }
 
-    BackupBlock block = new BlockStore(store).put(CONTENT);
+    BackupBlock block = new BlockStore(store).put(CONTENT, bytes -> {});
     new BlockStore(store).retainOnly(Set.of(BlockStore.nameOf(block)));
     for (String name : stalled) {
       store.delete(name);
@@ -68,11 +69,12 @@ final class BlockStoreTest {
 
   @Test
   void reusesTheBlocksOfAnInterruptedBackup() throws IOException {
-    new BlockStore(store).put(CONTENT);
+    new BlockStore(store).put(CONTENT, bytes -> {});
     BlockStore next = new BlockStore(store);
-    next.put(CONTENT);
+    AtomicLong written = new AtomicLong();
+    next.put(CONTENT, written::addAndGet);
 
-    assertThat(next.writtenBytes()).isZero();
+    assertThat(written).hasValue(0);
   }
 
   @Test
@@ -82,7 +84,7 @@ final class BlockStoreTest {
     store.write(name, new byte[1]);
     store.write(name + ".txt", CONTENT);
 
-    new BlockStore(store).put(CONTENT);
+    new BlockStore(store).put(CONTENT, bytes -> {});
 
     assertThat(Zstd.decompress(store.read(name).orElseThrow(), CONTENT.length)).isEqualTo(CONTENT);
     new BlockStore(store).retainOnly(Set.of());

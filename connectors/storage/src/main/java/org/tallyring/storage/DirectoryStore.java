@@ -12,7 +12,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.file.DurableFiles;
 
@@ -24,6 +27,10 @@ public final class DirectoryStore implements ObjectStore {
   private static final String WRITTEN = ".write";
 
   private final Path root;
+
+  /** The temporary files in use. Their names repeat, so that crashes leave only a few behind. */
+  private final Set<String> writing = ConcurrentHashMap.newKeySet();
+
   private @Nullable FileChannel lock;
 
   public DirectoryStore(Path root) {
@@ -32,7 +39,8 @@ public final class DirectoryStore implements ObjectStore {
 
   /** Whether a directory entry is the lock or an unfinished write, which a crash leaves behind. */
   public static boolean isWorkingFile(Path entry) {
-    return entry.endsWith(LOCK) || entry.endsWith(WRITTEN);
+    return entry.endsWith(LOCK)
+        || String.valueOf(entry.getFileName()).matches(Pattern.quote(WRITTEN) + "[0-9]*");
   }
 
   @Override
@@ -118,7 +126,15 @@ public final class DirectoryStore implements ObjectStore {
 
   @Override
   public void write(String name, byte[] content) throws IOException {
-    DurableFiles.replace(Files.write(root.resolve(WRITTEN), content), root.resolve(name));
+    String temporary = WRITTEN;
+    for (int i = 1; !writing.add(temporary); i++) {
+      temporary = WRITTEN + i;
+    }
+    try {
+      DurableFiles.replace(Files.write(root.resolve(temporary), content), root.resolve(name));
+    } finally {
+      writing.remove(temporary);
+    }
   }
 
   @Override

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * Files under a directory or an S3 prefix, named by relative paths with slashes. A write is atomic
- * and durable. Not thread-safe.
+ * and durable. Only {@link #read} and {@link #write} may be called concurrently.
  */
 public interface ObjectStore extends AutoCloseable {
 

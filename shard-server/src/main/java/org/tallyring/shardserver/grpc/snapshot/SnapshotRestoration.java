@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc.snapshot;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status.Code;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -13,6 +14,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.InlineNamespace;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
@@ -28,6 +30,7 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.grpc.namespace.FormatGate;
+import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -35,7 +38,7 @@ import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Restores named snapshots. Blocks.
+ * Restores named snapshots, and small namespaces that a request contains. Blocks.
  *
  * <ol>
  *   <li><b>Stage.</b> Each key is sent to its current range, which journals it under a new
@@ -81,7 +84,14 @@ public final class SnapshotRestoration {
 
   /** Restores a snapshot and reports progress. */
   void restore(RestoreSnapshotRequest request, Consumer<RestoreSnapshotResponse> progress) {
-    NamedSnapshot snapshot = snapshots.find(request.getName());
+    InlineNamespace inline = request.getContent().isEmpty() ? null : checkedContent(request);
+    NamedSnapshot snapshot =
+        inline == null
+            ? snapshots.find(request.getName())
+            : NamedSnapshot.newBuilder()
+                .setName(request.getName())
+                .setNamespace(inline.getDefinition())
+                .build();
     String name =
         request.getNamespace().isEmpty()
             ? snapshot.getNamespace().getName()
@@ -95,7 +105,20 @@ public final class SnapshotRestoration {
     formats.require(wanted);
     long keys;
     try {
-      keys = stage(snapshot, wanted, stored, progress);
+      SnapshotStaging staging =
+          new SnapshotStaging(
+              table,
+              owners,
+              snapshot.getName(),
+              // Slots and buckets follow the definition under which the snapshot was taken.
+              wanted,
+              stored.version() == Versioned.ABSENT ? 0 : stored.value().getRevision());
+      if (inline == null) {
+        keys = stage(snapshot, name, staging, progress);
+      } else {
+        staging.sendWhole(inline.getStatesList());
+        keys = inline.getKeys();
+      }
       change(stored, wanted);
     } catch (RuntimeException e) {
       discardUnlessStored(wanted);
@@ -110,6 +133,32 @@ public final class SnapshotRestoration {
             .setNamespace(name)
             .setKeys(keys)
             .build());
+  }
+
+  /** The keys of an inline namespace are not redistributed, so each must stay in its range. */
+  private InlineNamespace checkedContent(RestoreSnapshotRequest request) {
+    NamedSnapshots.checkName(request.getName());
+    formats.require(StorageFormat.V6, "a restore without an upload");
+    InlineNamespace content;
+    try {
+      content = InlineNamespace.parseFrom(request.getContent());
+    } catch (InvalidProtocolBufferException e) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
+          "content",
+          "content: malformed (expected: a namespace of a backup)");
+    }
+    NamespaceEditor.check(content.getDefinition());
+    String name = content.getDefinition().getName();
+    if (content.getStatesCount() != table.rangeCount()
+        || !(request.getNamespace().isEmpty() || request.getNamespace().equals(name))) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
+          "the content fits only namespace %s in a cluster of %d ranges. Import it as a snapshot"
+              .formatted(name, content.getStatesCount()));
+    }
+    return content;
   }
 
   /**
@@ -201,18 +250,10 @@ public final class SnapshotRestoration {
 
   private long stage(
       NamedSnapshot snapshot,
-      NamespaceDefinition wanted,
-      Versioned<NamespaceDefinition> stored,
+      String name,
+      SnapshotStaging staging,
       Consumer<RestoreSnapshotResponse> progress) {
-    SnapshotStaging staging =
-        new SnapshotStaging(
-            table,
-            owners,
-            snapshot.getName(),
-            // Slots and buckets follow the definition under which the snapshot was taken.
-            wanted,
-            stored.version() == Versioned.ABSENT ? 0 : stored.value().getRevision());
-    NamespaceSplit split = new NamespaceSplit(wanted.getName(), table, staging);
+    NamespaceSplit split = new NamespaceSplit(name, table, staging);
     int done = 0;
     for (NamedSnapshotPart part : snapshot.getPartsList()) {
       if (part.hasLedger()) {

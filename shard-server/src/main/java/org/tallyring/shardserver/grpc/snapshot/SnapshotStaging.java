@@ -3,6 +3,7 @@ package org.tallyring.shardserver.grpc.snapshot;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
@@ -80,7 +81,20 @@ final class SnapshotStaging implements NamespaceSplit.Sink {
         });
   }
 
+  /** Sends each range its whole state, instead of redistributed pieces. */
+  void sendWhole(List<ByteString> states) {
+    owners.forEach(
+        table.rangeCount(), range -> send(range, states.get(range), !states.get(range).isEmpty()));
+  }
+
   private void flush(int rangeId) {
+    ByteString pieces = buffers[rangeId].toByteString();
+    // A reset would retain the largest array that the buffer has used.
+    buffers[rangeId] = ByteString.newOutput();
+    send(rangeId, pieces, /* wholeState= */ false);
+  }
+
+  private void send(int rangeId, ByteString pieces, boolean wholeState) {
     long sequence = ++sequences[rangeId];
     NamespaceRestored.Builder piece =
         sequence == 1
@@ -89,10 +103,8 @@ final class SnapshotStaging implements NamespaceSplit.Sink {
     StageNamespaceRequest request =
         StageNamespaceRequest.newBuilder()
             .setRangeId(rangeId)
-            .setPiece(piece.setSequence(sequence).setPieces(buffers[rangeId].toByteString()))
+            .setPiece(piece.setSequence(sequence).setPieces(pieces).setWholeState(wholeState))
             .build();
-    // A reset would retain the largest array that the buffer has used.
-    buffers[rangeId] = ByteString.newOutput();
     owners.callWithoutDeadline(rangeId, stub -> stub.stageNamespace(request));
   }
 }
