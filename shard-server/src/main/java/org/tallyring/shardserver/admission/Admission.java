@@ -8,11 +8,11 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
@@ -29,6 +29,7 @@ public final class Admission {
 
   private final RangeEngine engine;
   private final WritePipeline pipeline;
+  private final BatchValidator validator;
   private final InstantSource clock;
   private final PendingDefinitions definitions;
   private final FinalRejections finalRejections;
@@ -48,6 +49,7 @@ public final class Admission {
       Quotas quotas) {
     this.engine = engine;
     this.pipeline = pipeline;
+    this.validator = validator;
     this.clock = clock;
     changed = engine.stats().watch();
     DryRun dryRun = engine.dryRun();
@@ -64,9 +66,11 @@ public final class Admission {
             sessions,
             this::checkSize,
             rate,
+            batch ->
+                batch.prefetch.load(batch.namespace.getUid()) ? null : new Verdict.AwaitPrefetch(),
             new RowCheck(validator, dryRun, memory::checkRejection),
             new QuotaCheck(pipeline),
-            new EventIdLookupCheck(engine.history()),
+            new PrefetchCheck(engine.history()),
             memory,
             // A definition can change counts, as a restore does, so it precedes the checks of
             // counts.
@@ -81,9 +85,10 @@ public final class Admission {
   /**
    * Checks a batch. It may queue control entries, which the caller must flush.
    *
-   * @param lookup the finished lookup, after {@link Verdict.AwaitLookup}
+   * @param prefetch the same for each attempt. The caller must release it unless the batch is
+   *     admitted
    */
-  public Verdict submit(Submission received, @Nullable EventIdLookup lookup) {
+  public Verdict submit(Submission received, Prefetch prefetch) {
     BatchViolation malformed =
         BatchValidator.validateSession(received.sessionId(), received.batch().sequence());
     if (malformed != null) {
@@ -95,15 +100,7 @@ public final class Admission {
       return new Verdict.Handled();
     }
     Submission submission = sessions.scoped(finalRejections.watched(present));
-    Candidate batch =
-        new Candidate(
-            submission,
-            definitions,
-            clock.millis(),
-            engine.journalTimeMillis(),
-            pipeline.format(),
-            lookup,
-            columns);
+    Candidate batch = candidate(submission, prefetch);
     for (int i = 0; i < checks.size(); i++) {
       Verdict verdict = checks.get(i).check(batch);
       if (verdict != null) {
@@ -119,6 +116,32 @@ public final class Admission {
     checks.forEach(check -> check.admitted(batch));
     return new Verdict.Admit(
         submission, batch.accepted(), () -> checks.forEach(check -> check.applied(batch)));
+  }
+
+  /** Advances the prefetch of a batch that waits behind others; false if it must run. */
+  public boolean prefetch(Submission received, Prefetch prefetch) {
+    NamespaceDefinition namespace = definitions.present(received.namespace());
+    if (!prefetch.load(namespace.getUid())) {
+      return false;
+    }
+    if (!prefetch.needsRows(namespace.getUid())) {
+      return true;
+    }
+    Candidate batch = candidate(received.in(namespace), prefetch);
+    return validator.validate(batch.accepted().getBatch(), columns, batch.inEffect, batch.nowMillis)
+            != null
+        || prefetch.prepare(batch.accepted(), columns, batch.inEffect);
+  }
+
+  private Candidate candidate(Submission submission, Prefetch prefetch) {
+    return new Candidate(
+        submission,
+        definitions,
+        clock.millis(),
+        engine.journalTimeMillis(),
+        pipeline.format(),
+        prefetch,
+        columns);
   }
 
   private @Nullable Verdict checkSize(Candidate batch) {
@@ -145,10 +168,14 @@ public final class Admission {
     return null;
   }
 
-  /** Journals a newer definition of a namespace, if the range holds that namespace. */
-  public void redefine(NamespaceDefinition namespace) {
+  /** Whether the range holds a namespace, and has neither applied nor queued this revision. */
+  public boolean lacks(NamespaceDefinition namespace) {
+    return definitions.concerns(namespace.getUid()) && definitions.isNewer(namespace);
+  }
+
+  /** Updates the key quota of a namespace, if the range holds it. */
+  public void reportKeys(NamespaceDefinition namespace) {
     if (definitions.concerns(namespace.getUid())) {
-      define(namespace);
       keyLimit.reportKeys(namespace);
     }
   }

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
 import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -204,6 +205,9 @@ public final class OwnedRange implements EventSource {
               .whenComplete(
                   (applied, failure) -> {
                     try {
+                      if (failure instanceof StatusRuntimeException rejected) {
+                        throw rejected;
+                      }
                       result.complete(failure == null ? reader.apply(open.engine()) : null);
                     } catch (RuntimeException | Error error) {
                       result.completeExceptionally(error);
@@ -298,7 +302,7 @@ public final class OwnedRange implements EventSource {
   public CompletableFuture<@Nullable Publication> published(
       RankingFloors floors, Set<Long> namespaceUids) {
     return dispatcher.dispatch(
-        open -> CompletableFuture.completedFuture(open.published(floors, namespaceUids)));
+        open -> open.query(engine -> open.published(floors, namespaceUids)));
   }
 
   @Override
@@ -309,6 +313,11 @@ public final class OwnedRange implements EventSource {
           meters.handedOver(page);
           return page;
         });
+  }
+
+  @Override
+  public <T> CompletableFuture<@Nullable T> readAlerts(Function<EngineReads, T> reader) {
+    return readServed(engine -> reader.apply(engine.reads()));
   }
 
   @Override

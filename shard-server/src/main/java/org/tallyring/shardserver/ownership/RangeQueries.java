@@ -93,7 +93,9 @@ final class RangeQueries {
     return queries.run(() -> query.apply(engine));
   }
 
-  /** See {@link OwnedRange#published}. */
+  /**
+   * See {@link OwnedRange#published}. Inside a {@link #query}, it blocks for no evicted namespace.
+   */
   OwnedRange.Publication published(RankingFloors floors, Set<Long> namespaceUids) {
     Set<Long> covered =
         namespaceUids.stream().filter(engine.reads()::isCurrent).collect(Collectors.toSet());
@@ -114,9 +116,10 @@ final class RangeQueries {
         && floors.isServedBy(latestFloors)) {
       return known;
     }
-    latestFloors = floors;
+
     PublishedRankings fresh =
         engine.reads().publish(now, PUBLISHED_K, floors, publishedBytes).asOf(now);
+    latestFloors = floors;
     latest = fresh;
     return fresh;
   }

@@ -33,6 +33,7 @@ final class FaultSimulationTest {
             SimulatedJournals.FILES,
             SimulatedJournals.FILE_QUERIES,
             SimulatedJournals.LOOKUPS,
+            Workload.EVICTIONS,
             Reader.WITHHELD,
             Reader.WITHOUT_ZOOKEEPER,
             Reader.RANKINGS,

@@ -9,9 +9,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -20,6 +22,8 @@ import org.tallyring.topology.range.RangeTable;
  * they find a stale owner sooner than clients that follow the topology.
  */
 final class Workload {
+  static final String EVICTIONS = "evictions";
+
   private enum Operation {
     READ_RANKING,
     READ_COUNT,
@@ -32,6 +36,7 @@ final class Workload {
   private static final int PRODUCERS_PER_RANGE = 3;
 
   private final Timeline timeline;
+  private final SimulatedThread thread;
   private final Reader reader;
   private final List<Producer> producers = new ArrayList<>();
   private final List<KeyHistory> keys = new ArrayList<>();
@@ -47,7 +52,7 @@ final class Workload {
 
   Workload(SimulatedCluster cluster, int keysPerRange) {
     timeline = cluster.timeline;
-    SimulatedThread thread = new SimulatedProcess(timeline, "clients").newThread();
+    thread = new SimulatedProcess(timeline, "clients").newThread();
     reader = new Reader(cluster, thread);
     for (int rangeId = 0; rangeId < cluster.rangeCount; rangeId++) {
       ranges.add(new RangeHistory(timeline, rangeId));
@@ -101,6 +106,35 @@ final class Workload {
 
   void stop() {
     generation++;
+  }
+
+  /**
+   * Evicts the namespace from random ranges for the rest of the run, as if it had many neighbours.
+   */
+  void keepEvicting(SimulatedCluster cluster) {
+    repeat(
+        () -> {
+          int rangeId = timeline.oneOf(ranges).id;
+          for (SimulatedShard holder : cluster.holders(rangeId)) {
+            var unused =
+                holder.call(
+                    thread,
+                    shard ->
+                        shard
+                            .ranges()
+                            .find(rangeId)
+                            .map(range -> range.read(this::evict))
+                            .orElseGet(() -> CompletableFuture.completedFuture(false)));
+          }
+        },
+        () -> true,
+        ofMillis(300));
+  }
+
+  private boolean evict(RangeEngine engine) {
+    timeline.trace.count(EVICTIONS);
+    engine.evictAll();
+    return true;
   }
 
   /** Reads a range for a while, often enough that its owner keeps renewing the lease. */

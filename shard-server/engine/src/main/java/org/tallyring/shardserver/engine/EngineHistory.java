@@ -20,9 +20,9 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.StoredPart;
+import org.tallyring.shardserver.engine.state.StoredParts;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -51,6 +51,9 @@ public final class EngineHistory {
     if (format > StorageFormat.LATEST) {
       throw new IllegalStateException(
           "the journal is in storage format " + format + ", which needs a newer release");
+    }
+    if (format >= StorageFormat.V6 && !state.history.isAtLeast(StorageFormat.V6)) {
+      state.events.resetBacklogs();
     }
     state.history.upgrade(format);
   }
@@ -84,9 +87,9 @@ public final class EngineHistory {
     return state.historyFiles();
   }
 
-  /** The layers and event id runs in those files. */
-  public List<StoredPart> storedParts() {
-    return HistoryDiscards.storedParts(state);
+  /** The contents of those files; see {@link StoredParts#capture}. */
+  public Supplier<List<StoredPart>> storedParts() {
+    return StoredParts.capture(state);
   }
 
   /**
@@ -106,12 +109,17 @@ public final class EngineHistory {
   }
 
   private Stream<EventIds> eventIds() {
-    return state.unpacked().stream().map(NamespaceCounts::eventIds).filter(Objects::nonNull);
+    return state.loaded().stream().map(NamespaceCounts::eventIds).filter(Objects::nonNull);
   }
 
   /** See {@link History#attempt}. */
   public <T> T attempt(DeferredReads reads, Supplier<T> query) {
     return state.history.attempt(reads, query);
+  }
+
+  /** Starts the prefetch of one write. */
+  public Prefetch prefetch() {
+    return new Prefetch(state, this);
   }
 
   /** Prepares the lookup of a batch's event ids; null if all known ids are in the head. */

@@ -9,7 +9,7 @@ import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.shardserver.engine.snapshot.StateComparison;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
 import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
 
 /** Takes snapshots of a range's applied state. Confined to the range's writer. */
 public final class EngineSnapshots {
@@ -66,8 +66,8 @@ public final class EngineSnapshots {
    * @param maxChunkBytes as for {@link #capture}
    */
   public @Nullable CapturedSnapshot captureNamespace(long namespaceUid, int maxChunkBytes) {
-    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null ? null : SnapshotWriter.cut(namespace, maxChunkBytes);
+    HeldNamespace namespace = state.namespaces.find(namespaceUid);
+    return namespace == null ? null : SnapshotWriter.cutPortable(state, namespace, maxChunkBytes);
   }
 
   /**
@@ -75,9 +75,7 @@ public final class EngineSnapshots {
    * {@link RangeEngine#restore} reads it. Returns null if the range has no state for the namespace.
    */
   public @Nullable CapturedSnapshot captureWithReferences(long namespaceUid, int maxChunkBytes) {
-    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null
-        ? null
-        : new Checkpoint(state, namespace, maxChunkBytes, /* withHead= */ true).cut();
+    HeldNamespace namespace = state.namespaces.find(namespaceUid);
+    return namespace == null ? null : new Checkpoint(state, namespace, maxChunkBytes).cut();
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine;
 
+import com.google.common.annotations.VisibleForTesting;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.ArrayList;
@@ -199,7 +200,7 @@ public final class RangeEngine {
   /** Events name their namespace, so those of a successor with the same name must stay. */
   private void eraseEvents(String namespace) {
     if (state.namespaces.named(namespace) == null) {
-      state.events.removeThresholdEvents(namespace, metric -> true, key -> true);
+      state.events.removeNamespace(namespace);
     }
   }
 
@@ -215,6 +216,7 @@ public final class RangeEngine {
         state.events.metricsUpdated(namespace.name(), definition.getRevision());
         removal.expire(namespace, expiryDay);
         state.namespaces.rescheduleSealing(uid);
+        state.head.pageOutIfDue(namespace);
       }
     }
   }
@@ -308,6 +310,7 @@ public final class RangeEngine {
     // A skipped row has an event id, a source position or a quota, so it is exactly one increment.
     state.increments += columns.increments() - skipped.cardinality();
     removal.expire(namespace, expiryDay);
+    state.head.pageOutIfDue(namespace);
   }
 
   private void advanceSession(ByteString id, long uid) {
@@ -393,9 +396,15 @@ public final class RangeEngine {
     return results.get(batch);
   }
 
-  /** Frees heap without changing any result; see {@code RangeNamespaces.pack}. */
-  public void pack(long spareBytes, long nowMillis) {
-    state.namespaces.pack(spareBytes, nowMillis);
+  /** Frees heap without changing any result; see {@code RangeNamespaces.evict}. */
+  public void evict(long spareBytes, long freeBytes, long nowMillis) {
+    state.namespaces.evict(spareBytes, freeBytes, nowMillis);
+  }
+
+  /** Evicts namespaces even if they are few and in use. */
+  @VisibleForTesting
+  public void evictAll() {
+    state.namespaces.evictAll();
   }
 
   /** Sets the fraction of increments that are sampled as hit events. Initially 0. */

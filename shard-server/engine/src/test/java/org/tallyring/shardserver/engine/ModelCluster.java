@@ -12,9 +12,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
-import org.tallyring.shardserver.engine.state.RangeNamespaces;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -41,17 +39,8 @@ final class ModelCluster {
     }
   }
 
-  /**
-   * Adds empty namespaces, so that owners pack the namespace while it is small, and do not flush
-   * it.
-   */
-  void addNeighbours() {
-    for (int i = 0; i < RangeNamespaces.FEW; i++) {
-      applyEverywhere(
-          Batches.definition(
-              NamespaceDefinition.newBuilder().setUid(1_000 + i).setName("neighbour" + i)),
-          0);
-    }
+  void evict(FlushingEngine.Eviction eviction) {
+    owners.forEach(owner -> owner.eviction = eviction);
   }
 
   int ranges() {
@@ -87,14 +76,10 @@ final class ModelCluster {
     IntStream.range(0, ranges()).forEach(range -> apply(range, entry, nowMillis));
   }
 
-  /** Admits and applies a batch, and returns its duplicate rows. Only the owner has a lookup. */
+  /** Admits and applies a batch, and returns its duplicate rows. Only the owner prefetches. */
   List<Integer> record(int range, AcceptedBatch batch) {
     RangeEngine engine = owner(range).engine;
-    EventIdLookup lookup = engine.history().lookup(Batches.UID, Batches.columns(batch));
-    if (lookup != null) {
-      lookup.run();
-      engine.history().expect(batch, lookup);
-    }
+    owner(range).prefetch(batch).release();
     owner(range).apply(Batches.entry(batch));
     replicas.get(range).apply(Batches.entry(batch));
     assertThat(replicas.get(range).duplicateRows(0))
@@ -119,6 +104,7 @@ final class ModelCluster {
       int pieces,
       Consumer<FlushingEngine> interruption) {
     ModelCluster target = new ModelCluster(ranges, format, nowMillis);
+    target.evict(owner(0).eviction);
     JournalEntry defined = Rows.defined(definition);
     long[] sequences = new long[ranges];
     NamespaceSplit split =

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable.Verdict;
 import org.tallyring.shardserver.engine.key.Tombstone;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
@@ -264,6 +265,25 @@ public final class EventIds {
   /** The size of those files. */
   public long diskBytes() {
     return storedRuns().mapToLong(StoredRun::fileBytes).sum();
+  }
+
+  /** The blobs among those files. */
+  public List<Blob> blobs() {
+    return StoredRun.blobsOf(runs);
+  }
+
+  public boolean hasRuns() {
+    return !runs.isEmpty();
+  }
+
+  /** Whether a run awaits a flush. */
+  public boolean hasFrozenRun() {
+    return hasRuns() && runs.get(runs.size() - 1) instanceof FrozenRun;
+  }
+
+  /** The number of ids in the head. */
+  public long headSize() {
+    return head.size();
   }
 
   /**

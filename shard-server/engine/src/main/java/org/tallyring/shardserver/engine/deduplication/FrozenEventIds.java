@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
@@ -65,6 +66,11 @@ public final class FrozenEventIds {
         .filter(StoredRun.class::isInstance)
         .map(run -> ((StoredRun) run).reference())
         .toList();
+  }
+
+  /** The blobs among those files. */
+  public List<Blob> blobs() {
+    return StoredRun.blobsOf(runs);
   }
 
   /** Writes the runs that are on the heap to a file. Blocks. */

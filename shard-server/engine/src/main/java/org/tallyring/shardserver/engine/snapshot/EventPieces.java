@@ -5,6 +5,7 @@ import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.SnapshotEvents;
 import org.tallyring.proto.internal.v1.SnapshotFired;
@@ -18,6 +19,7 @@ import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.RuleEvaluator;
 import org.tallyring.shardserver.engine.state.SpanEvaluator;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** Writes and reads the snapshot pieces for the event log, window sealing and threshold state. */
 final class EventPieces {
@@ -51,38 +53,59 @@ final class EventPieces {
     long dropped = state.events.droppedThresholdNumber();
     List<Event> events = List.copyOf(state.events.thresholdEvents());
     steps.add(pieces -> pieces.addThresholds(lastNumber, dropped, events));
+    if (state.history.isAtLeast(StorageFormat.V6)) {
+      Iterable<SnapshotEvents> backlogs = state.events.captureBacklogs();
+      steps.add(pieces -> backlogs.forEach(pieces::addPart));
+    }
     for (HeldNamespace held : state.namespaces.all()) {
       long uid = held.uid();
       long sealedUntil = held.sealing().untilMillis();
       steps.add(pieces -> pieces.addSealing(uid, sealedUntil));
       NamespaceCounts namespace = held.counts();
-      if (namespace == null) {
-        // A namespace with threshold state is never packed.
-        continue;
+      // Format 5 evicts no namespace with threshold state.
+      if (namespace != null && !state.history.isAtLeast(StorageFormat.V6)) {
+        captureFired(namespace, steps);
       }
-      namespace
-          .thresholds()
-          .windows()
-          .forEach(
-              evaluator ->
-                  evaluator
-                      .fired()
-                      .forEach(
-                          (startMillis, slots) -> {
-                            List<Integer> copy = List.copyOf(slots);
-                            String rule = evaluator.rule().getName();
-                            steps.add(pieces -> pieces.addFired(uid, rule, startMillis, copy));
-                          }));
-      namespace
-          .thresholds()
-          .spans()
-          .forEach(
-              evaluator -> {
-                FreezableTree<Long> firedSpans = evaluator.frozenTold();
-                steps.add(
-                    pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
-              });
     }
+    return writer(steps, maxContentBytes);
+  }
+
+  /** Captures a namespace's threshold state, which follows its counts from storage format 6 on. */
+  static Consumer<Consumer<SnapshotEvents>> cutFired(
+      NamespaceCounts namespace, int maxContentBytes) {
+    List<Consumer<EventPieces>> steps = new ArrayList<>();
+    captureFired(namespace, steps);
+    return writer(steps, maxContentBytes);
+  }
+
+  private static void captureFired(NamespaceCounts namespace, List<Consumer<EventPieces>> steps) {
+    long uid = namespace.uid();
+    namespace
+        .thresholds()
+        .windows()
+        .forEach(
+            evaluator ->
+                evaluator
+                    .fired()
+                    .forEach(
+                        (startMillis, slots) -> {
+                          List<Integer> copy = List.copyOf(slots);
+                          String rule = evaluator.rule().getName();
+                          steps.add(pieces -> pieces.addFired(uid, rule, startMillis, copy));
+                        }));
+    namespace
+        .thresholds()
+        .spans()
+        .forEach(
+            evaluator -> {
+              FreezableTree<Long> firedSpans = evaluator.frozenTold();
+              steps.add(
+                  pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
+            });
+  }
+
+  private static Consumer<Consumer<SnapshotEvents>> writer(
+      List<Consumer<EventPieces>> steps, int maxContentBytes) {
     return write -> {
       EventPieces pieces = new EventPieces(maxContentBytes, write);
       steps.forEach(step -> step.accept(pieces));
@@ -96,6 +119,11 @@ final class EventPieces {
       reserve(event.getSerializedSize() + ELEMENT_OVERHEAD_BYTES);
       piece.addThresholdEvents(event);
     }
+  }
+
+  private void addPart(SnapshotEvents part) {
+    reserve(part.getSerializedSize());
+    piece.mergeFrom(part);
   }
 
   private void addSealing(long namespaceUid, long untilMillis) {
@@ -176,11 +204,17 @@ final class EventPieces {
           "the snapshot has an event of an unexpected type");
       state.events.restoreThreshold(event);
     }
+    state.events.restoreBacklogs(piece);
     for (SnapshotSealing sealing : piece.getSealingsList()) {
       held(state, sealing.getNamespaceUid()).sealing().restore(sealing.getSealedUntilMillis());
     }
+    readFired(piece, uid -> namespace(state, uid));
+  }
+
+  /** Restores only the threshold state in a piece. */
+  static void readFired(SnapshotEvents piece, LongFunction<NamespaceCounts> namespaces) {
     for (SnapshotFired fired : piece.getFiredList()) {
-      NamespaceCounts namespace = namespace(state, fired.getNamespaceUid());
+      NamespaceCounts namespace = namespaces.apply(fired.getNamespaceUid());
       for (int slot : fired.getSlotsList()) {
         require(
             slot >= 0 && slot < namespace.keys().size(),
@@ -190,7 +224,7 @@ final class EventPieces {
           .restore(fired.getStartMillis(), fired.getSlotsList());
     }
     for (SnapshotToldSpans firedSpans : piece.getToldSpansList()) {
-      NamespaceCounts namespace = namespace(state, firedSpans.getNamespaceUid());
+      NamespaceCounts namespace = namespaces.apply(firedSpans.getNamespaceUid());
       SpanEvaluator evaluator = evaluator(namespace.thresholds().spans(), firedSpans.getRule());
       require(
           firedSpans.getSlotsCount() == firedSpans.getEndsMillisCount(),

@@ -239,15 +239,14 @@ final class LabelPieces {
   }
 
   private static List<DayValues> dayValues(long start, int label, int[] values, int perMessage) {
-    return Lists.partition(Ints.asList(values), perMessage).stream()
-        .map(
-            group ->
-                DayValues.newBuilder()
-                    .setStartMillis(start)
-                    .setLabel(label)
-                    .addAllValues(group)
-                    .build())
-        .toList();
+    return Lists.transform(
+        Lists.partition(Ints.asList(values), perMessage),
+        group ->
+            DayValues.newBuilder()
+                .setStartMillis(start)
+                .setLabel(label)
+                .addAllValues(group)
+                .build());
   }
 
   /** Restores the numbering of a metric's combinations and its daily limits. */

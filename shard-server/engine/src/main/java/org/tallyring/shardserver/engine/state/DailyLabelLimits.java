@@ -1,10 +1,10 @@
 package org.tallyring.shardserver.engine.state;
 
+import com.google.common.primitives.Ints;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 
 /**
  * Limits each label to {@value LabelValues#MAX_VALUES} values per day of event time, so that old
@@ -96,10 +96,8 @@ public final class DailyLabelLimits {
   public void restore(long dayStartMillis, int label, List<Integer> values) {
     SnapshotChecks.require(label >= 0 && label < labels, "the snapshot has an unknown label");
     int[][] day = day(dayStartMillis);
-    day[label] =
-        IntStream.concat(Arrays.stream(day[label]), values.stream().mapToInt(Integer::intValue))
-            .sorted()
-            .toArray();
+    day[label] = Ints.concat(day[label], Ints.toArray(values));
+    Arrays.sort(day[label]);
   }
 
   long bytes() {

@@ -1,8 +1,12 @@
 package org.tallyring.shardserver.engine.state;
 
+import java.util.List;
+import java.util.function.LongUnaryOperator;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.engine.counts.BucketPages;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.UncompressedBuckets;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.topology.window.BucketWidth;
@@ -11,15 +15,26 @@ import org.tallyring.topology.window.WindowLevel;
 /**
  * The part of a range's state that a flush moves to history files: event ids, counts by label, and
  * the counts, values or sketches of closed buckets. Keys, open buckets and all-time counts stay on
- * the heap.
+ * the heap, until their namespace is evicted. Its record then belongs to the head too.
  */
 public final class Head {
 
   private static final long WEEK_MILLIS = 7 * 24 * 3_600_000L;
 
+  // In a paging range, less than this stays in the namespace's record, where it needs no extra
+  // read.
+  private static final int MIN_RUN_IDS = 256;
+  private static final long MIN_LAYER_BYTES = 32 << 10;
+
+  /** A backfill pages its buckets after this many, while they are still cheap to collect. */
+  private static final int BUCKETS_PER_PAGING = 256;
+
   private final EngineState state;
 
-  /** The heap that deletions have frozen since the last flush began. It is not on disk yet. */
+  /**
+   * The heap that deletions and evictions have frozen since the last flush began. It is not on disk
+   * yet.
+   */
   private long frozenEarlyBytes;
 
   Head(EngineState state) {
@@ -38,15 +53,84 @@ public final class Head {
     return bytes;
   }
 
+  /** The heap that {@link #freeze} would move into runs and layers. */
   long bytes(NamespaceCounts namespace) {
+    EventIds ids = freezableIds(namespace);
+    return (ids == null ? 0 : ids.freezableBytes())
+        + freezableCountBytes(namespace, this::ifWorthLayers);
+  }
+
+  private @Nullable EventIds freezableIds(NamespaceCounts namespace) {
     EventIds ids = namespace.eventIds();
-    return (ids == null ? 0 : ids.freezableBytes()) + freezableCountBytes(namespace);
+    return ids == null || (state.history.isPaging() && ids.headSize() < MIN_RUN_IDS) ? null : ids;
+  }
+
+  private boolean isWorthLayers(long bytes) {
+    return !state.history.isPaging() || bytes >= MIN_LAYER_BYTES;
+  }
+
+  private long ifWorthLayers(long bytes) {
+    return isWorthLayers(bytes) ? bytes : 0;
+  }
+
+  /** Counts the blobs of an evicted namespace. */
+  void addFrozen(long bytes) {
+    frozenEarlyBytes += bytes;
+  }
+
+  /** See {@link MetricBuckets#pageableBytes}. */
+  long pageableBytes(NamespaceCounts namespace) {
+    long bytes = 0;
+    for (MetricCounts metric :
+        state.history.isPaging() ? namespace.metrics() : List.<MetricCounts>of()) {
+      for (MetricBuckets buckets : namespace.bucketsOf(metric)) {
+        bytes += buckets.pageableBytes(pageCutoffs(namespace, metric), state.history);
+      }
+    }
+    return bytes;
+  }
+
+  /** Pages the buckets of a namespace that has just been written, if it has many new ones. */
+  public void pageOutIfDue(NamespaceCounts namespace) {
+    if (state.history.isPaging() && namespace.takeAddedBuckets(BUCKETS_PER_PAGING)) {
+      pageOut(namespace);
+    }
+  }
+
+  /** Moves small closed buckets into pages, and pages into archives. Reads no file. */
+  void archive(NamespaceCounts namespace) {
+    if (state.history.isPaging()) {
+      pageOut(namespace);
+      namespace.files().pages().forEach(BucketPages::compact);
+    }
+  }
+
+  private void pageOut(NamespaceCounts namespace) {
+    for (MetricCounts metric : namespace.metrics()) {
+      ToLongFunction<WindowLevel> cutoffs = pageCutoffs(namespace, metric);
+      metric.pageOut(cutoffs);
+      LabelledCounts labelled = freezableLabels(namespace, metric);
+      if (labelled != null) {
+        labelled.counts().pageOut(cutoffs);
+      }
+    }
+    namespace.afterFreeze();
+  }
+
+  /** A window stays on the heap until it is final, so that sealing it reads no archive. */
+  private ToLongFunction<WindowLevel> pageCutoffs(NamespaceCounts namespace, MetricCounts metric) {
+    ToLongFunction<WindowLevel> closed = cutoffs(namespace, metric);
+    long sealed = state.namespaces.sealedUntilMillis(namespace);
+    return level -> Math.min(closed.applyAsLong(level), level.isWindow() ? sealed : Long.MAX_VALUE);
   }
 
   /** The heap of a namespace that flushes free, including a flush in progress. */
   public long flushableBytes(NamespaceCounts namespace) {
     EventIds ids = namespace.eventIds();
-    long bytes = (ids == null ? 0 : ids.bytes()) + freezableCountBytes(namespace);
+    long bytes =
+        (ids == null ? 0 : ids.bytes())
+            + freezableCountBytes(namespace, LongUnaryOperator.identity())
+            + pageableBytes(namespace);
     for (MetricCounts metric : namespace.metrics()) {
       LabelledCounts labelled = namespace.labelled(metric.name());
       bytes +=
@@ -56,12 +140,13 @@ public final class Head {
     return bytes;
   }
 
-  private long freezableCountBytes(NamespaceCounts namespace) {
+  private long freezableCountBytes(NamespaceCounts namespace, LongUnaryOperator counted) {
     long bytes = 0;
     for (MetricCounts metric : namespace.metrics()) {
-      bytes += metric.buckets().freezableBytes(cutoffs(namespace, metric), state.history);
+      ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
+      bytes += counted.applyAsLong(metric.buckets().freezableBytes(cutoffs, state.history));
       LabelledCounts labelled = freezableLabels(namespace, metric);
-      bytes += labelled == null ? 0 : labelled.freezableBytes(cutoffs(namespace, metric));
+      bytes += labelled == null ? 0 : counted.applyAsLong(labelled.freezableBytes(cutoffs));
     }
     return bytes;
   }
@@ -71,25 +156,28 @@ public final class Head {
     if (!state.history.isEnabled()) {
       return;
     }
+    state.namespaces.forFreezing().forEach(this::freeze);
+    state.restores.all().forEach(restore -> freeze(restore.counts()));
     frozenEarlyBytes = 0;
-    for (NamespaceCounts namespace : state.unpacked()) {
-      if (!state.namespaces.isLarge(namespace) && !isRestoring(namespace)) {
-        continue;
-      }
-      state.namespaces.forWriting(namespace.uid());
-      EventIds ids = namespace.eventIds();
-      if (ids != null) {
-        ids.freeze();
-      }
-      for (MetricCounts metric : namespace.metrics()) {
-        metric.freeze(cutoffs(namespace, metric), state.history, null);
-        LabelledCounts labelled = freezableLabels(namespace, metric);
-        if (labelled != null) {
-          labelled.freeze(cutoffs(namespace, metric));
-        }
-      }
-      namespace.afterFreeze();
+  }
+
+  private void freeze(NamespaceCounts namespace) {
+    archive(namespace);
+    EventIds ids = freezableIds(namespace);
+    if (ids != null) {
+      ids.freeze();
     }
+    for (MetricCounts metric : namespace.metrics()) {
+      ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
+      if (isWorthLayers(metric.buckets().freezableBytes(cutoffs, state.history))) {
+        metric.freeze(cutoffs, state.history, null);
+      }
+      LabelledCounts labelled = freezableLabels(namespace, metric);
+      if (labelled != null && isWorthLayers(labelled.freezableBytes(cutoffs))) {
+        labelled.freeze(cutoffs);
+      }
+    }
+    namespace.afterFreeze();
   }
 
   /**
@@ -98,18 +186,20 @@ public final class Head {
    * place, or each deletion would add a layer.
    */
   void freezeCompressed(NamespaceCounts namespace) {
-    if (!state.namespaces.isLarge(namespace)) {
+    if (EvictionCost.isPackableInFormat5(namespace)) {
       return;
     }
     for (MetricCounts metric : namespace.metrics()) {
       ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
-      if (metric.buckets().hasCompressedHead(cutoffs)) {
+      if (metric.buckets().hasCompressedHead(cutoffs)
+          && isWorthLayers(metric.buckets().freezableBytes(cutoffs, state.history))) {
         frozenEarlyBytes += metric.buckets().freezableBytes(cutoffs, state.history);
         metric.freeze(cutoffs, state.history, null);
       }
       LabelledCounts labelled = freezableLabels(namespace, metric);
       if (labelled != null
-          && labelled.counts().buckets().hasCompressedHead(level -> Long.MAX_VALUE)) {
+          && labelled.counts().buckets().hasCompressedHead(level -> Long.MAX_VALUE)
+          && isWorthLayers(labelled.freezableBytes(cutoffs))) {
         frozenEarlyBytes += labelled.freezableBytes(cutoffs);
         labelled.freeze(cutoffs);
       }
@@ -129,6 +219,16 @@ public final class Head {
     return state.namespaces.find(namespace.uid()) == null;
   }
 
+  private static long longestRuleSpan(NamespaceCounts namespace, MetricCounts metric) {
+    long span = 0;
+    for (ThresholdRule rule : namespace.definition().getRulesList()) {
+      if (rule.getMetric().equals(metric.name()) && rule.getWhereCount() == 0) {
+        span = Math.max(span, rule.getSpanMillis());
+      }
+    }
+    return span;
+  }
+
   /** For each level, the latest end of a bucket that is closed. */
   private ToLongFunction<WindowLevel> cutoffs(NamespaceCounts namespace, MetricCounts metric) {
     if (namespace.watermarkMillis() == Long.MIN_VALUE) {
@@ -140,12 +240,7 @@ public final class Head {
             ? namespace.watermarkMillis()
             : Math.min(namespace.watermarkMillis(), state.journalTimeMillis);
     long closed = now - UncompressedBuckets.SEAL_AFTER_MILLIS;
-    long span =
-        namespace.definition().getRulesList().stream()
-            .filter(rule -> rule.getMetric().equals(metric.name()) && rule.getWhereCount() == 0)
-            .mapToLong(ThresholdRule::getSpanMillis)
-            .max()
-            .orElse(0);
+    long span = longestRuleSpan(namespace, metric);
     long quotaSpan = metric.quotaSpanMillis();
     ToLongFunction<WindowLevel> ofQuotas =
         level -> closed - (quotaSpan > 0 && level == WindowLevel.DAY ? WEEK_MILLIS : quotaSpan);

@@ -5,15 +5,16 @@ import com.google.common.collect.Interners;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.history.Blob;
 
 /**
- * A namespace's entry in {@link RangeNamespaces}, with all that is known without unpacking it. It
- * has counts, packed bytes, or both if it was unpacked and not written since.
+ * A namespace in {@link RangeNamespaces}. It has counts, a directory entry, or both if it is loaded
+ * and was not written since it was stored.
  */
 public final class HeldNamespace {
 
-  /** The heap of an entry, with its report and its index entries in the engine and the owner. */
-  private static final int ENTRY_BYTES = 700;
+  /** The heap of this object, with its report and its index entries in the engine and the owner. */
+  private static final int OBJECT_BYTES = 700;
 
   private static final int METRIC_BYTES = 160;
 
@@ -24,26 +25,40 @@ public final class HeldNamespace {
   final long order;
 
   @Nullable NamespaceCounts counts;
-  byte @Nullable [] packed;
+  @Nullable DirectoryEntry entry;
   Measurement measured = Measurement.NONE;
+
+  /** The part of {@link #measured} that is {@link #bytes}. */
+  long measuredOwnBytes;
+
+  /** As last measured; null if it has not been since it was loaded. */
+  @Nullable EvictionCost cost;
+
   long quotaBytes;
   long usedAtMillis;
   long sealDueMillis = Long.MIN_VALUE;
-  long expiryDueMillis;
+  long expiryDueMillis = DirectoryEntry.NO_EXPIRY;
+
+  /** Increases with each change. */
+  long version;
 
   private final long uid;
   private final String name;
   private final WindowSealing sealing = new WindowSealing();
-  private @Nullable NamespaceDefinition definition;
   private @Nullable NamespaceReport report;
 
-  /** Packing loses the batch numbers in a {@link CountsVersion}, so this must tell them apart. */
+  /** Eviction loses the batch numbers in a {@link CountsVersion}, so this must tell them apart. */
   private int invalidations;
 
   HeldNamespace(long uid, String name, long order) {
     this.uid = uid;
     this.name = name;
     this.order = order;
+  }
+
+  /** Returns the instance of a definition that all ranges share. */
+  public static NamespaceDefinition intern(NamespaceDefinition definition) {
+    return DEFINITIONS.intern(definition);
   }
 
   public long uid() {
@@ -56,19 +71,25 @@ public final class HeldNamespace {
 
   /** The newest definition in the journal; null if there is none. */
   public @Nullable NamespaceDefinition definition() {
-    return counts == null || counts.definitionRevision() == NamespaceCounts.UNDEFINED
-        ? definition
-        : counts.definition();
+    if (counts == null) {
+      return Objects.requireNonNull(entry).definition();
+    }
+    return counts.definitionRevision() == NamespaceCounts.UNDEFINED ? null : counts.definition();
   }
 
-  /** Null while the namespace is packed. */
+  /** Null unless the namespace is loaded. */
   public @Nullable NamespaceCounts counts() {
     return counts;
   }
 
-  /** The current state as length-delimited snapshot pieces, if it has been serialized. */
-  public byte @Nullable [] packed() {
-    return packed;
+  /** Null if the namespace has changed since it was stored. */
+  public @Nullable DirectoryEntry entry() {
+    return entry;
+  }
+
+  /** The blob that loading the namespace reads; null if it is loaded. */
+  public @Nullable Blob unloadedRecord() {
+    return counts == null ? Objects.requireNonNull(entry).record() : null;
   }
 
   public WindowSealing sealing() {
@@ -77,6 +98,9 @@ public final class HeldNamespace {
 
   /** Visits every bucket, unless the namespace is unchanged since the last call. */
   public NamespaceReport report() {
+    if (entry != null) {
+      return entry.report();
+    }
     if (report == null) {
       report = NamespaceReport.of(Objects.requireNonNull(counts), true);
     }
@@ -88,32 +112,27 @@ public final class HeldNamespace {
     return counts == null ? report() : NamespaceReport.of(counts, false);
   }
 
-  /** The heap that the entry takes in addition to its {@link #counts}. */
+  /** The heap that the namespace takes in addition to its {@link #counts}. */
   public long bytes() {
     int metrics = counts == null ? report().counters().size() : counts.metrics().size();
-    return ENTRY_BYTES + (long) METRIC_BYTES * metrics + (packed == null ? 0 : packed.length);
+    return OBJECT_BYTES + (long) METRIC_BYTES * metrics + (entry == null ? 0 : entry.heapBytes());
   }
 
   void invalidate() {
-    packed = null;
+    version++;
+    entry = null;
     report = null;
   }
 
-  void pack(NamespaceCounts current, byte[] bytes) {
-    packed = bytes;
-    report = report();
-    NamespaceDefinition newest = definition();
-    if (newest != null
-        && (definition == null || definition.getRevision() != newest.getRevision())) {
-      definition = DEFINITIONS.intern(newest);
-    }
-    for (MetricCounts metric : current.metrics()) {
+  void unload() {
+    for (MetricCounts metric : Objects.requireNonNull(counts).metrics()) {
       invalidations = Math.max(invalidations, metric.invalidations() + 1);
     }
+    counts = null;
   }
 
-  void unpack(NamespaceCounts unpacked) {
-    counts = unpacked;
-    unpacked.metrics().forEach(metric -> metric.restoreInvalidations(invalidations));
+  void load(NamespaceCounts loaded) {
+    counts = loaded;
+    loaded.metrics().forEach(metric -> metric.restoreInvalidations(invalidations));
   }
 }

@@ -13,6 +13,7 @@ import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.BucketPages;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
@@ -290,6 +291,15 @@ public final class MetricCounts {
     }
   }
 
+  /** See {@link MetricBuckets#pageOut}. */
+  void pageOut(ToLongFunction<WindowLevel> cutoffs) {
+    if (buckets.pageOut(cutoffs)) {
+      cursor.drop();
+      // A page has no batch numbers, so the version could otherwise return to an earlier one.
+      invalidations++;
+    }
+  }
+
   /** See {@link MetricBuckets#remove}. */
   void remove(BitSet slots, Deletions deletions) {
     buckets.remove(slots, deletions);
@@ -349,6 +359,16 @@ public final class MetricCounts {
     }
   }
 
+  /** Drops the buckets that end by a time, because some of them cannot be read. */
+  void discardUntil(long endMillis) {
+    buckets.dropUntil(endMillis);
+    cursor.drop();
+    openWindows = new OpenWindows();
+    since = since.with(NOTHING_MISSING, endMillis);
+    noteGaps();
+    invalidateResults();
+  }
+
   /**
    * Gives a bucket a permanent error bound, because its counts or its counts by label were
    * discarded.
@@ -374,9 +394,11 @@ public final class MetricCounts {
     invalidations++;
   }
 
-  /** The size of its layers in history files. */
+  /** The size of its layers and archived pages in history files. */
   public long diskBytes() {
-    return buckets.storedLayers().mapToLong(LayerReference::getLength).sum();
+    BucketPages pages = buckets.pages();
+    return buckets.storedLayers().mapToLong(LayerReference::getLength).sum()
+        + (pages == null ? 0 : pages.diskBytes());
   }
 
   /** The start of the cursor's base-resolution bucket. */
@@ -505,7 +527,9 @@ public final class MetricCounts {
     HitLog hitLog = log;
     long entries = hitLog == null ? 0 : hitLog.entries();
     long bytes = hitLog == null ? 0 : hitLog.bytes();
-    for (BucketCounts bucket : buckets.sorted()) {
+    BucketPages pages = buckets.pages();
+    entries += pages == null ? 0 : pages.entries();
+    for (BucketCounts bucket : buckets.unpaged()) {
       entries += bucket.size();
       bytes += bucket.bytes();
     }
@@ -525,6 +549,7 @@ public final class MetricCounts {
     if (to.equals(from)) {
       return;
     }
+    buckets.pageIn();
     HitLog oldLog = log;
     HitLog oldSlidingLog = log();
     setStrategy(to);
