@@ -134,7 +134,7 @@ final class UpgradeIT {
                 .setRangeId(range)
                 .setNamespace(NAMESPACE)
                 .setNamespaceUid(namespace.getUid())
-                .setRevision(namespace.getRevision())
+                .setRevision(namespace.getRevision()).setStorageFormat(StorageFormat.LATEST)
                 .build())
         .forEachRemaining(response -> state.add(response.getState()));
     return SnapshotPiece.parseDelimitedFrom(ByteString.copyFrom(state).newInput())

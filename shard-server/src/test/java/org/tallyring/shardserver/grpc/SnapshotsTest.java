@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.grpc;
 
+import org.tallyring.proto.v1.BackUpRangeRequest;
+import org.tallyring.proto.internal.v1.InlineNamespace;
+import org.tallyring.shardserver.history.StorageFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -316,6 +319,44 @@ class SnapshotsTest {
     restore("tuesday", "then");
     assertCounts("then", 1);
   }
+
+/** Backs up the default namespace, which is empty, and then {@code shop}. */
+private InlineNamespace.Builder backUp(NamespaceDefinition shop) {
+InlineNamespace.Builder content = InlineNamespace.newBuilder().setDefinition(shop);
+BackUpRangeRequest.Builder request = BackUpRangeRequest.newBuilder().setNamespaceUid(ShardCluster.DEFAULT.getUid()).setRevision(ShardCluster.DEFAULT.getRevision()).setStorageFormat(StorageFormat.LATEST);
+request.addFurtherNamespacesBuilder().setName("shop").setUid(shop.getUid()).setRevision(shop.getRevision());
+for (int range = 0; range < ShardCluster.TABLE.rangeCount(); range++) {
+List<ByteString> chunks = new ArrayList<>();
+admin.backUpRange(request.setRangeId(range).build()).forEachRemaining(response -> chunks.add(response.getState()));
+content.addStates(ByteString.copyFrom(chunks));
+}
+return content;
+}
+
+private void restoreInline(InlineNamespace.Builder content) {
+admin.restoreSnapshot(RestoreSnapshotRequest.newBuilder().setName("backup").setContent(content.build().toByteString()).build()).forEachRemaining(response -> {});
+}
+
+@Test void anInlineRestoreNeedsFormat6AndTheSameRanges() {
+NamespaceDefinition replaced = shop();
+InlineNamespace.Builder content = backUp(replaced);
+record("shop", 10);
+
+assertThatThrownBy(() -> restoreInline(content)).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
+cluster.upgrade();
+assertThatThrownBy(() -> restoreInline(content.clone().addStates(ByteString.EMPTY))).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH));
+for (ByteString wrong : List.of(content.getStates(1), content.getStates(0).substring(0, 50))) {
+assertThatThrownBy(() -> restoreInline(content.clone().setStates(0, wrong))).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_SNAPSHOT));
+}
+assertCounts("shop", 11);
+
+restoreInline(content);
+
+assertCounts("shop", 1);
+assertThat(cluster.archive.size()).isZero();
+// The views still have the replaced namespace.
+assertThatThrownBy(() -> backUp(replaced)).satisfies(e -> assertRefused(e, Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT));
+}
 
   private NamespaceDefinition shop() {
     return cluster.coordination.namespaces().stored("shop").value();

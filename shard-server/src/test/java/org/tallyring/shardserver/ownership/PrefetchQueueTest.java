@@ -3,6 +3,7 @@ package org.tallyring.shardserver.ownership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
@@ -93,7 +94,7 @@ final class PrefetchQueueTest {
                 .setKeysDeleted(KeysDeleted.newBuilder().setNamespaceUid(2))
                 .build(),
             engine -> true);
-    var published = range.published(RankingFloors.NO_FLOORS);
+    var published = range.published(RankingFloors.NO_FLOORS, Set.of());
     harness.settle();
 
     assertThat(harness.takeAnswers())

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine;
 
+import org.tallyring.shardserver.engine.snapshot.WholeStateRestore;
 import com.google.common.annotations.VisibleForTesting;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -158,7 +159,8 @@ public final class RangeEngine {
       }
       case NAMESPACE_DEFINED -> define(entry.getNamespaceDefined().getDefinition());
       case NAMESPACE_RESTORED -> {
-        if (state.namespaces.find(entry.getNamespaceRestored().getNamespaceUid()) == null) {
+        boolean served = state.namespaces.find(entry.getNamespaceRestored().getNamespaceUid()) != null;
+if (!served && entry.getNamespaceRestored().getWholeState()) { WholeStateRestore.apply(state, entry.getNamespaceRestored()); } else if (!served) {
           long added =
               state.restores.apply(
                   entry.getNamespaceRestored(),

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine;
 
+import java.util.function.Supplier;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -170,6 +171,24 @@ final class EvictedNamespacesTest {
     assertThat(range.engine.stats().size(1).bytes()).isLessThan(4_000);
     assertEqualsReplay();
   }
+
+@Test void aBackupRestoresAndChangesOnlyWithItsTenant() {
+define();
+age(200);
+Batches batch = tenant(1);
+IntStream.range(0, 1_000).forEach(i -> batch.row("m", "k", 1, now).eventId("id" + i));
+apply(batch.entry());
+range.flush();
+apply(tenant(1).row("m", "k", 1, now).entry());
+Supplier<String> backup = () -> text(Objects.requireNonNull(range.engine.snapshots().captureWithReferences(1, 4_096)).write());
+String loaded = backup.get();
+
+store();
+range.restart();
+
+assertThat(backup.get()).isEqualTo(loaded);
+BackupChecks.assertRestores(range, FlushingEngine.RANGE, 1);
+}
 
   private JournalEntry deletion(int uid, String key) {
     JournalEntry.Builder entry = Rows.deleted(now, key, false).toBuilder();

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine;
 
+import org.tallyring.shardserver.history.StorageFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -131,6 +132,8 @@ final class ModelCluster {
     target.applyEverywhere(defined, nowMillis);
     return target;
   }
+
+void assertBackupsRestore() { for (int range = 0; range < ranges() && format >= StorageFormat.V6; range++) { BackupChecks.assertRestores(owner(range), range, Batches.UID); } }
 
   void assertOwnersEqualReplicas() {
     for (int range = 0; range < ranges(); range++) {

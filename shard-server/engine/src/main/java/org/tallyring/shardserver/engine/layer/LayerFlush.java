@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.layer;
 
+import org.tallyring.shardserver.history.Blob;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -92,6 +93,8 @@ public final class LayerFlush {
           .flatMap(List::stream)
           .flatMap(List::stream)
           .flatMap(layer -> Stream.ofNullable(baseOf(layer).reference()))
+// A blob has one namespace, and a restored one can have the id of another.
+.filter(stored -> !Blob.isBlob(stored.getFile()))
           .forEach(
               stored -> {
                 total.merge(stored.getFile(), (long) stored.getLength(), Long::sum);
