@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.grpc;
 
+import org.tallyring.proto.v1.BackUpRangeRequest;
+import org.tallyring.proto.internal.v1.InlineNamespace;
+import org.tallyring.shardserver.history.StorageFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -20,9 +23,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.PortableBlock;
+import org.tallyring.proto.internal.v1.PortableChunk;
+import org.tallyring.proto.internal.v1.RangeRanking;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -263,6 +270,103 @@ class SnapshotsTest {
     record("shop", 3);
 
     assertCounts("shop", 4);
+  }
+
+  @Test
+  void rankingsCoverOnlyTheUidWhoseCountsTheyHave() {
+    snapshot("monday", "shop");
+    long replaced = shop().getUid();
+    assertThat(collect().getCovered().getUidsList()).contains(replaced);
+
+    admin
+        .restoreSnapshot(RestoreSnapshotRequest.newBuilder().setName("monday").build())
+        .forEachRemaining(response -> {});
+    assertThat(collect().getCovered().getUidsList()).doesNotContain(replaced, shop().getUid());
+
+    cluster.tell();
+    CollectTopKResponse after = collect();
+    assertThat(after.getCovered().getUidsList()).contains(shop().getUid());
+    assertThat(after.getRanges(0).getRankingsList())
+        .extracting(RangeRanking::getNamespaceUid)
+        .containsOnly(shop().getUid());
+  }
+
+  @Test
+  void aSnapshotIncludesARestoreThatTheRangesHaveNotSettled() throws Exception {
+    snapshot("monday", "shop");
+    NamespaceDefinition restored =
+        shop().toBuilder().setUid(4711).setRevision(2).setReplacesUid(shop().getUid()).build();
+    List<ByteString> blocks = export("monday");
+    for (ByteString block : blocks.subList(1, blocks.size())) {
+      PortableChunk chunk = PortableBlock.parseFrom(block).getChunk();
+      StageNamespaceRequest.Builder stage =
+          StageNamespaceRequest.newBuilder().setRangeId(chunk.getPart());
+      stage
+          .getPieceBuilder()
+          .setNamespaceUid(restored.getUid())
+          .setSequence(1)
+          .setDefinition(restored)
+          .setPieces(chunk.getPieces());
+      String owner = chunk.getPart() < 2 ? ShardCluster.FIRST : ShardCluster.SECOND;
+      RangeServiceGrpc.newBlockingStub(cluster.channel(owner)).stageNamespace(stage.build());
+    }
+    cluster.coordination.namespaces().tamper("shop", before -> restored);
+    cluster.tell();
+    assertThat(collect().getCovered().getUidsList()).doesNotContain(restored.getUid());
+
+    snapshot("tuesday", "shop");
+
+    restore("tuesday", "then");
+    assertCounts("then", 1);
+  }
+
+/** Backs up the default namespace, which is empty, and then {@code shop}. */
+private InlineNamespace.Builder backUp(NamespaceDefinition shop) {
+InlineNamespace.Builder content = InlineNamespace.newBuilder().setDefinition(shop);
+BackUpRangeRequest.Builder request = BackUpRangeRequest.newBuilder().setNamespaceUid(ShardCluster.DEFAULT.getUid()).setRevision(ShardCluster.DEFAULT.getRevision()).setStorageFormat(StorageFormat.LATEST);
+request.addFurtherNamespacesBuilder().setName("shop").setUid(shop.getUid()).setRevision(shop.getRevision());
+for (int range = 0; range < ShardCluster.TABLE.rangeCount(); range++) {
+List<ByteString> chunks = new ArrayList<>();
+admin.backUpRange(request.setRangeId(range).build()).forEachRemaining(response -> chunks.add(response.getState()));
+content.addStates(ByteString.copyFrom(chunks));
+}
+return content;
+}
+
+private void restoreInline(InlineNamespace.Builder content) {
+admin.restoreSnapshot(RestoreSnapshotRequest.newBuilder().setName("backup").setContent(content.build().toByteString()).build()).forEachRemaining(response -> {});
+}
+
+@Test void anInlineRestoreNeedsFormat6AndTheSameRanges() {
+NamespaceDefinition replaced = shop();
+InlineNamespace.Builder content = backUp(replaced);
+record("shop", 10);
+
+assertThatThrownBy(() -> restoreInline(content)).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
+cluster.upgrade();
+assertThatThrownBy(() -> restoreInline(content.clone().addStates(ByteString.EMPTY))).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH));
+for (ByteString wrong : List.of(content.getStates(1), content.getStates(0).substring(0, 50))) {
+assertThatThrownBy(() -> restoreInline(content.clone().setStates(0, wrong))).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_SNAPSHOT));
+}
+assertCounts("shop", 11);
+
+restoreInline(content);
+
+assertCounts("shop", 1);
+assertThat(cluster.archive.size()).isZero();
+// The views still have the replaced namespace.
+assertThatThrownBy(() -> backUp(replaced)).satisfies(e -> assertRefused(e, Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT));
+}
+
+  private NamespaceDefinition shop() {
+    return cluster.coordination.namespaces().stored("shop").value();
+  }
+
+  private CollectTopKResponse collect() {
+    return cluster
+        .services(ShardCluster.FIRST)
+        .collectTopK(CollectTopKRequest.getDefaultInstance())
+        .join();
   }
 
   @Test
