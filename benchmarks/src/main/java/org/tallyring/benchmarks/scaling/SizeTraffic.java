@@ -141,7 +141,7 @@ final class SizeTraffic implements AutoCloseable {
       long started = System.nanoTime();
       TopK top = client.topK(SizeData.METRIC, windows.get(seconds.size()), SizeData.K);
       if (top.label().isComplete() && top.label().asOf().isAfter(acknowledged)) {
-        seconds.add((System.nanoTime() - started) / 1_000_000 / 1e3);
+        seconds.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started) / 1e3);
         compare(top);
       } else if (Instant.now().isAfter(acknowledged.plus(FRESHNESS_TIMEOUT))) {
         throw new IllegalStateException("the ranking stays incomplete or stale: " + top.label());

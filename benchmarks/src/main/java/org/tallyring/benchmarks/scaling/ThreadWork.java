@@ -46,9 +46,9 @@ record ThreadWork(String process, boolean compiler, long cpuNanos, long switches
   }
 
   /** The work between two readings, without that of threads that have ended. */
-  static List<ThreadWork> between(Map<Path, ThreadWork> before, Map<Path, ThreadWork> after) {
-    return after.entrySet().stream()
-        .map(each -> each.getValue().minus(before.get(each.getKey())))
+  static List<ThreadWork> between(Map<Path, ThreadWork> first, Map<Path, ThreadWork> last) {
+    return last.entrySet().stream()
+        .map(each -> each.getValue().minus(first.get(each.getKey())))
         .toList();
   }
 
