@@ -128,6 +128,9 @@ final class PrefetchQueue {
     }
     for (Write write : ImmutableList.copyOf(Iterables.limit(waiting, WINDOW))) {
       if (!write.reading && !write.prepared && write.prefetch.failure() == null) {
+        if (write.prefetch.shouldWait()) {
+          return;
+        }
         write.prepared = write.prepare();
         if (!write.prepared) {
           read(write);

@@ -8,6 +8,8 @@ import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HeldNamespace;
+import org.tallyring.shardserver.history.Blob;
 
 /**
  * Builds journal entries that only advance journal time. Event ids, sessions and final rejections
@@ -19,6 +21,9 @@ final class ClockEntries {
   /** Bounds the size of an entry, and the pause for applying it. */
   private static final int MAX_BATCHES = 256;
 
+  /** Bounds the namespaces that one entry loads. */
+  private static final long MAX_RECORD_BYTES = 512 << 10;
+
   private ClockEntries() {}
 
   /**
@@ -27,11 +32,15 @@ final class ClockEntries {
    */
   static @Nullable JournalEntry entry(EngineState state, long nowMillis) {
     AcceptedBatches.Builder batches = AcceptedBatches.newBuilder();
-    state
-        .namespaces
-        .dueForExpiry(nowMillis)
-        .limit(MAX_BATCHES)
-        .forEach(each -> batches.addBatches(emptyBatch(each.uid(), each.name(), nowMillis)));
+    long recordBytes = 0;
+    for (HeldNamespace due : state.namespaces.dueForExpiry(nowMillis).limit(MAX_BATCHES).toList()) {
+      batches.addBatches(emptyBatch(due.uid(), due.name(), nowMillis));
+      Blob record = due.unloadedRecord();
+      recordBytes += record == null ? 0 : record.length();
+      if (recordBytes > MAX_RECORD_BYTES) {
+        break;
+      }
+    }
     if (batches.getBatchesCount() == 0 && state.sessions.needsSweep(nowMillis)) {
       // Any batch sweeps all sessions, even one of a deleted namespace.
       Stream.concat(

@@ -14,6 +14,7 @@ import org.tallyring.shardserver.engine.layer.BlobFlush;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
 import org.tallyring.shardserver.engine.state.DirectoryEntry;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.EvictionCost;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.history.Blob;
@@ -47,6 +48,9 @@ public final class Checkpoint {
   private final CapturedSnapshot.Parts parts = new CapturedSnapshot.Parts();
   private final CapturedSnapshot cut;
   private boolean purge;
+
+  /** The first checkpoint after an upgrade can meet a full heap. */
+  private long earlyPurgeBytes = 4 * EvictionCost.MAX_BYTES;
 
   /**
    * Cuts a state.
@@ -142,6 +146,7 @@ public final class Checkpoint {
     }
     NamespaceFlush added =
         new NamespaceFlush(namespace, Iterables.getLast(layers), blobs != null, parts);
+    earlyPurgeBytes -= added.purgeEarly(earlyPurgeBytes);
     namespaces.add(added);
     parts.later(pieces -> added.blobs().forEach(blob -> write(blob, maxContentBytes, pieces)));
     return added;

@@ -59,22 +59,30 @@ final class NamespaceFlush {
     this.eventIds = ids == null ? null : ids.frozen();
     if (flushes) {
       files.setFlushing(hasReferences);
-      if (ownsFiles && hasReferences && purgesEarly()) {
-        layers.purge();
-      }
     }
   }
 
   /**
-   * A purge is free without stored layers. A namespace from an older format needs one before it can
-   * be evicted. Any other waits for the erasure that follows a deletion.
+   * Purges without an erasure if that is free, or if only files of an older format keep the
+   * namespace from being evicted.
+   *
+   * @param maxBytes limits the heap of such a namespace, which the rewrite needs once more
+   * @return how much of that limit it takes
    */
-  private boolean purgesEarly() {
-    return purgedBefore != deletions
-        && (namespace.files().layers().stream().allMatch(layer -> layer.reference() == null)
-            || (purgedBefore == NamespaceFiles.NEVER_PURGED
-                && namespace.history().isPaging()
-                && namespace.size().bytes() <= EvictionCost.MAX_BYTES));
+  long purgeEarly(long maxBytes) {
+    if (!ownsFiles || !hasReferences || purgedBefore == deletions) {
+      return 0;
+    }
+    if (namespace.files().layers().stream().allMatch(layer -> layer.reference() == null)) {
+      layers.purge();
+    } else if (purgedBefore == NamespaceFiles.NEVER_PURGED && namespace.history().isPaging()) {
+      long bytes = namespace.size().bytes();
+      if (bytes <= Math.min(maxBytes, EvictionCost.MAX_BYTES)) {
+        layers.purge();
+        return bytes;
+      }
+    }
+    return 0;
   }
 
   boolean writesCompactSketches() {

@@ -29,6 +29,9 @@ public final class Head {
   /** A backfill pages its buckets after this many, while they are still cheap to collect. */
   private static final int BUCKETS_PER_PAGING = 256;
 
+  /** The heap of those buckets. A few journal bytes create each, so their replay is slow. */
+  private static final long BYTES_PER_PAGING = 64 << 10;
+
   private final EngineState state;
 
   /**
@@ -94,6 +97,7 @@ public final class Head {
   public void pageOutIfDue(NamespaceCounts namespace) {
     if (state.history.isPaging() && namespace.takeAddedBuckets(BUCKETS_PER_PAGING)) {
       pageOut(namespace);
+      state.namespaces.addEvicted(BYTES_PER_PAGING);
     }
   }
 

@@ -70,7 +70,7 @@ public final class RangeNamespaces {
   private static final long MAX_EVICTED_BYTES = 8 << 20;
 
   /** Group commit needs some namespaces in flight, however little heap there is. */
-  private static final int MIN_PINNED = 64;
+  private static final long MIN_PINNED_BYTES = EvictionCost.MAX_BYTES;
 
   private static final Comparator<HeldNamespace> IN_ORDER =
       Comparator.comparingLong(each -> each.order);
@@ -412,9 +412,16 @@ public final class RangeNamespaces {
 
   /** Whether pins keep too much on the heap, so that further writes should wait. */
   public boolean isOverpinned() {
-    int count = pinned.elementSet().size();
-    return count > MIN_PINNED
-        && (cheapBytes - MIN_LIMIT_BYTES > cheapLimitBytes || total.size().bytes() > limitBytes);
+    if (cheapBytes - MIN_LIMIT_BYTES <= cheapLimitBytes && total.size().bytes() <= limitBytes) {
+      return false;
+    }
+    long bytes = 0;
+    for (long uid : pinned.elementSet()) {
+      HeldNamespace held = byUid.get(uid);
+      bytes +=
+          held == null || held.cost == EvictionCost.PROHIBITIVE ? 0 : held.measured.size().bytes();
+    }
+    return bytes > MIN_PINNED_BYTES;
   }
 
   /**
@@ -496,16 +503,23 @@ public final class RangeNamespaces {
     }
   }
 
-/** Gives a namespace its record now, if that is cheap. Its backups then have the same bytes until its next write, whenever it is evicted. */
-public void store(HeldNamespace held) {
-if (held.entry != null || !state.history.isPaging()) { return; }
-total();
-if (held.cost == EvictionCost.LOW && !Objects.requireNonNull(held.counts).files().isFlushing()) {
-DirectoryEntry entry = capture(held, codec::capture).get();
-held.entry = entry;
-state.head.addFrozen(entry.heapBytes());
-markStale(held);
-} }
+  /**
+   * Gives a namespace its record now, if that is cheap. Its backups then have the same bytes until
+   * its next write, whenever it is evicted.
+   */
+  public void store(HeldNamespace held) {
+    if (held.entry != null || !state.history.isPaging()) {
+      return;
+    }
+    total();
+    if (held.cost == EvictionCost.LOW
+        && !Objects.requireNonNull(held.counts).files().isFlushing()) {
+      DirectoryEntry entry = capture(held, codec::capture).get();
+      held.entry = entry;
+      state.head.addFrozen(entry.heapBytes());
+      markStale(held);
+    }
+  }
 
   private void unload(HeldNamespace held) {
     held.unload();
@@ -643,6 +657,11 @@ markStale(held);
   /** The bytes that evictions have ever serialized. A replay repeats that work. */
   public long evictedBytes() {
     return evictedBytes;
+  }
+
+  /** Counts buckets that left the heap without their namespace. */
+  void addEvicted(long bytes) {
+    evictedBytes += bytes;
   }
 
   /** How often a namespace was looked up, listed, measured or scheduled. */
