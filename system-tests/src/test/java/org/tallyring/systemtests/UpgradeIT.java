@@ -134,7 +134,8 @@ final class UpgradeIT {
                 .setRangeId(range)
                 .setNamespace(NAMESPACE)
                 .setNamespaceUid(namespace.getUid())
-                .setRevision(namespace.getRevision()).setStorageFormat(StorageFormat.LATEST)
+                .setRevision(namespace.getRevision())
+                .setStorageFormat(StorageFormat.LATEST)
                 .build())
         .forEachRemaining(response -> state.add(response.getState()));
     return SnapshotPiece.parseDelimitedFrom(ByteString.copyFrom(state).newInput())

@@ -301,8 +301,7 @@ public final class OwnedRange implements EventSource {
    */
   public CompletableFuture<@Nullable Publication> published(
       RankingFloors floors, Set<Long> namespaceUids) {
-    return dispatcher.dispatch(
-        open -> open.query(engine -> open.published(floors, namespaceUids)));
+    return dispatcher.dispatch(open -> open.query(engine -> open.published(floors, namespaceUids)));
   }
 
   @Override

@@ -1,8 +1,5 @@
 package org.tallyring.shardserver.grpc;
 
-import org.tallyring.proto.v1.BackUpRangeRequest;
-import org.tallyring.proto.internal.v1.InlineNamespace;
-import org.tallyring.shardserver.history.StorageFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -25,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.internal.v1.InlineNamespace;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.PortableBlock;
@@ -34,6 +32,7 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.BackUpRangeRequest;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceBlockingStub;
 import org.tallyring.proto.v1.CreateMetricRequest;
@@ -58,6 +57,7 @@ import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Waits;
 
 /** Snapshots through the services of two shards. */
@@ -320,43 +320,73 @@ class SnapshotsTest {
     assertCounts("then", 1);
   }
 
-/** Backs up the default namespace, which is empty, and then {@code shop}. */
-private InlineNamespace.Builder backUp(NamespaceDefinition shop) {
-InlineNamespace.Builder content = InlineNamespace.newBuilder().setDefinition(shop);
-BackUpRangeRequest.Builder request = BackUpRangeRequest.newBuilder().setNamespaceUid(ShardCluster.DEFAULT.getUid()).setRevision(ShardCluster.DEFAULT.getRevision()).setStorageFormat(StorageFormat.LATEST);
-request.addFurtherNamespacesBuilder().setName("shop").setUid(shop.getUid()).setRevision(shop.getRevision());
-for (int range = 0; range < ShardCluster.TABLE.rangeCount(); range++) {
-List<ByteString> chunks = new ArrayList<>();
-admin.backUpRange(request.setRangeId(range).build()).forEachRemaining(response -> chunks.add(response.getState()));
-content.addStates(ByteString.copyFrom(chunks));
-}
-return content;
-}
+  /** Backs up the default namespace, which is empty, and then {@code shop}. */
+  private InlineNamespace.Builder backUp(NamespaceDefinition shop) {
+    InlineNamespace.Builder content = InlineNamespace.newBuilder().setDefinition(shop);
+    BackUpRangeRequest.Builder request =
+        BackUpRangeRequest.newBuilder()
+            .setNamespaceUid(ShardCluster.DEFAULT.getUid())
+            .setRevision(ShardCluster.DEFAULT.getRevision())
+            .setStorageFormat(StorageFormat.LATEST);
+    request
+        .addFurtherNamespacesBuilder()
+        .setName("shop")
+        .setUid(shop.getUid())
+        .setRevision(shop.getRevision());
+    for (int range = 0; range < ShardCluster.TABLE.rangeCount(); range++) {
+      List<ByteString> chunks = new ArrayList<>();
+      admin
+          .backUpRange(request.setRangeId(range).build())
+          .forEachRemaining(response -> chunks.add(response.getState()));
+      content.addStates(ByteString.copyFrom(chunks));
+    }
+    return content;
+  }
 
-private void restoreInline(InlineNamespace.Builder content) {
-admin.restoreSnapshot(RestoreSnapshotRequest.newBuilder().setName("backup").setContent(content.build().toByteString()).build()).forEachRemaining(response -> {});
-}
+  private void restoreInline(InlineNamespace.Builder content) {
+    admin
+        .restoreSnapshot(
+            RestoreSnapshotRequest.newBuilder()
+                .setName("backup")
+                .setContent(content.build().toByteString())
+                .build())
+        .forEachRemaining(response -> {});
+  }
 
-@Test void anInlineRestoreNeedsFormat6AndTheSameRanges() {
-NamespaceDefinition replaced = shop();
-InlineNamespace.Builder content = backUp(replaced);
-record("shop", 10);
+  @Test
+  void anInlineRestoreNeedsFormat6AndTheSameRanges() {
+    NamespaceDefinition replaced = shop();
+    InlineNamespace.Builder content = backUp(replaced);
+    record("shop", 10);
 
-assertThatThrownBy(() -> restoreInline(content)).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
-cluster.upgrade();
-assertThatThrownBy(() -> restoreInline(content.clone().addStates(ByteString.EMPTY))).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH));
-for (ByteString wrong : List.of(content.getStates(1), content.getStates(0).substring(0, 50))) {
-assertThatThrownBy(() -> restoreInline(content.clone().setStates(0, wrong))).satisfies(e -> assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_SNAPSHOT));
-}
-assertCounts("shop", 11);
+    assertThatThrownBy(() -> restoreInline(content))
+        .satisfies(
+            e ->
+                assertRefused(
+                    e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
+    cluster.upgrade();
+    assertThatThrownBy(() -> restoreInline(content.clone().addStates(ByteString.EMPTY)))
+        .satisfies(
+            e ->
+                assertRefused(
+                    e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH));
+    for (ByteString wrong : List.of(content.getStates(1), content.getStates(0).substring(0, 50))) {
+      assertThatThrownBy(() -> restoreInline(content.clone().setStates(0, wrong)))
+          .satisfies(
+              e ->
+                  assertRefused(
+                      e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_SNAPSHOT));
+    }
+    assertCounts("shop", 11);
 
-restoreInline(content);
+    restoreInline(content);
 
-assertCounts("shop", 1);
-assertThat(cluster.archive.size()).isZero();
-// The views still have the replaced namespace.
-assertThatThrownBy(() -> backUp(replaced)).satisfies(e -> assertRefused(e, Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT));
-}
+    assertCounts("shop", 1);
+    assertThat(cluster.archive.size()).isZero();
+    // The views still have the replaced namespace.
+    assertThatThrownBy(() -> backUp(replaced))
+        .satisfies(e -> assertRefused(e, Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT));
+  }
 
   private NamespaceDefinition shop() {
     return cluster.coordination.namespaces().stored("shop").value();

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.shardserver.engine.snapshot.WholeStateRestore;
 import com.google.common.annotations.VisibleForTesting;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -23,6 +22,7 @@ import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.engine.snapshot.NamespaceCodec;
 import org.tallyring.shardserver.engine.snapshot.NamespaceMerge;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
+import org.tallyring.shardserver.engine.snapshot.WholeStateRestore;
 import org.tallyring.shardserver.engine.state.BatchApplier;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
@@ -159,8 +159,11 @@ public final class RangeEngine {
       }
       case NAMESPACE_DEFINED -> define(entry.getNamespaceDefined().getDefinition());
       case NAMESPACE_RESTORED -> {
-        boolean served = state.namespaces.find(entry.getNamespaceRestored().getNamespaceUid()) != null;
-if (!served && entry.getNamespaceRestored().getWholeState()) { WholeStateRestore.apply(state, entry.getNamespaceRestored()); } else if (!served) {
+        boolean served =
+            state.namespaces.find(entry.getNamespaceRestored().getNamespaceUid()) != null;
+        if (!served && entry.getNamespaceRestored().getWholeState()) {
+          WholeStateRestore.apply(state, entry.getNamespaceRestored());
+        } else if (!served) {
           long added =
               state.restores.apply(
                   entry.getNamespaceRestored(),

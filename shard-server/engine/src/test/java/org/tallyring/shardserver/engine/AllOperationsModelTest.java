@@ -153,7 +153,8 @@ class AllOperationsModelTest {
         check(key());
       }
       IntStream.range(0, KEYS).forEach(i -> check("k" + i));
-      cluster.assertOwnersEqualReplicas();cluster.assertBackupsRestore();
+      cluster.assertOwnersEqualReplicas();
+      cluster.assertBackupsRestore();
     }
 
     private <T> T pick(List<T> choices) {

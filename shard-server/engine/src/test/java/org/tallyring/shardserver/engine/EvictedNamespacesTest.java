@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine;
 
-import java.util.function.Supplier;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -172,23 +172,28 @@ final class EvictedNamespacesTest {
     assertEqualsReplay();
   }
 
-@Test void aBackupRestoresAndChangesOnlyWithItsTenant() {
-define();
-age(200);
-Batches batch = tenant(1);
-IntStream.range(0, 1_000).forEach(i -> batch.row("m", "k", 1, now).eventId("id" + i));
-apply(batch.entry());
-range.flush();
-apply(tenant(1).row("m", "k", 1, now).entry());
-Supplier<String> backup = () -> text(Objects.requireNonNull(range.engine.snapshots().captureWithReferences(1, 4_096)).write());
-String loaded = backup.get();
+  @Test
+  void aBackupRestoresAndChangesOnlyWithItsTenant() {
+    define();
+    age(200);
+    Batches batch = tenant(1);
+    IntStream.range(0, 1_000).forEach(i -> batch.row("m", "k", 1, now).eventId("id" + i));
+    apply(batch.entry());
+    range.flush();
+    apply(tenant(1).row("m", "k", 1, now).entry());
+    Supplier<String> backup =
+        () ->
+            text(
+                Objects.requireNonNull(range.engine.snapshots().captureWithReferences(1, 4_096))
+                    .write());
+    String loaded = backup.get();
 
-store();
-range.restart();
+    store();
+    range.restart();
 
-assertThat(backup.get()).isEqualTo(loaded);
-BackupChecks.assertRestores(range, FlushingEngine.RANGE, 1);
-}
+    assertThat(backup.get()).isEqualTo(loaded);
+    BackupChecks.assertRestores(range, FlushingEngine.RANGE, 1);
+  }
 
   private JournalEntry deletion(int uid, String key) {
     JournalEntry.Builder entry = Rows.deleted(now, key, false).toBuilder();

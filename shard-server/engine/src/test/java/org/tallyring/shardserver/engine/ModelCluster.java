@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.shardserver.history.StorageFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -133,7 +133,11 @@ final class ModelCluster {
     return target;
   }
 
-void assertBackupsRestore() { for (int range = 0; range < ranges() && format >= StorageFormat.V6; range++) { BackupChecks.assertRestores(owner(range), range, Batches.UID); } }
+  void assertBackupsRestore() {
+    for (int range = 0; range < ranges() && format >= StorageFormat.V6; range++) {
+      BackupChecks.assertRestores(owner(range), range, Batches.UID);
+    }
+  }
 
   void assertOwnersEqualReplicas() {
     for (int range = 0; range < ranges(); range++) {

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine.layer;
 
-import org.tallyring.shardserver.history.Blob;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -14,6 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
+import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
@@ -93,8 +93,8 @@ public final class LayerFlush {
           .flatMap(List::stream)
           .flatMap(List::stream)
           .flatMap(layer -> Stream.ofNullable(baseOf(layer).reference()))
-// A blob has one namespace, and a restored one can have the id of another.
-.filter(stored -> !Blob.isBlob(stored.getFile()))
+          // A blob has one namespace, and a restored one can have the id of another.
+          .filter(stored -> !Blob.isBlob(stored.getFile()))
           .forEach(
               stored -> {
                 total.merge(stored.getFile(), (long) stored.getLength(), Long::sum);

@@ -496,16 +496,23 @@ public final class RangeNamespaces {
     }
   }
 
-/** Gives a namespace its record now, if that is cheap. Its backups then have the same bytes until its next write, whenever it is evicted. */
-public void store(HeldNamespace held) {
-if (held.entry != null || !state.history.isPaging()) { return; }
-total();
-if (held.cost == EvictionCost.LOW && !Objects.requireNonNull(held.counts).files().isFlushing()) {
-DirectoryEntry entry = capture(held, codec::capture).get();
-held.entry = entry;
-state.head.addFrozen(entry.heapBytes());
-markStale(held);
-} }
+  /**
+   * Gives a namespace its record now, if that is cheap. Its backups then have the same bytes until
+   * its next write, whenever it is evicted.
+   */
+  public void store(HeldNamespace held) {
+    if (held.entry != null || !state.history.isPaging()) {
+      return;
+    }
+    total();
+    if (held.cost == EvictionCost.LOW
+        && !Objects.requireNonNull(held.counts).files().isFlushing()) {
+      DirectoryEntry entry = capture(held, codec::capture).get();
+      held.entry = entry;
+      state.head.addFrozen(entry.heapBytes());
+      markStale(held);
+    }
+  }
 
   private void unload(HeldNamespace held) {
     held.unload();
