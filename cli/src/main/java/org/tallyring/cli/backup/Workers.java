@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collections;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -65,7 +66,7 @@ final class Workers {
         task.run(index);
       }
     } catch (UncheckedIOException e) {
-      fail(index, e.getCause());
+      fail(index, Objects.requireNonNull(e.getCause()));
     } catch (IOException | RuntimeException | Error e) {
       fail(index, e);
     }

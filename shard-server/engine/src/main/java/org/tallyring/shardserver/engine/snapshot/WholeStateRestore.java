@@ -2,7 +2,6 @@ package org.tallyring.shardserver.engine.snapshot;
 
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 
-import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.List;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
@@ -46,8 +45,7 @@ public final class WholeStateRestore {
         SnapshotReader.read(
             state.rangeId, List.of(piece.getPieces().toByteArray()), HistoryFiles.NONE);
     source.history.upgrade(state.history.format());
-    NamespaceCounts saved =
-        source.namespace(Iterables.getOnlyElement(source.namespaces.all()).uid());
+    NamespaceCounts saved = source.namespace(source.namespaces.all().iterator().next().uid());
     require(saved.name().equals(piece.getDefinition().getName()), "the keys are of another name");
     require(source.historyFiles().isEmpty(), "the state refers to the files of another cluster");
     List<Blob> blobs = saved.files().blobs();
