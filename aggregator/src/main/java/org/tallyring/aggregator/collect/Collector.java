@@ -151,7 +151,7 @@ public final class Collector implements AutoCloseable {
     if (!all.isDone()) {
       CompletableFuture<Void> pending = all;
       // A shard that has just left the topology is not polled again.
-      loop.schedule(() -> pending.complete(null), PERIOD);
+      loop.schedule(() -> pending.complete(null), MAX_TIMEOUT);
       // On the loop, or the calls would be cancelled with the query.
       loop.execute(() -> collect(this::isBehind));
     }

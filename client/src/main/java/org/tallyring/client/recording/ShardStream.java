@@ -116,7 +116,7 @@ final class ShardStream
     idle = false;
     int bytes = request.getBatch().size();
     if (batch.futures != null && bytes <= SMALL_BYTES) {
-      round.start(inFlight, batch.pendingSince);
+      round.add(batch.columns.rows(), inFlight, batch.pendingSince);
     }
     if (!canCoalesce || bytes > SMALL_BYTES) {
       flushCoalesced();

@@ -22,7 +22,7 @@ public final class RangeLoops implements AutoCloseable {
    * Replays block on history files. With a thread for each and one to spare, the read of a shared
    * ledger, which all takeovers await, does not queue behind them.
    */
-  private static final int MIN_REPLAY_THREADS = RangeJournals.MAX_CONCURRENT_REPLAYS + 1;
+  static final int MIN_REPLAY_THREADS = RangeJournals.MAX_CONCURRENT_REPLAYS + 1;
 
   private final List<ExecutorService> loops = new ArrayList<>();
   private final ExecutorService replayer;
