@@ -189,7 +189,9 @@ final class Lanes implements ShardStream.Listener {
       if (!lane.isBackedUp()) {
         if (due || lane.intake().isAwaited()) {
           lane.sealIfLingered(now, delivering);
-        } else { lane.intake().sealIfStartedBy(tooOld); }
+        } else {
+          lane.intake().sealIfStartedBy(tooOld);
+        }
       } else if (lane.intake().sealUntimedIfStartedBy(tooOld, BATCH_BYTES)) {
         budget.charge(BATCH_BYTES);
       }

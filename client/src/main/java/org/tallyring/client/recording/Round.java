@@ -19,19 +19,21 @@ final class Round {
   private static final int WAIT_IN_ROUND_TRIPS = 3;
   private static final int SMOOTHING = 16;
 
-/** Waiting for fewer callers of another shard would add latency, and save few messages. */
-private static final int MIN_SHARED_ROWS = 4;
+  /** Waiting for fewer callers of another shard would add latency, and save few messages. */
+  private static final int MIN_SHARED_ROWS = 4;
 
   private long latencyNanos;
   private long startedAt;
-  private int missingResponses;private long rows;
+  private int missingResponses;
+  private long rows;
 
   Round(long now) {
     startedAt = now;
   }
 
   /** Adds a batch. The round ends when the stream has responded to all batches in flight. */
-  void add(int batchRows, int batchesInFlight, long now) { rows = (missingResponses == 0 ? 0 : rows) + batchRows;
+  void add(int batchRows, int batchesInFlight, long now) {
+    rows = (missingResponses == 0 ? 0 : rows) + batchRows;
     missingResponses = batchesInFlight;
     startedAt = now;
   }
@@ -56,7 +58,8 @@ private static final int MIN_SHARED_ROWS = 4;
    */
   boolean waitsFor(Round other, long now) {
     long maxWait = maxWaitNanos();
-    return other.missingResponses > 0 && (other == this || other.rows >= MIN_SHARED_ROWS)
+    return other.missingResponses > 0
+        && (other == this || other.rows >= MIN_SHARED_ROWS)
         && other.latencyNanos <= maxWait
         && now - other.startedAt < maxWait
         && now - startedAt < maxWait;

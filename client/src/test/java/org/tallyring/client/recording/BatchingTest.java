@@ -180,17 +180,20 @@ final class BatchingTest {
     }
   }
 
-@Test
-void aFewCallersDoNotWaitForEachOthersShards() {
-harness.cluster.delays(() -> ROUND_TRIP);
-for (int call = 0; call < 100; call++) { harness.record(key(call % 2, 0), 1); harness.advance(ROUND_TRIP); }
-harness.record(key(0, 0), 1);
-harness.loop.runAll();
-CompletableFuture<RecordResult> other = harness.record(key(1, 0), 1);
-harness.advance(ROUND_TRIP);
+  @Test
+  void aFewCallersDoNotWaitForEachOthersShards() {
+    harness.cluster.delays(() -> ROUND_TRIP);
+    for (int call = 0; call < 100; call++) {
+      harness.record(key(call % 2, 0), 1);
+      harness.advance(ROUND_TRIP);
+    }
+    harness.record(key(0, 0), 1);
+    harness.loop.runAll();
+    CompletableFuture<RecordResult> other = harness.record(key(1, 0), 1);
+    harness.advance(ROUND_TRIP);
 
-assertThat(other).isCompleted();
-}
+    assertThat(other).isCompleted();
+  }
 
   private static void callRepeatedly(RecorderHarness harness, Random keys) {
     var unused =

@@ -290,8 +290,10 @@ public final class OwnedRange implements EventSource {
    * epoch, and the range may have been reopened by the time that they are sent.
    *
    * @param covered the requested namespaces whose counts the rankings reflect
+   * @param unreadable whether it is empty because a namespace could not be loaded
    */
-  public record Publication(long epoch, PublishedRankings rankings, Set<Long> covered) {}
+  public record Publication(
+      long epoch, PublishedRankings rankings, Set<Long> covered, boolean unreadable) {}
 
   /**
    * The rankings of the open windows, recomputed if they are stale or too short.
@@ -301,7 +303,7 @@ public final class OwnedRange implements EventSource {
    */
   public CompletableFuture<@Nullable Publication> published(
       RankingFloors floors, Set<Long> namespaceUids) {
-    return dispatcher.dispatch(open -> open.query(engine -> open.published(floors, namespaceUids)));
+    return dispatcher.dispatch(open -> open.publish(floors, namespaceUids));
   }
 
   @Override

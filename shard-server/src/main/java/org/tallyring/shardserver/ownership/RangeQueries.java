@@ -2,6 +2,7 @@ package org.tallyring.shardserver.ownership;
 
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -94,9 +95,19 @@ final class RangeQueries {
   }
 
   /**
-   * See {@link OwnedRange#published}. Inside a {@link #query}, it blocks for no evicted namespace.
+   * See {@link OwnedRange#published}. If a namespace cannot be loaded, the result covers none, so
+   * aggregators scan. An error would remove all ranges of the shard from every ranking.
    */
-  OwnedRange.Publication published(RankingFloors floors, Set<Long> namespaceUids) {
+  CompletableFuture<OwnedRange.@Nullable Publication> publish(
+      RankingFloors floors, Set<Long> namespaceUids) {
+    return query(engine -> published(floors, namespaceUids))
+        .exceptionally(
+            unreadable ->
+                new OwnedRange.Publication(
+                    epoch, rankings(new RankingFloors(Map.of(), Set.of())), Set.of(), true));
+  }
+
+  private OwnedRange.Publication published(RankingFloors floors, Set<Long> namespaceUids) {
     Set<Long> covered =
         namespaceUids.stream().filter(engine.reads()::isCurrent).collect(Collectors.toSet());
     if (!latestCovered.containsAll(covered)) {
@@ -104,7 +115,7 @@ final class RangeQueries {
       latest = null;
     }
     latestCovered = covered;
-    return new OwnedRange.Publication(epoch, rankings(floors), covered);
+    return new OwnedRange.Publication(epoch, rankings(floors), covered, false);
   }
 
   private PublishedRankings rankings(RankingFloors floors) {

@@ -79,6 +79,7 @@ final class SnapshotSchedule {
 
   private boolean appliedSinceCapture;
   private boolean replayIsSlow;
+  private boolean rewriteIsDue;
   private boolean inProgress;
   private @Nullable Runnable queuedFlush;
   private long failedAtMillis = Elapsed.LONG_AGO;
@@ -150,6 +151,11 @@ final class SnapshotSchedule {
         appliedSinceCapture
             && replayWork(range.engine()) - capturedWork
                 >= Math.max(snapshotBytes, MIN_REPLAY_READ_BYTES);
+    // After an upgrade, a full heap may admit no write that would cause a snapshot.
+    rewriteIsDue =
+        reservation.memory().isUnderPressure()
+            && !range.applied().equals(Position.START)
+            && range.engine().history().awaitsRewrite();
     if (mustQueue(range)) {
       takeIfDue(range);
     }
@@ -206,7 +212,7 @@ final class SnapshotSchedule {
   private boolean mustQueue(ServedRange range) {
     return unflushed
         || head.needsFlush()
-        || ((replayIsSlow || reservation.isReplayTooLarge())
+        || ((replayIsSlow || rewriteIsDue || reservation.isReplayTooLarge())
             && Elapsed.atLeast(MIN_INTERVAL_MILLIS, begunAtMillis, clock.millis()))
         || (erasure.needsSnapshot(range)
             && Elapsed.atLeast(ERASURE_PAUSE_MILLIS, storedAtMillis, clock.millis()));
@@ -270,6 +276,7 @@ final class SnapshotSchedule {
     capturedWork = replayWork(range.engine());
     appliedSinceCapture = false;
     replayIsSlow = false;
+    rewriteIsDue = false;
     begunAtMillis = clock.millis();
     Timer.Sample started = meters.begin();
     written

@@ -94,13 +94,13 @@ final class PrefetchQueueTest {
                 .setKeysDeleted(KeysDeleted.newBuilder().setNamespaceUid(2))
                 .build(),
             engine -> true);
-    var published = range.published(RankingFloors.NO_FLOORS, Set.of());
+    var published = range.published(RankingFloors.NO_FLOORS, Set.of(1L));
     harness.settle();
 
     assertThat(harness.takeAnswers())
         .containsExactly("4:HISTORY_UNAVAILABLE", "3:DUPLICATE", "4:APPLIED");
     assertThat(deleted).isCompletedExceptionally();
-    assertThat(published).isCompletedExceptionally();
+    assertThat(published).isCompletedWithValueMatching(none -> none.covered().isEmpty());
     assertThat(range.state()).isEqualTo(RangeState.SERVING);
   }
 

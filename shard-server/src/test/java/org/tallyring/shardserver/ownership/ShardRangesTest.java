@@ -703,7 +703,9 @@ final class ShardRangesTest {
     ranges.reconcile(view(List.of(ME, ME), BOTH));
     FakeHandOffRequests.Asked first = requests.take();
     CompletableFuture<Void> replayersGoOn = new CompletableFuture<>();
-    for (int i = 0; i < RangeLoops.MIN_REPLAY_THREADS; i++) { loops.replayer().execute(replayersGoOn::join); }
+    for (int i = 0; i < RangeLoops.MIN_REPLAY_THREADS; i++) {
+      loops.replayer().execute(replayersGoOn::join);
+    }
     first.answer().complete(Optional.empty());
     await().until(() -> inState("recovering") == 1);
 

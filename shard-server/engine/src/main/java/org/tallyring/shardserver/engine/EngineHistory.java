@@ -68,6 +68,11 @@ public final class EngineHistory {
     return state.head.bytes();
   }
 
+  /** See {@code RangeNamespaces.awaitsRewrite}. */
+  public boolean awaitsRewrite() {
+    return state.namespaces.awaitsRewrite();
+  }
+
   /** Marks the head for the next checkpoint to write to files. */
   public void freeze() {
     state.head.freeze();

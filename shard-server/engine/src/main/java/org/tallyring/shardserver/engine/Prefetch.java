@@ -135,11 +135,17 @@ public final class Prefetch {
     return ready;
   }
 
-/** Only for a batch without quotas, whose rows share their base time. */
-private static long lowestTimeMillis(AcceptedBatch batch, BatchColumns columns) {
-long lowest = 0;
-for (int row = 0; row < columns.rows(); row++) { lowest = row == 0 ? columns.timeOffsetMillis(row) : Math.min(lowest, columns.timeOffsetMillis(row)); }
-return columns.baseTimeMillis(batch) + lowest; }
+  /** Only for a batch without quotas, whose rows share their base time. */
+  private static long lowestTimeMillis(AcceptedBatch batch, BatchColumns columns) {
+    long lowest = 0;
+    for (int row = 0; row < columns.rows(); row++) {
+      lowest =
+          row == 0
+              ? columns.timeOffsetMillis(row)
+              : Math.min(lowest, columns.timeOffsetMillis(row));
+    }
+    return columns.baseTimeMillis(batch) + lowest;
+  }
 
   /** Runs a step that needs a blob if it has been read, and otherwise adds it to the reads. */
   private boolean fetch(Blob blob, Runnable step) {

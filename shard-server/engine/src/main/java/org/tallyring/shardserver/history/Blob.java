@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.history;
 
-import java.util.List;
-import java.util.function.Consumer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,7 +72,10 @@ public final class Blob implements HistoryFiles {
     return content instanceof byte[] bytes ? bytes : read(id, 0, length);
   }
 
-@Override public <T> void readEach(List<T> items, Consumer<T> read) { (content instanceof Location location ? location.files : NONE).readEach(items, read); }
+  @Override
+  public <T> void readEach(List<T> items, Consumer<T> read) {
+    (content instanceof Location location ? location.files : NONE).readEach(items, read);
+  }
 
   @Override
   public byte[] read(long file, long offset, int count) {

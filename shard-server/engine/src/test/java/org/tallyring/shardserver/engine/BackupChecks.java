@@ -19,7 +19,8 @@ final class BackupChecks {
 
   private BackupChecks() {}
 
-  static void assertRestores(FlushingEngine source, int range, long uid) {
+  /** Returns the head bytes of a range that has staged the backup. */
+  static long assertRestores(FlushingEngine source, int range, long uid) {
     ByteString expected = portable(source.engine, uid);
     assertThat(portable(throughFormat5(source, range, uid), uid))
         .as("format 5")
@@ -38,6 +39,7 @@ final class BackupChecks {
         .setPieces(bytesOf(backup));
     FlushingEngine target = new FlushingEngine(range, uid);
     target.apply(staged.build());
+    long headBytes = target.engine.history().headBytes();
     target.restart();
     target.apply(staged.build());
     assertThat(target.engine.reads().restoredUpTo(uid)).isEqualTo(backup.files().isEmpty() ? 1 : 0);
@@ -47,6 +49,7 @@ final class BackupChecks {
       target.restart();
       assertThat(portable(target.engine, uid)).as("whole state").isEqualTo(expected);
     }
+    return headBytes;
   }
 
   private static RangeEngine throughFormat5(FlushingEngine source, int range, long uid) {

@@ -192,7 +192,26 @@ final class EvictedNamespacesTest {
     range.restart();
 
     assertThat(backup.get()).isEqualTo(loaded);
-    BackupChecks.assertRestores(range, FlushingEngine.RANGE, 1);
+    assertThat(BackupChecks.assertRestores(range, FlushingEngine.RANGE, 1))
+        .as("the restored event ids await a flush")
+        .isGreaterThan(32_000);
+  }
+
+  @Test
+  void aTenantWithLayersOfFormat5RequestsOneCheckpoint() {
+    format = StorageFormat.V5;
+    apply(Batches.definition(definition(1)));
+    apply(tenant(1).row("m", "k", 1, now - 5 * HOUR).row("m", "k", 1, now).entry());
+    range.flush();
+    format = StorageFormat.V6;
+    define();
+    range.engine.evictAll();
+    assertThat(range.engine.history().awaitsRewrite()).isTrue();
+
+    store();
+
+    assertThat(range.engine.history().awaitsRewrite()).isFalse();
+    assertThat(count(1, ALL)).isEqualTo(2);
   }
 
   private JournalEntry deletion(int uid, String key) {

@@ -69,14 +69,15 @@ public final class BucketPages {
   private long entries;
   private int count;
 
-/** By level, no page has a later start. Spares writes in time order a search. */
-private final long[] latestStarts = new long[LEVELS.length + 1];
+  /** By level, no page has a later start. Spares writes in time order a search. */
+  private final long[] latestStarts = new long[LEVELS.length + 1];
 
   BucketPages(MetricBuckets buckets, Owner owner) {
     this.buckets = buckets;
     this.owner = owner;
     for (int level = 0; level <= WindowLevel.ALL.ordinal(); level++) {
-      byLevel.add(new TreeMap<>()); latestStarts[level] = Long.MIN_VALUE;
+      byLevel.add(new TreeMap<>());
+      latestStarts[level] = Long.MIN_VALUE;
     }
   }
 
@@ -86,8 +87,9 @@ private final long[] latestStarts = new long[LEVELS.length + 1];
     BucketPage.Builder builder = new BucketPage.Builder();
     Consumer<BucketPage> add = page -> add(level, page);
     PageBuffer contents = new PageBuffer();
-// Usually all buckets are newer than all pages.
-long pagedUntil = latestStarts[level.ordinal()]; long previous = Long.MIN_VALUE;
+    // Usually all buckets are newer than all pages.
+    long pagedUntil = latestStarts[level.ordinal()];
+    long previous = Long.MIN_VALUE;
     for (Iterator<BucketCounts> closed = buckets.of(level).values().iterator();
         closed.hasNext(); ) {
       BucketCounts bucket = closed.next();
@@ -95,7 +97,11 @@ long pagedUntil = latestStarts[level.ordinal()]; long previous = Long.MIN_VALUE;
         break;
       }
       boolean isSmall = bucket.isSmall();
-      if (!isSmall || (previous < pagedUntil && builder.isInterrupted(of(level), bucket.startMillis()))) { builder.end(add); } previous = bucket.startMillis();
+      if (!isSmall
+          || (previous < pagedUntil && builder.isInterrupted(of(level), bucket.startMillis()))) {
+        builder.end(add);
+      }
+      previous = bucket.startMillis();
       if (isSmall) {
         contents.clear();
         owner.write(bucket, contents);
@@ -111,7 +117,8 @@ long pagedUntil = latestStarts[level.ordinal()]; long previous = Long.MIN_VALUE;
 
   /** Moves the buckets that start in {@code [start, end)} to the heap. May fetch the archive. */
   void pageIn(WindowLevel level, long start, long end) {
-    Map.Entry<Long, BucketPage> latest = start > latestStarts[level.ordinal()] ? null : of(level).lowerEntry(end);
+    Map.Entry<Long, BucketPage> latest =
+        start > latestStarts[level.ordinal()] ? null : of(level).lowerEntry(end);
     if (latest == null || latest.getValue().last < start) {
       return;
     }
@@ -330,7 +337,8 @@ long pagedUntil = latestStarts[level.ordinal()]; long previous = Long.MIN_VALUE;
 
   private void add(WindowLevel level, BucketPage page) {
     of(level).put(page.first, page);
-    latestStarts[level.ordinal()] = Math.max(latestStarts[level.ordinal()], page.last); account(page, 1);
+    latestStarts[level.ordinal()] = Math.max(latestStarts[level.ordinal()], page.last);
+    account(page, 1);
   }
 
   private void remove(WindowLevel level, BucketPage page) {

@@ -11,13 +11,17 @@ import org.tallyring.shardserver.engine.deduplication.Varints;
 public final class PageBuffer {
 
   private byte[] buffer = new byte[128];
-private int size;
+  private int size;
 
   PageBuffer() {}
 
   public PageBuffer put(long value) {
     reserve(Varints.MAX_BYTES);
-    long rest = value; for (; rest >>> 7 != 0; rest >>>= 7) { buffer[size++] = (byte) (rest | 0x80); } buffer[size++] = (byte) rest;
+    long rest = value;
+    for (; rest >>> 7 != 0; rest >>>= 7) {
+      buffer[size++] = (byte) (rest | 0x80);
+    }
+    buffer[size++] = (byte) rest;
     return this;
   }
 
@@ -33,7 +37,8 @@ private int size;
   /** Appends a length and that many bytes. */
   public void putDelimited(ByteString bytes) {
     put(bytes.size()).reserve(bytes.size());
-    bytes.copyTo(buffer, size); size += bytes.size();
+    bytes.copyTo(buffer, size);
+    size += bytes.size();
   }
 
   void putDelimited(PageBuffer other) {
@@ -47,7 +52,8 @@ private int size;
 
   void putBytes(byte[] bytes, int offset, int length) {
     reserve(length);
-    System.arraycopy(bytes, offset, buffer, size, length); size += length;
+    System.arraycopy(bytes, offset, buffer, size, length);
+    size += length;
   }
 
   int size() {
@@ -62,5 +68,9 @@ private int size;
     return Arrays.copyOf(buffer, size());
   }
 
-private void reserve(int bytes) { if (buffer.length - size < bytes) { buffer = Arrays.copyOf(buffer, 2 * size + bytes); } }
+  private void reserve(int bytes) {
+    if (buffer.length - size < bytes) {
+      buffer = Arrays.copyOf(buffer, 2 * size + bytes);
+    }
+  }
 }

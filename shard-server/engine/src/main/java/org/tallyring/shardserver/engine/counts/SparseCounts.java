@@ -121,7 +121,14 @@ final class SparseCounts implements ExactCounts, CountPage {
     return counts[indexOf(slot)];
   }
 
-@Override public int size() { int nonZero = 0; for (long count : counts) { nonZero += count == 0 ? 0 : 1; } return nonZero; }
+  @Override
+  public int size() {
+    int nonZero = 0;
+    for (long count : counts) {
+      nonZero += count == 0 ? 0 : 1;
+    }
+    return nonZero;
+  }
 
   @Override
   public int forEach(long lowest, Consumer consumer) {

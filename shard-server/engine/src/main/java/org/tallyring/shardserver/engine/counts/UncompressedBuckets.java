@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine.counts;
 
-import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -302,7 +302,9 @@ public final class EventIds {
 
   /** The locations of those filters, except in blobs, which are not mapped. */
   public Stream<FileRegion> filterRegions() {
-    return storedRuns().map(StoredRun::filterRegion).filter(region -> !Blob.isBlob(region.getFile()));
+    return storedRuns()
+        .map(StoredRun::filterRegion)
+        .filter(region -> !Blob.isBlob(region.getFile()));
   }
 
   private Stream<StoredRun> storedRuns() {

@@ -63,6 +63,8 @@ public final class WholeStateRestore {
             new long[] {piece.getSequence()}));
     // Counts of different namespaces are never added, so the larger bound holds for all.
     state.absoluteSum = Math.max(state.absoluteSum, source.absoluteSum);
+    // Only a flush takes them off the heap, and a restore waits for one when the head is full.
+    blobs.forEach(blob -> state.head.addFrozen(blob.length()));
   }
 
   /** Omits what no restore retains: the firing state of rules, and the fingerprints for an undo. */

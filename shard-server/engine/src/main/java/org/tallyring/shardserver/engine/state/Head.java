@@ -76,8 +76,8 @@ public final class Head {
     return isWorthLayers(bytes) ? bytes : 0;
   }
 
-  /** Counts the blobs of an evicted namespace. */
-  void addFrozen(long bytes) {
+  /** Counts the blobs of an evicted or restored namespace. */
+  public void addFrozen(long bytes) {
     frozenEarlyBytes += bytes;
   }
 

@@ -401,6 +401,17 @@ public final class RangeNamespaces {
     watchers.forEach(changed -> changed.add(uid));
   }
 
+  /** Whether a checkpoint would let a namespace with files of an older format be evicted. */
+  public boolean awaitsRewrite() {
+    return state.history.isPaging()
+        && Iterables.any(
+            loaded(EvictionCost.PROHIBITIVE),
+            held ->
+                held.measured.size().bytes() <= EvictionCost.MAX_BYTES
+                    && Objects.requireNonNull(held.counts).files().purgedDeletions()
+                        == NamespaceFiles.NEVER_PURGED);
+  }
+
   /** Keeps a namespace loaded, once it is, until {@link #unpin}. */
   public void pin(long uid) {
     pinned.add(uid);
