@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -145,7 +144,7 @@ public final class Checkpoint {
       layers.add(new LayerFlush());
     }
     NamespaceFlush added =
-        new NamespaceFlush(namespace, Iterables.getLast(layers), blobs != null, parts);
+        new NamespaceFlush(namespace, layers.get(layers.size() - 1), blobs != null, parts);
     earlyPurgeBytes -= added.purgeEarly(earlyPurgeBytes);
     namespaces.add(added);
     parts.later(pieces -> added.blobs().forEach(blob -> write(blob, maxContentBytes, pieces)));
