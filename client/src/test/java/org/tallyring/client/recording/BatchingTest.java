@@ -184,10 +184,10 @@ final class BatchingTest {
   void aFewCallersDoNotWaitForEachOthersShards() {
     harness.cluster.delays(() -> ROUND_TRIP);
     for (int call = 0; call < 100; call++) {
-      harness.record(key(call % 2, 0), 1);
+      var unused = harness.record(key(call % 2, 0), 1);
       harness.advance(ROUND_TRIP);
     }
-    harness.record(key(0, 0), 1);
+    var unused = harness.record(key(0, 0), 1);
     harness.loop.runAll();
     CompletableFuture<RecordResult> other = harness.record(key(1, 0), 1);
     harness.advance(ROUND_TRIP);

@@ -53,6 +53,7 @@ final class WorkPerMessageTest {
   private long responses;
 
   @Test
+  @SuppressWarnings("try") // An interrupted close fails the test.
   void responsesBookieWritesAndWakeUpsDoNotGrowWithTheRanges(@TempDir Path directory)
       throws Exception {
     try (LocalBookies bookies = new LocalBookies(directory)) {

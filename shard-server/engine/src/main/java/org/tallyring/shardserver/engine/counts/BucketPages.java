@@ -26,6 +26,7 @@ import org.tallyring.topology.window.WindowLevel;
  * on paging. Pages overlap neither each other nor a bucket on the heap, and refer to no file. A
  * page can start with expired buckets.
  */
+@SuppressWarnings("EnumOrdinal") // Ordinals only index the heap, and are never stored.
 public final class BucketPages {
 
   /** Connects pages with their metric. */
