@@ -5,8 +5,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RecordBatch;
@@ -30,6 +32,7 @@ public final class FakeLedger {
   public record Row(String metric, String key, long delta, @Nullable Long time) {}
 
   private final Map<ByteString, Long> sessions = new HashMap<>();
+  private final Set<ByteString> ended = new HashSet<>();
   private final Map<ByteString, Long> firstAckedAt = new HashMap<>();
   private final List<Row> rows = new ArrayList<>();
   private final Map<Event, Row> events = new HashMap<>();
@@ -44,7 +47,8 @@ public final class FakeLedger {
   Verdict check(ByteString session, long sequence) {
     Long last = sessions.get(session);
     if (last == null) {
-      return sequence == 1 ? Verdict.APPLIED : Verdict.EXPIRED;
+      Verdict ofFirst = ended.contains(session) ? Verdict.DUPLICATE : Verdict.APPLIED;
+      return sequence == 1 ? ofFirst : Verdict.EXPIRED;
     }
     if (sequence <= last) {
       return Verdict.DUPLICATE;
@@ -179,6 +183,15 @@ public final class FakeLedger {
   boolean lacksCountedPosition(SourcePart part) {
     long stored = positions.getOrDefault(new Part(part.getSource(), part.getPart()), -1L);
     return part.getCountedPositionsMap().values().stream().anyMatch(counted -> counted > stored);
+  }
+
+  /**
+   * Expires all sessions, but lets no retry of a first batch reopen one, which would look like a
+   * restore. A client abandons that retry long before a real session expires.
+   */
+  public void endAllSessions() {
+    ended.addAll(sessions.keySet());
+    forgetAllSessions();
   }
 
   /** Expires all sessions. */

@@ -85,7 +85,7 @@ final class SourcesTest {
             harness.cluster.move(random.nextInt(RANGES), random.nextInt(3));
           }
           if (random.nextInt(200) == 0) {
-            harness.cluster.ledger(random.nextInt(RANGES)).forgetAllSessions();
+            harness.cluster.ledger(random.nextInt(RANGES)).endAllSessions();
           }
         }
         harness.cluster.faults(request -> Fault.NONE);

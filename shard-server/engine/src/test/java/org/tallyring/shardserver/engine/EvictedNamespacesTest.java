@@ -201,7 +201,7 @@ final class EvictedNamespacesTest {
   void aTenantWithLayersOfFormat5RequestsOneCheckpoint() {
     format = StorageFormat.V5;
     apply(Batches.definition(definition(1)));
-    apply(tenant(1).row("m", "k", 1, now - 5 * HOUR).row("m", "k", 1, now).entry());
+    apply(tenant(1).row("m", key(1), 1, now - 5 * HOUR).row("m", key(1), 1, now).entry());
     range.flush();
     format = StorageFormat.V6;
     define();
