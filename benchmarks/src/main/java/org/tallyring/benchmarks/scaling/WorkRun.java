@@ -70,7 +70,7 @@ public final class WorkRun implements Callable<Integer> {
       names = "--warm-up",
       paramLabel = "N",
       description = "Seconds of load before each measurement.")
-  private int warmUp = 30;
+  private int warmUp = 150;
 
   @Option(names = "--seconds", paramLabel = "N", description = "Seconds of each measurement.")
   private int seconds = 15;
