@@ -71,9 +71,9 @@ final class RecoveryTimes {
     return parts.toString();
   }
 
-  private static String describe(Enum<?> phase, String verb, long nanos) {
+  private static String describe(Enum<?> phase, String separator, long nanos) {
     return phase.name().toLowerCase(Locale.ROOT)
-        + verb
+        + separator
         + TimeUnit.NANOSECONDS.toMillis(nanos)
         + " ms";
   }
