@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
@@ -157,26 +156,33 @@ final class BatchingTest {
   @ValueSource(ints = {8, 64, 256})
   void waitingCallersOfASlowClusterShareMessagesAtAnyRangeCount(int ranges) {
     try (RecorderHarness slow = new RecorderHarness(ranges, 3)) {
-      Set<List<Long>> messages = new HashSet<>();
+      Set<Long> sendTimes = new HashSet<>();
       AtomicInteger rows = new AtomicInteger();
-      // The batches of one message take equally long.
+      // Shards that respond at the same instant would keep the callers together without rounds.
+      Random delays = new Random(2);
       slow.cluster.delays(
-          () -> Duration.ofMillis(10 + new SplittableRandom(slow.loop.nanoTime()).nextInt(10)));
+          () -> {
+            sendTimes.add(slow.loop.nanoTime());
+            return Duration.ofNanos(delays.nextInt(10_000_000, 20_000_000));
+          });
       Random keys = new Random(1);
       for (int caller = 0; caller < 50; caller++) {
         callRepeatedly(slow, keys);
         slow.advance(Duration.ofMillis(1));
       }
       slow.advance(Duration.ofSeconds(2));
+      sendTimes.clear();
       slow.cluster.faults(
           request -> {
-            messages.add(List.of(slow.loop.nanoTime(), request.getBatch().getRangeId() % 3L));
             rows.addAndGet(request.getBatch().getKeyLengthsCount());
             return Fault.NONE;
           });
       slow.advance(Duration.ofSeconds(1));
 
-      assertThat(rows.get() / messages.size()).as("50 callers on 3 shards").isEqualTo(16);
+      assertThat(sendTimes).hasSizeGreaterThan(40);
+      assertThat(rows.get())
+          .as("50 callers per round, except at both ends")
+          .isBetween(50 * (sendTimes.size() - 1), 50 * (sendTimes.size() + 1));
     }
   }
 
