@@ -42,6 +42,9 @@ public final class HeldNamespace {
   /** Increases with each change. */
   long version;
 
+  /** See {@link Probation}. */
+  int loadNumber;
+
   private final long uid;
   private final String name;
   private final WindowSealing sealing = new WindowSealing();

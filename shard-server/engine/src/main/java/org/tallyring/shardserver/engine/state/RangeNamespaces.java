@@ -97,6 +97,7 @@ public final class RangeNamespaces {
   private final NavigableSet<HeldNamespace> staleCheap = new TreeSet<>(IN_ORDER);
   private final NavigableSet<HeldNamespace> staleOthers = new TreeSet<>(IN_ORDER);
 
+  private final Probation probation = new Probation();
   private final Multiset<Long> pinned = HashMultiset.create();
   private final List<Set<Long>> watchers = new ArrayList<>();
   private Measurement total = Measurement.NONE;
@@ -193,6 +194,10 @@ public final class RangeNamespaces {
 
   private void attach(HeldNamespace held, NamespaceCounts counts) {
     held.load(counts);
+    probation.loaded(
+        held,
+        state.history.isPaging() && cheapBytes > cheapLimitBytes / 8 * 7,
+        loaded(EvictionCost.LOW).size());
     counts.onResize(
         () -> {
           if (holderOf(counts) != null) {
@@ -264,6 +269,7 @@ public final class RangeNamespaces {
     HeldNamespace held = byUid.remove(uid);
     if (held != null) {
       byName.remove(held.name(), held);
+      probation.remove(held);
       account(held, Measurement.NONE.plusBytes(-held.bytes()), null);
       Stream.of(bySealDue, byExpiryDue, staleCheap, staleOthers)
           .forEach(index -> index.remove(held));
@@ -466,6 +472,13 @@ public final class RangeNamespaces {
     }
     followFormat();
     measure(staleCheap);
+    for (HeldNamespace held : probation.due()) {
+      if (held.cost != EvictionCost.LOW) {
+        probation.remove(held);
+      } else if (isUnused(held)) {
+        storeAndUnload(held);
+      }
+    }
     trim(EvictionCost.LOW, maxIdle, () -> cheapBytes > cheapLimitBytes);
     BooleanSupplier isFull = () -> total.size().bytes() > limitBytes;
     if (!loaded(EvictionCost.HIGH).isEmpty() && (maxIdle > 0 || isFull.getAsBoolean())) {
@@ -485,21 +498,28 @@ public final class RangeNamespaces {
         return;
       }
       // A head waits for its flush if it can, or the record would grow with each write.
-      if (!pinned.contains(held.uid())
-          && !Objects.requireNonNull(held.counts).files().isFlushing()
-          && (needed || held.measured.headBytes() == 0)) {
+      if (isUnused(held) && (needed || held.measured.headBytes() == 0)) {
         bytes += held.measured.size().bytes();
         idleLeft--;
         oldest.remove();
-        if (held.entry == null) {
-          DirectoryEntry entry = capture(held, codec::capture).get();
-          held.entry = entry;
-          evictedBytes += entry.heapBytes();
-          state.head.addFrozen(state.history.isPaging() ? entry.heapBytes() : 0);
-        }
-        unload(held);
+        storeAndUnload(held);
       }
     }
+  }
+
+  private boolean isUnused(HeldNamespace held) {
+    return !pinned.contains(held.uid())
+        && !Objects.requireNonNull(held.counts).files().isFlushing();
+  }
+
+  private void storeAndUnload(HeldNamespace held) {
+    if (held.entry == null) {
+      DirectoryEntry entry = capture(held, codec::capture).get();
+      held.entry = entry;
+      evictedBytes += entry.heapBytes();
+      state.head.addFrozen(state.history.isPaging() ? entry.heapBytes() : 0);
+    }
+    unload(held);
   }
 
   /**
@@ -534,6 +554,7 @@ public final class RangeNamespaces {
 
   private void unload(HeldNamespace held) {
     held.unload();
+    probation.remove(held);
     staleCheap.remove(held);
     staleOthers.remove(held);
     account(held, Measurement.of(held.report()), null);
