@@ -10,6 +10,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.deduplication.Varints;
 import org.tallyring.shardserver.engine.layer.History;
@@ -145,6 +146,19 @@ public final class BucketPages {
     split(level, startMillis);
     Map.Entry<Long, BucketPage> before = of(level).lowerEntry(startMillis);
     return before == null ? Long.MIN_VALUE : before.getValue().last;
+  }
+
+  /**
+   * Visits the starts of the first and the last retained bucket, without taking any out of its
+   * page.
+   */
+  void visitOuterStarts(WindowLevel level, LongConsumer visitor) {
+    split(level, buckets.edge(level));
+    Long first = of(level).ceilingKey(buckets.edge(level));
+    if (first != null) {
+      visitor.accept(first);
+      visitor.accept(of(level).lastEntry().getValue().last);
+    }
   }
 
   /** Splits the page that has buckets both before a time and from it on. */

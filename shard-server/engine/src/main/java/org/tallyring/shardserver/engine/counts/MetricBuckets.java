@@ -2,11 +2,11 @@ package org.tallyring.shardserver.engine.counts;
 
 import java.nio.BufferUnderflowException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
@@ -452,17 +452,21 @@ public final class MetricBuckets {
 
   /** The interval from the first to the last bucket of each non-empty level, except all-time. */
   public List<Interval> extents() {
-    pageIn();
-    return Arrays.stream(WindowLevel.values())
-        .filter(level -> level != WindowLevel.ALL && !of(level).isEmpty())
-        .map(
-            level ->
-                new Interval(
-                    level,
-                    width,
-                    of(level).firstKey(),
-                    of(level).lastEntry().getValue().endMillis()))
-        .toList();
+    List<Interval> extents = new ArrayList<>();
+    for (WindowLevel level : EnumSet.complementOf(EnumSet.of(WindowLevel.ALL))) {
+      LongSummaryStatistics starts = new LongSummaryStatistics();
+      if (!of(level).isEmpty()) {
+        starts.accept(of(level).firstKey());
+        starts.accept(of(level).lastKey());
+      }
+      if (pages != null) {
+        pages.visitOuterStarts(level, starts);
+      }
+      if (starts.getCount() > 0) {
+        extents.add(new Interval(level, width, starts.getMin(), width.end(level, starts.getMax())));
+      }
+    }
+    return extents;
   }
 
   /**
