@@ -7,7 +7,7 @@ import { hasExited } from "./exit.js";
 import { FailureReporter } from "./failure-reporter.js";
 import { type IncrementOptions, type Outcome, serialize } from "./increment.js";
 import { type CallOptions, type ClientOptions, inRange, MAX_DEADLINE, MAX_TIMER } from "./options.js";
-import type { Count, Query, QueryParameters, Ranking, Result } from "./queries.js";
+import type { Anomalies, Count, Query, QueryParameters, Ranking, Result } from "./queries.js";
 import type { Quota, QuotaDecision, Quotas } from "./quota.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
 import { backoff, type Request, Transport } from "./transport.js";
@@ -197,6 +197,12 @@ export class Client {
   trending(metric: string, options?: QueryOptions): Promise<Result>;
   trending(metric: string, options?: QueryOptions): Promise<Result> {
     return this.#get(metric, "trending", options);
+  }
+
+  /** Returns the unusual hours or days of a key, or of the total without one, in `items`. */
+  anomalies(metric: string, options?: QueryOptions & { key?: string }): Promise<Anomalies>;
+  anomalies(metric: string, options?: QueryOptions): Promise<Omit<Result, "items">> {
+    return this.#get(metric, "anomalies", options);
   }
 
   /** Returns `cohorts`: users by their first and later active steps. */

@@ -37,6 +37,8 @@ export interface QueryParameters {
   page_token?: string | null | undefined;
   min_count?: Amount;
   baseline_hours?: number;
+  expected?: boolean;
+  min_score?: number;
   require_complete?: boolean;
 }
 
@@ -46,6 +48,7 @@ export interface Query extends QueryParameters {
   key?: List;
   rank_of?: string;
   trending?: boolean;
+  anomalies?: boolean;
   cohorts?: boolean;
   steps?: List;
 }
@@ -71,6 +74,11 @@ export interface Row {
   compared_count?: Count;
   baseline_count?: Count;
   baseline_mean?: number;
+  /** The usual count; null if there is too little history. */
+  expected?: Count | null;
+  low?: Count | null;
+  high?: Count | null;
+  change_percent?: number | null;
   by?: string;
   rows?: Row[];
   points?: Row[];
@@ -123,4 +131,9 @@ export interface Result extends Row {
 /** The result of a ranking of keys that is not grouped. */
 export interface Ranking extends Result {
   items: Item[];
+}
+
+/** The unusual hours or days. A drop has a negative score. */
+export interface Anomalies extends Omit<Result, "items"> {
+  items: { start: string; count: Count; expected: Count; score: number }[];
 }

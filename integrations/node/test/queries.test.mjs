@@ -22,6 +22,7 @@ test("each method requests its route, with exact numbers", async (t) => {
   await client.series("m", { key: "a", step: "day" });
   await client.total("m", { by: "country" });
   await client.trending("m");
+  await client.anomalies("m", { key: "a", min_score: 5 });
   await client.cohorts("m");
   await client.funnel(["a", "b"]);
   await client.query({ metric: "m", key: ["a", "b"] });
@@ -38,6 +39,7 @@ test("each method requests its route, with exact numbers", async (t) => {
       `${metric}/series?numbers=text&key=a&step=day`,
       `${metric}/total?numbers=text&by=country`,
       `${metric}/trending?numbers=text`,
+      `${metric}/anomalies?numbers=text&key=a&min_score=5`,
       `${metric}/cohorts?numbers=text`,
       ["/v1/namespaces/default/query?numbers=text", { steps: ["a", "b"] }],
       ["/v1/namespaces/default/query?numbers=text", { metric: "m", key: ["a", "b"] }],

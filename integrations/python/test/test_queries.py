@@ -25,6 +25,7 @@ class QueryTest(ClientTestCase):
         client.ranking("m")
         client.series("m", step="day")
         client.trending("m", min_count=Decimal("0.10"))
+        client.anomalies("m", "a", min_score=5)
         client.cohorts("m")
         client.funnel(["view", "buy"])
         prefix = len("/v1/namespaces/default/")
@@ -38,6 +39,7 @@ class QueryTest(ClientTestCase):
                 ("metrics/m/ranking", {}),
                 ("metrics/m/series", {"step": "day"}),
                 ("metrics/m/trending", {"min_count": "0.10"}),
+                ("metrics/m/anomalies", {"key": "a", "min_score": "5"}),
                 ("metrics/m/cohorts", {}),
                 ("funnel", {"steps": "view,buy"}),
             ],

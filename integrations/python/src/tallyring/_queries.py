@@ -135,6 +135,17 @@ class Queries(ABC, Generic[R, D]):
         """Returns the fastest-growing keys as `items`."""
         return self._of(metric, "trending", parameters, timeout)
 
+    def anomalies(
+        self,
+        metric: str,
+        key: str | None = None,
+        *,
+        timeout: float = TIMEOUT,
+        **parameters: Parameter,
+    ) -> R:
+        """Returns the unusual hours or days of a key, or else of the total, as `items`."""
+        return self._of(metric, "anomalies", {"key": key, **parameters}, timeout)
+
     def cohorts(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns users by their first and later active steps as `cohorts`."""
         return self._of(metric, "cohorts", parameters, timeout)

@@ -39,6 +39,7 @@ import org.tallyring.cli.namespace.KeyCommand;
 import org.tallyring.cli.namespace.MetricCommand;
 import org.tallyring.cli.namespace.NamespaceCommand;
 import org.tallyring.cli.output.Console;
+import org.tallyring.cli.query.AnomaliesCommand;
 import org.tallyring.cli.query.CohortsCommand;
 import org.tallyring.cli.query.CountCommand;
 import org.tallyring.cli.query.FunnelCommand;
@@ -222,6 +223,7 @@ public final class Tally {
     commands.put("record", () -> new RecordCommand(console));
     commands.put("top", () -> new TopCommand(console).commandLine());
     commands.put("trending", () -> new TrendingCommand(console).commandLine());
+    commands.put("anomalies", () -> new AnomaliesCommand(console).commandLine());
     commands.put("rank", () -> new RankCommand(console).commandLine());
     commands.put("ranking", () -> new RankingCommand(console).commandLine());
     commands.put("total", () -> new TotalCommand(console).commandLine());

@@ -242,14 +242,17 @@ final class QueryCommandsTest {
         .respond(
             """
         dimensions { kind: KIND_KEY } baseline { hours: 24 }
-        total { rows { key: "a" rank: 1 count: 40 baseline_count: 12 score_micros: 5833957 } }
+        total { rows { key: "a" rank: 1 count: 40 baseline_count: 12 expected: 16 score_micros: 5833957 } }
         """);
 
     assertThat(run("trending --output tsv").out()).isEqualTo("1\ta\t40\t12\t0.50\t5.833957\n");
     assertThat(run("trending").out())
-        .contains("RANK  KEY  COUNT  BEFORE  PER HOUR  SCORE", "against 24 hours before");
+        .containsPattern("COUNT +USUAL +CHANGE +SCORE")
+        .containsPattern("40 +16 +\\+150.0 %")
+        .contains("against 24 hours before");
     assertThat(run("trending --output json").out())
-        .contains("\"baseline_count\":12,\"baseline_mean\":0.5,\"score\":5.833957");
+        .contains(
+            "\"baseline_count\":12,\"baseline_mean\":0.5,\"expected\":16,\"change_percent\":150.0,\"score\":5.833957");
   }
 
   @Test

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.criterion.CriterionText;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.v1.Anomalies;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.FilterScope;
@@ -263,6 +264,27 @@ public final class Query {
   public Query baselineHours(int hours) {
     return with(
         request.toBuilder().setTrend(request.getTrend().toBuilder().setBaselineHours(hours)));
+  }
+
+  /** Adds the usual count and its band to each step of an hour or a day. */
+  public Query expected() {
+    return with(request.toBuilder().setExpected(true));
+  }
+
+  /**
+   * Returns only the unusual steps, with their usual counts and scores. The default step is an
+   * hour.
+   */
+  public Query anomalies() {
+    QueryRequest.Builder next = request.toBuilder().setAnomalies(request.getAnomalies());
+    return with(
+        request.getStep() == Window.WINDOW_UNSPECIFIED ? next.setStep(Window.WINDOW_HOUR) : next);
+  }
+
+  /** As {@link #anomalies()}, from an absolute score of 1 to 100 instead of 3. */
+  public Query anomalies(double minScore) {
+    return with(request.toBuilder().setAnomalies(Anomalies.newBuilder().setMinScore(minScore)))
+        .anomalies();
   }
 
   /** Retries until the deadline instead of omitting ranges that have no owner. */

@@ -35,6 +35,11 @@ final class QueryCalls {
   }
 
   private QueryResult result(QueryResponse response) {
+    if ((request.getExpected() || request.hasAnomalies()) && !response.getExpected()) {
+      throw TallyringException.definite(
+          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+          "the server is too old for usual counts. Upgrade its aggregators");
+    }
     if ((request.getZeros() && !response.getZeros())
         || request.getOffset() != response.getOffset()) {
       throw TallyringException.definite(

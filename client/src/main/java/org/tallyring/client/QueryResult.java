@@ -210,6 +210,21 @@ public final class QueryResult {
           : OptionalLong.empty();
     }
 
+    /** The usual count of a trend or a step; empty if there is too little history. */
+    public OptionalLong expected() {
+      return row.hasExpected() ? OptionalLong.of(row.getExpected()) : OptionalLong.empty();
+    }
+
+    /** With {@link Query#expected}, the lowest count that is not unusual. */
+    public OptionalLong low() {
+      return row.hasLow() ? OptionalLong.of(row.getLow()) : OptionalLong.empty();
+    }
+
+    /** With {@link Query#expected}, the highest count that is not unusual. */
+    public OptionalLong high() {
+      return row.hasHigh() ? OptionalLong.of(row.getHigh()) : OptionalLong.empty();
+    }
+
     /** The same row in the compared time; empty if there is none or it has expired. */
     public Optional<Row> compared() {
       return row.hasCompared() ? Optional.of(new Row(row.getCompared(), result)) : Optional.empty();

@@ -27,7 +27,8 @@ public record Trending(Label label, List<Item> items, int baselineHours) {
    * @param key the key
    * @param count its count in the current hour so far
    * @param baselineCount its count over the baseline
-   * @param score the z-score: its growth over the baseline rate, in standard deviations
+   * @param score its distance from the usual count, in standard deviations; {@link
+   *     Query#trending()} also returns that count
    */
   public record Item(int rank, String key, long count, long baselineCount, BigDecimal score) {}
 

@@ -18,6 +18,7 @@ import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.proto.v1.RankedKey;
 import org.tallyring.proto.v1.RankedRow;
+import org.tallyring.proto.v1.TrendingKey;
 import org.tallyring.proto.v1.WatchTopKResponse;
 import org.tallyring.query.plan.QueryErrors;
 
@@ -131,9 +132,11 @@ final class TopKResponses {
             .setBaselineWeeks(baseline.getWeeks())
             .setBaselineStartTime(baseline.getStartTime());
     for (QueryRow row : result.getTotal().getRowsList()) {
-      response
-          .addItemsBuilder()
-          .setRank((int) row.getRank())
+      TrendingKey.Builder item = response.addItemsBuilder();
+      if (row.hasExpected()) {
+        item.setExpected(row.getExpected());
+      }
+      item.setRank((int) row.getRank())
           .setKey(row.getKey())
           .setCount(row.getCount())
           .setBaselineCount(row.getBaselineCount())

@@ -221,15 +221,18 @@ public final class Queries {
               .build();
     }
     QueryRun run = new QueryRun(plan, scans, now, cursor, abandoned);
-    return run.time(kept)
+    return run.timeline(kept)
         .thenCompose(
-            time -> {
-              sample.of(time.state());
-              return openWindows
-                  .result(plan, time)
-                  .map(CompletableFuture::completedFuture)
-                  .orElseGet(() -> run.result(time));
-            })
+            timeline ->
+                run.time(timeline)
+                    .thenCompose(
+                        time -> {
+                          sample.of(time.state());
+                          return openWindows
+                              .result(plan, time)
+                              .map(CompletableFuture::completedFuture)
+                              .orElseGet(() -> run.response(timeline, time));
+                        }))
         .exceptionallyCompose(
             failure -> {
               if (!(Errors.unwrap(failure) instanceof ExpiredBucketsException expired)) {

@@ -33,13 +33,16 @@ import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.query.plan.Extent;
 import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.plan.TimePlanner;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.plan.Timeline;
+import org.tallyring.query.plan.TrendBaseline;
 import org.tallyring.query.plan.TrendPlanner;
 import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.PeriodResult;
 import org.tallyring.query.result.ResultTree;
+import org.tallyring.query.result.UsualSeries;
 import org.tallyring.topology.window.KeptBuckets;
 
 /** The scans of one query, for one choice of buckets. */
@@ -69,23 +72,11 @@ final class QueryRun {
     this.abandoned = abandoned;
   }
 
-  /** Resolves the query's time, which may take a scan of its own. */
-  CompletableFuture<TimedScan> time(KeptBuckets kept) {
-    if (plan.request().hasTrend()) {
-      TrendPlanner trend =
-          new TrendPlanner(plan, Timeline.of(plan, nowMillis, kept, Optional.empty()));
-      return trend
-          .weeksScan()
-          .map(
-              weeks ->
-                  scan(weeks, ScanRequest.newBuilder().setPlan(weeks.scan()))
-                      .thenApply(this::checked))
-          .orElseGet(() -> CompletableFuture.completedFuture(ScanResponse.getDefaultInstance()))
-          .thenApply(trend::plan);
-    }
+  /** Finds what the query's time depends on, which may take a scan. */
+  CompletableFuture<Timeline> timeline(KeptBuckets kept) {
     if (!TimePlanner.needsExtent(plan)) {
       return CompletableFuture.completedFuture(
-          TimePlanner.plan(plan, Timeline.of(plan, nowMillis, kept, Optional.empty())));
+          Timeline.of(plan, nowMillis, kept, Optional.empty()));
     }
     return scans
         .run(
@@ -96,13 +87,34 @@ final class QueryRun {
             abandoned)
         .thenApply(
             found ->
-                TimePlanner.plan(
+                Timeline.of(
                     plan,
-                    Timeline.of(
-                        plan,
-                        nowMillis,
-                        kept,
-                        Optional.of(Extent.of(checked(found), plan.width(), nowMillis)))));
+                    nowMillis,
+                    kept,
+                    Optional.of(Extent.of(checked(found), plan.width(), nowMillis))));
+  }
+
+  /** Resolves the query's time. A trend first learns what is usual, from scans that stay cached. */
+  CompletableFuture<TimedScan> time(Timeline timeline) {
+    if (!plan.request().hasTrend()) {
+      return CompletableFuture.completedFuture(TimePlanner.plan(plan, timeline));
+    }
+    TrendPlanner trend = new TrendPlanner(plan, timeline);
+    RowSelection none = RowSelection.getDefaultInstance();
+    return read(trend.totalsScan(), none)
+        .thenApply(trend::baseline)
+        .thenCompose(
+            baseline ->
+                read(Optional.of(baseline.sampleScan()), TrendBaseline.sampledRows())
+                    .thenCombine(read(baseline.shareScan(), none), baseline::plan));
+  }
+
+  private CompletableFuture<ScanResponse> read(Optional<TimedScan> time, RowSelection rows) {
+    return time.map(
+            each ->
+                scan(each, ScanRequest.newBuilder().setPlan(each.scan()).setRows(rows))
+                    .thenApply(this::checked))
+        .orElseGet(() -> CompletableFuture.completedFuture(ScanResponse.getDefaultInstance()));
   }
 
   private ScanResponse checked(ClusterScans.Result result) {
@@ -113,7 +125,36 @@ final class QueryRun {
     return result.response();
   }
 
-  CompletableFuture<QueryResponse> result(TimedScan time) {
+  CompletableFuture<QueryResponse> response(Timeline timeline, TimedScan time) {
+    if (plan.request().hasTrend()) {
+      return new QueryRun(
+              plan.scoredBy(time.scan().getScoring()), scans, nowMillis, cursor, abandoned)
+          .tree(time);
+    }
+    if (!RequestChecks.hasExpected(plan.request())) {
+      return tree(time);
+    }
+    UsualSeries usual = new UsualSeries(plan, timeline, time);
+    Optional<TimedScan> earlier = usual.historyScan();
+    // A year of hours would block the thread that delivers the scans.
+    return tree(time)
+        .thenCombineAsync(
+            read(earlier, RowSelection.getDefaultInstance()),
+            (series, history) -> {
+              int ranges = series.getLabel().getRangesTotal();
+              if (series.getLabel().getRangesIncluded() == ranges
+                  && (earlier.isEmpty() || history.getRangesCount() == ranges)) {
+                return usual.addTo(series, history);
+              }
+              if (plan.request().hasAnomalies()) {
+                throw incomplete(
+                    "some ranges are unavailable, which would look like a drop; retry");
+              }
+              return UsualSeries.incomplete(series);
+            });
+  }
+
+  private CompletableFuture<QueryResponse> tree(TimedScan time) {
     ByteString subject = plan.request().getRankOf();
     TimedScan earlier = time.earlier();
     CompletableFuture<Page> present =

@@ -135,6 +135,16 @@ final class QueryResource {
     return run(context, QueryForm.TRENDING, namespace, metric, List.of());
   }
 
+  /** The unusual hours or days of a key or of the total. */
+  @Get(METRIC + "/anomalies")
+  @PermissionOf("QueryService/Query")
+  public CompletableFuture<HttpResponse> anomalies(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return run(context, QueryForm.ANOMALIES, namespace, metric, List.of());
+  }
+
   /** Keys by their first and later active steps. */
   @Get(METRIC + "/cohorts")
   @PermissionOf("QueryService/Query")

@@ -284,7 +284,15 @@ final class FakeRange {
 
     @Override
     public List<Interval> extents() {
-      return List.of();
+      // The merge joins them.
+      return windows.keySet().stream()
+          .filter(
+              window ->
+                  window.namespaceUid() == uid
+                      && window.metric().equals(metric)
+                      && window.level() == WindowLevel.HOUR)
+          .map(window -> Interval.window(window.level(), window.startMillis()))
+          .toList();
     }
 
     @Override

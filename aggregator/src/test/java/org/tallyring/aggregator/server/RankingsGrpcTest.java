@@ -459,6 +459,7 @@ final class RankingsGrpcTest {
   void limitsTheTrendingBaselineToHoursThatEveryRangeRetains() {
     running.shards.count(THIS_HOUR, "a", 50);
     running.shards.count(LAST_HOUR, "a", 12);
+    running.shards.count(FakeShards.window(WindowLevel.HOUR, HALF_PAST_TEN - 3 * HOUR), "b", 600);
     running.shards.keep(
         1,
         KeptBuckets.EVERYTHING.butOf(
@@ -699,6 +700,9 @@ final class RankingsGrpcTest {
     GetTrendingRequest before = GetTrendingRequest.newBuilder().setBaselineHours(24).build();
     assertThat(service.getTrending(before).getBaselineWeeks()).isZero();
     assertThat(service.getTrending(before).getItems(0).getBaselineCount()).isEqualTo(1_000);
+    assertThat(service.getTrending(before).getItems(0).getExpected())
+        .as("half of a 24th")
+        .isEqualTo(21);
   }
 
   @Test
@@ -716,9 +720,9 @@ final class RankingsGrpcTest {
     assertThat(trending.getItems(0).getRank()).isEqualTo(1);
     assertThat(trending.getItems(0).getCount()).isEqualTo(50);
     assertThat(trending.getItems(0).getBaselineCount()).isEqualTo(12);
-    assertThat(trending.getItems(0).getBaselineMean()).isEqualTo(0.5);
-    assertThat(trending.getItems(0).getScoreMicros()).isEqualTo(13_044_386);
-    assertThat(trending.getBaselineHours()).isEqualTo(24);
+    assertThat(trending.getItems(0).getBaselineMean()).isEqualTo(12);
+    assertThat(trending.getItems(0).getScoreMicros()).isGreaterThan(3_000_000);
+    assertThat(trending.getBaselineHours()).as("only the time since the first count").isEqualTo(1);
     assertThat(trending.getLabel().getWindow()).isEqualTo(Window.WINDOW_HOUR);
     assertThat(trending.getLabel().getFinal()).isFalse();
     assertThat(

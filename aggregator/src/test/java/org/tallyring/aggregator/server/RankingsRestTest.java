@@ -143,8 +143,8 @@ final class RankingsRestTest {
     assertThat(running.get(CLICKS + "/trending?baseline_hours=12").body())
         .endsWith(
             """
-            "baseline_hours":12,"baseline_start":"2026-01-14T22:00:00Z","items":[{"id":"k2","count":40,"rank":1,\
-            "baseline_count":12,"baseline_mean":1.0,"score":11.044381}]}""");
+            "baseline_hours":1,"baseline_start":"2026-01-15T09:00:00Z","items":[{"id":"k2","count":40,"rank":1,\
+            "baseline_count":12,"baseline_mean":12.0,"expected":6,"change_percent":566.7,"score":3.071358}]}""");
   }
 
   @Test

@@ -69,6 +69,7 @@ final class RestAuthorizerTest {
       GET /v1/namespaces/{namespace}/funnel: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}: read:shop admin:shop read:* admin:*
+      GET /v1/namespaces/{namespace}/metrics/{metric}/anomalies: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}/cohorts: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}/counts: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}/counts/{key}: read:shop admin:shop read:* admin:*

@@ -30,6 +30,14 @@ final class EmptyAdvice {
     if (request.hasTrend()) {
       return root.getRowsCount() == 0 ? Optional.of(nothingRises(request)) : Optional.empty();
     }
+    if (request.hasAnomalies()) {
+      return root.getRowsCount() > 0
+          ? Optional.empty()
+          : Optional.of(
+              root.getCount() == 0
+                  ? "nothing was counted in this time; check the key and the filters"
+                  : "no step is unusual; a lower --min-score lists more");
+    }
     boolean ranksKeys = result.has(Dimension.Kind.KIND_KEY) && request.getRankOf().isEmpty();
     if (ranksKeys
         ? !result.leaves().isEmpty()
@@ -53,11 +61,11 @@ final class EmptyAdvice {
             ? DEFAULT_MIN_COUNT
             : request.getTrend().getDecimalMinCount();
     Window window = request.getWindow().getWindow();
-    return "no key with a count of "
+    return (request.getAscending() ? "no key with a usual count of " : "no key with a count of ")
         + minCount
         + " or more this "
         + (window == Window.WINDOW_UNSPECIFIED ? "hour" : Windows.name(window))
-        + " is trending"
+        + (request.getAscending() ? " is falling" : " is trending")
         + (new BigDecimal(minCount).compareTo(BigDecimal.ONE) > 0
             ? "; --min-count 1 includes lower counts"
             : "");

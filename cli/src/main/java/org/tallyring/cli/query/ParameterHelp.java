@@ -37,7 +37,9 @@ record ParameterHelp(String valueLabel, String description) {
       case "key" ->
           new ParameterHelp(
               "KEY",
-              "Rank only these keys, such as the friends of a player. Repeatable, up to 10,000 times.");
+              form == QueryForm.ANOMALIES
+                  ? "Instead of the argument KEY. Repeat it for the sum of several keys."
+                  : "Rank only these keys, such as the friends of a player. Repeatable, up to 10,000 times.");
       case "offset" ->
           new ParameterHelp("N", "Skip this many rows: 500 starts at rank 501. Default: 0.");
       case "prefix" -> new ParameterHelp("TEXT", "Read only keys that start with this string.");
@@ -67,7 +69,10 @@ record ParameterHelp(String valueLabel, String description) {
       case "k" -> new ParameterHelp("K", k(form));
       case "order" ->
           new ParameterHelp(
-              "ORDER", "asc ranks the lowest value first. Default: desc, or asc for a min metric.");
+              "ORDER",
+              form == QueryForm.TRENDING
+                  ? "asc lists what falls. Default: desc."
+                  : "asc ranks the lowest value first. Default: desc, or asc for a min metric.");
       case "ties" ->
           new ParameterHelp(
               "RANKS",
@@ -92,13 +97,23 @@ record ParameterHelp(String valueLabel, String description) {
               "TOKEN",
               "Continue after the page that printed this token. The other options must be the same.");
       case "min_count" ->
-          new ParameterHelp("N", "Omit rows with a lower count in the window. Default: 10.");
+          new ParameterHelp(
+              "N",
+              "Omit rows with a lower count in the window; with --order asc, a lower usual count. Default: 10.");
+      case "expected" ->
+          new ParameterHelp(
+              "",
+              "Add the usual count of each hour or day, and the band outside which a count is unusual.");
+      case "min_score" ->
+          new ParameterHelp(
+              "Z",
+              "List counts that are at least Z standard deviations from the usual, 1 to 100. Default: 3.");
       case "baseline_hours" ->
           new ParameterHelp(
               "HOURS",
               "Compare an hour with this many hours right before it, 1 to "
                   + RequestChecks.MAX_BASELINE_HOURS
-                  + ". Default: the same hour in up to 4 earlier weeks, or 24 if those have no counts.");
+                  + ". Default: the same hour in up to 4 earlier weeks or days, or 24 if those have no counts.");
       case "require_complete" ->
           new ParameterHelp(
               "",
@@ -144,6 +159,9 @@ record ParameterHelp(String valueLabel, String description) {
   }
 
   private static String step(QueryForm form) {
+    if (form == QueryForm.ANOMALIES) {
+      return "The step: hour or day. Default: hour.";
+    }
     return "Group by time: bucket (the metric's base resolution), minute, hour, day, week, month, quarter or year."
         + switch (form) {
           case SERIES -> " Default: hour.";
@@ -166,6 +184,7 @@ record ParameterHelp(String valueLabel, String description) {
               + Limits.RANKED_KEYS
               + ". Default: 10"
               + (form == QueryForm.TOP ? ", or all with --key." : ".");
+      case ANOMALIES -> "List only the K most unusual steps, 1 to 1000. Default: 1000.";
       default -> "The maximum number of label values with --by, 1 to " + Limits.RANKED_KEYS + ".";
     };
   }

@@ -11,6 +11,7 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -91,6 +92,9 @@ public abstract class QueryCommand implements Callable<Integer> {
 
   /** Fails if the server has ignored an option. */
   static QueryResponse requireSupported(QueryRequest request, QueryResponse response) {
+    if (RequestChecks.hasExpected(request) && !response.getExpected()) {
+      throw CliException.failed("the server is too old for usual counts. Upgrade its aggregators");
+    }
     if ((request.getZeros() && !response.getZeros())
         || request.getOffset() != response.getOffset()) {
       throw CliException.failed(

@@ -12,19 +12,25 @@ import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.scan.LabelGroups;
+import org.tallyring.query.text.ResultDocument;
 
 /** Lays out the innermost rows of a result, with shares and changes of rank. */
 final class RowTable {
   private static final Map<String, String> TREND_HEADERS =
-      Map.of("baseline_count", "BEFORE", "baseline_mean", "PER HOUR");
+      Map.of("baseline_count", "USUAL", "baseline_mean", "CHANGE");
 
   private final Result result;
   private final boolean compared;
   private final boolean ranked;
   private final boolean hasShare;
 
+  /** Where the table shows the usual count and the change instead of the baseline; -1 if not. */
+  private final int usualColumn;
+
   private RowTable(Result result) {
     this.result = result;
+    usualColumn =
+        result.request().hasTrend() ? result.presentColumns().indexOf("baseline_count") : -1;
     ranked =
         result.innermost() == Dimension.Kind.KIND_KEY
             || result.innermost() == Dimension.Kind.KIND_LABEL;
@@ -95,6 +101,14 @@ final class RowTable {
     // The shares of one ranking are of the total before count conditions.
     boolean ofTotal = result.hasOnly(Dimension.Kind.KIND_KEY);
     List<Object> cells = new ArrayList<>(leaf.cells());
+    if (usualColumn >= 0) {
+      cells.set(usualColumn, row.hasExpected() ? result.amount(row.getExpected()) : "-");
+      cells.set(
+          usualColumn + 1,
+          ResultDocument.changePercent(row)
+              .map(change -> String.format(Locale.ROOT, "%+.1f %%", change))
+              .orElse(row.getBaselineCount() == 0 ? "new" : "-"));
+    }
     if (hasShare) {
       cells.add(
           Result.share(

@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -19,20 +20,38 @@ public record Extent(long startMillis, long endMillis, KeptBuckets kept) {
 
   /** The scan that finds the extent of a query. */
   public static ScanPlan scan(QueryPlan plan) {
+    boolean ofUsual = plan.request().hasTrend() || RequestChecks.hasExpected(plan.request());
+    return scan(
+        plan.metrics().stream()
+            .limit(ofUsual ? 1 : Long.MAX_VALUE)
+            .map(MetricDefinition::getName)
+            .toList());
+  }
+
+  /** The scan that finds the extent of some metrics. */
+  public static ScanPlan scan(List<String> metrics) {
     ScanPlan.Builder scan = ScanPlan.newBuilder().setKind(ScanPlan.Kind.KIND_EXTENT);
     scan.getPeriodBuilder().addAdded(Intervals.toProto(Interval.window(WindowLevel.ALL, 0)));
-    plan.metrics().forEach(metric -> scan.addColumnsBuilder().setMetric(metric.getName()));
+    metrics.forEach(metric -> scan.addColumnsBuilder().setMetric(metric));
     return scan.build();
   }
 
   /** Reads the result of that scan. Without any bucket, the extent is the current hour. */
   public static Extent of(ScanResponse response, BucketWidth width, long nowMillis) {
-    KeptBuckets kept = Intervals.fromProto(response.getRetainedList());
-    List<Interval> coarsestFirst =
+    return of(
         response.getExtentsList().stream()
             .map(extent -> Intervals.fromProto(extent, width.calendar()))
-            .sorted(Comparator.comparing(Interval::level).reversed())
-            .toList();
+            .toList(),
+        Intervals.fromProto(response.getRetainedList()),
+        width,
+        nowMillis);
+  }
+
+  /** Combines the intervals from the first to the last bucket of each level. */
+  public static Extent of(
+      List<Interval> levels, KeptBuckets kept, BucketWidth width, long nowMillis) {
+    List<Interval> coarsestFirst =
+        levels.stream().sorted(Comparator.comparing(Interval::level).reversed()).toList();
     Interval coarsest =
         coarsestFirst.isEmpty()
             ? width.window(WindowLevel.HOUR, width.start(WindowLevel.HOUR, nowMillis))
@@ -49,5 +68,10 @@ public record Extent(long startMillis, long endMillis, KeptBuckets kept) {
       coarsest = finer;
     }
     return new Extent(start, end, kept);
+  }
+
+  /** The start of the first hour with counts, which does not change when minutes expire. */
+  public long firstHourMillis(BucketWidth width) {
+    return width.start(WindowLevel.HOUR, startMillis);
   }
 }

@@ -3,6 +3,7 @@ package org.tallyring.query.plan;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.Scoring;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -54,5 +55,20 @@ public record QueryPlan(
   /** Whether the only dimension is a ranking of keys. */
   public boolean isOneRanking() {
     return scan.getRankKeys() && dimensions.size() == 1;
+  }
+
+  /** The same query with the scoring that its time has decided. */
+  public QueryPlan scoredBy(Scoring scoring) {
+    return new QueryPlan(
+        request,
+        namespace,
+        metrics,
+        scan.toBuilder().setScoring(scoring).build(),
+        dimensions,
+        cycle,
+        included,
+        k,
+        unfiltered,
+        notes);
   }
 }

@@ -2,6 +2,7 @@ package org.tallyring.query.plan;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,6 +33,7 @@ import org.tallyring.proto.v1.Ties;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.query.scan.CountConditions;
 import org.tallyring.query.scan.LabelGroups;
+import org.tallyring.query.usual.UsualHistory;
 import org.tallyring.topology.name.NameRules;
 
 /** Checks a query against its namespace, and decides which counts shards read for it. */
@@ -240,7 +242,11 @@ public final class QueryValidator {
           .addColumns(scan.getColumnsCount())
           .addAllScales(ScaledOptions.scales(metric, metric))
           .setMinCount(ScaledOptions.minCount(request.getTrend(), metric));
-      scan.addColumns(scan.getColumns(0).toBuilder().setBaseline(Period.getDefaultInstance()));
+      // Each reference period takes two columns; see UsualScoring.
+      scan.addAllColumns(
+          Collections.nCopies(
+              2 * UsualHistory.DEFAULT_WEEKS,
+              scan.getColumns(0).toBuilder().setBaseline(Period.getDefaultInstance()).build()));
     }
   }
 
@@ -393,7 +399,7 @@ public final class QueryValidator {
     }
     boolean ranks = scan.getRankKeys() || !scan.getBy().isEmpty();
     noteIgnored(
-        request.hasK() && (!ranks || !request.getRankOf().isEmpty()),
+        request.hasK() && !request.hasAnomalies() && (!ranks || !request.getRankOf().isEmpty()),
         "k",
         "a list of top keys or label values");
     noteIgnored(request.getAscending() && !ranks, "order", "a ranking");
@@ -424,6 +430,8 @@ public final class QueryValidator {
     }
     return request.hasK()
         ? request.getK()
-        : request.getKeysCount() > 0 && !scan.getRankKeys() ? Limits.RANKED_KEYS : DEFAULT_K;
+        : request.hasAnomalies() || (request.getKeysCount() > 0 && !scan.getRankKeys())
+            ? Limits.RANKED_KEYS
+            : DEFAULT_K;
   }
 }

@@ -84,6 +84,11 @@ public final class RequestChecks {
     if (request.getOffset() < 0 || request.getOffset() > Integer.MAX_VALUE) {
       throw QueryErrors.invalid("offset", request.getOffset(), "0.." + Integer.MAX_VALUE);
     }
+    double minScore = request.getAnomalies().getMinScore();
+    // Negated, so that NaN is rejected too.
+    if (request.getAnomalies().hasMinScore() && !(minScore >= 1 && minScore <= 100)) {
+      throw QueryErrors.invalid("min_score", minScore, "1..100");
+    }
     Trend trend = request.getTrend();
     if (trend.hasBaselineHours()
         && (trend.getBaselineHours() < 1 || trend.getBaselineHours() > MAX_BASELINE_HOURS)) {
@@ -171,7 +176,6 @@ public final class RequestChecks {
     given.put("score", request.getScoreCount() > 0 || request.hasRatio());
     given.put("keys", request.getCountKeys());
     given.put("compare", isCompared(request));
-    given.put("order=asc", request.getAscending());
     given.put("rank_of", !request.getRankOf().isEmpty());
     given.put("page_size", isPaged(request));
     given.put("trending", request.hasTrend());
@@ -179,7 +183,15 @@ public final class RequestChecks {
     given.put("funnel", request.getFunnelCount() > 0);
     exclude(given, "page_size", isPaged(request), "k", "step", "rank_of");
     exclude(given, "zeros", request.getZeros(), "trending", "cohorts", "funnel");
-    exclude(given, "trending", request.hasTrend(), "step", "score", "compare", "order=asc");
+    exclude(given, "trending", request.hasTrend(), "step", "score", "compare");
+    exclude(given, "expected", request.getExpected(), "by", "score", "rank_of", "cohorts");
+    exclude(given, "anomalies", request.hasAnomalies(), "by", "score", "rank_of", "cohorts");
+    if (hasExpected(request)
+        && request.getStep() != Window.WINDOW_HOUR
+        && request.getStep() != Window.WINDOW_DAY) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_WINDOW, "step", "step: usual counts need hour or day");
+    }
     exclude(
         given,
         "cohorts",
@@ -239,6 +251,11 @@ public final class RequestChecks {
   /** Whether a query returns a page of a ranking. */
   public static boolean isPaged(QueryRequestOrBuilder request) {
     return request.hasPageSize() || !request.getPageToken().isEmpty() || request.getOffset() != 0;
+  }
+
+  /** Whether the points of a series have usual counts. */
+  public static boolean hasExpected(QueryRequestOrBuilder request) {
+    return request.getExpected() || request.hasAnomalies();
   }
 
   /** Whether a query is compared with an earlier time. */

@@ -30,6 +30,11 @@ final class StrategyChecks {
       throw QueryErrors.invalid(
           "ties", "first", "a ranking of keys by their values, without a score");
     }
+    if (RequestChecks.hasExpected(request)
+        && (Values.areKeptBy(first) || first.hasHeavyHitters() || first.hasSlidingWindow())) {
+      throw QueryErrors.strategy(
+          first, "has no usual counts (expected: a fixed_window, distinct or morris metric)");
+    }
     Set<Integer> deciding = new HashSet<>(scan.getScoring().getColumnsList());
     scan.getConditionsList().forEach(condition -> deciding.add(condition.getColumn()));
     boolean ofNamedKeys = scan.getKeysCount() > 0;

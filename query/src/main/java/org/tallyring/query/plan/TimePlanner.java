@@ -33,6 +33,8 @@ public final class TimePlanner {
     WindowSelector window = plan.request().getWindow();
     boolean sliced = plan.cycle() != null || plan.request().getStep() != Window.WINDOW_UNSPECIFIED;
     return plan.scan().getKind() != ScanPlan.Kind.KIND_GROUPS
+        || plan.request().hasTrend()
+        || RequestChecks.hasExpected(plan.request())
         || (window.hasEndTime() && !window.hasStartTime())
         || (sliced && RequestChecks.isAllTime(window));
   }

@@ -1,46 +1,56 @@
 package org.tallyring.query.plan;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
+import com.google.common.primitives.Doubles;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
-import org.tallyring.proto.time.ProtoTimes;
-import org.tallyring.proto.v1.Baseline;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Trend;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
-import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Selections;
 import org.tallyring.proto.window.Windows;
-import org.tallyring.query.scan.Aggregate;
+import org.tallyring.query.usual.Usual;
+import org.tallyring.query.usual.UsualHistory;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Chooses the baseline of a trend: the same hour, day or week of up to four earlier weeks, as far
- * as they are retained and have counts, or else the time right before.
+ * Chooses the references of a trend: the same part of up to four earlier weeks, or else of earlier
+ * days, or else the time right before. They must be retained, and the metric must have counts in
+ * them.
  */
 public final class TrendPlanner {
 
-  private static final int WEEKS = 4;
   private static final int WEEK_DAYS = 7;
+  private static final int HISTORY_DAYS = 35;
   private static final int DEFAULT_BASELINE_HOURS = 24;
-  private static final long SECOND_MILLIS = 1_000;
-  private static final double HOUR_MILLIS = 3_600_000;
 
   private final QueryPlan plan;
   private final Timeline time;
   private final Resolved present;
+  private final ElapsedPart elapsed;
 
-  /** Latest first. */
-  private final List<Interval> weeks;
+  /** The same part of earlier days, by their distance. */
+  private final SortedMap<Integer, ElapsedPart> earlier = new TreeMap<>();
+
+  /**
+   * The whole days of earlier weeks. If one has counts, its hours without any are references too.
+   */
+  private final SortedMap<Integer, Interval> weekdays = new TreeMap<>();
 
   /**
    * Resolves the window of a trend.
@@ -69,102 +79,113 @@ public final class TrendPlanner {
       window.setCurrent(true);
     }
     present = time.resolve(window.setWindow(kind).build());
-    weeks =
-        IntStream.rangeClosed(1, hasHours ? 0 : WEEKS)
-            .mapToObj(this::weeksBefore)
-            .filter(this::isSameHour)
-            .filter(time.kept()::keeps)
-            .toList();
+    elapsed = elapsed(plan, present.interval(), time);
+    // Only exact counts have stored totals, so other metrics read no more than they need.
+    boolean readsAll = !plan.metric().hasDistinct() && !plan.metric().hasMorris();
+    for (int days = 1; !hasHours && days <= HISTORY_DAYS; days++) {
+      ElapsedPart part = elapsed.daysBefore(days);
+      boolean wanted =
+          days % WEEK_DAYS == 0 || (kind != Window.WINDOW_WEEK && (readsAll || days < WEEK_DAYS));
+      if (wanted && isComparable(part)) {
+        earlier.put(days, part);
+        Interval day =
+            time.width()
+                .window(WindowLevel.DAY, time.width().start(WindowLevel.DAY, part.startMillis()));
+        if (readsAll
+            && kind != Window.WINDOW_WEEK
+            && days % WEEK_DAYS == 0
+            && time.kept().keeps(day)) {
+          weekdays.put(days, day);
+        }
+      }
+    }
   }
 
-  /** False if the clock skipped the hour in an earlier week, so that another one took its place. */
-  private boolean isSameHour(Interval earlier) {
-    return earlier.level() != WindowLevel.HOUR
-        || Cycle.HOUR_OF_DAY.groupOf(earlier.startMillis(), time.calendar())
-            == Cycle.HOUR_OF_DAY.groupOf(present.interval().startMillis(), time.calendar());
+  /**
+   * Frequent users are there from the start of a window, so for them all of it counts as elapsed.
+   */
+  private static ElapsedPart elapsed(QueryPlan plan, Interval window, Timeline time) {
+    if (plan.metric().hasDistinct() || time.nowMillis() >= window.endMillis()) {
+      return new ElapsedPart(List.of(window), List.of());
+    }
+    long now = Math.max(window.startMillis(), time.nowMillis());
+    ElapsedPart byHour = ElapsedPart.of(window, WindowLevel.HOUR, now);
+    return byHour.daysBefore(WEEK_DAYS).intervals().stream().allMatch(time.kept()::keeps)
+        ? byHour
+        : ElapsedPart.of(window, window.level(), now);
   }
 
-  private Interval weeksBefore(int number) {
-    Interval window = present.interval();
-    return window.level() == WindowLevel.HOUR
-        ? window.weeksBefore(number)
-        : days(
-            daysBefore(window.startMillis(), number * WEEK_DAYS),
-            daysBefore(window.endMillis(), number * WEEK_DAYS));
+  private boolean isComparable(ElapsedPart part) {
+    // If the clock skipped an hour, another one has taken its place.
+    boolean sameHour =
+        present.interval().level() != WindowLevel.HOUR
+            || time.calendar().hourOfDay(part.startMillis())
+                == time.calendar().hourOfDay(elapsed.startMillis());
+    return sameHour
+        && part.startMillis() >= time.extent().orElseThrow().startMillis()
+        && part.intervals().stream().allMatch(time.kept()::keeps);
   }
 
-  private long daysBefore(long dayStartMillis, int days) {
-    return time.calendar().startOf(time.calendar().dateOf(dayStartMillis).minusDays(days));
-  }
-
-  private Interval days(long startMillis, long endMillis) {
-    // A zone may have skipped a whole date.
-    return new Interval(
-        WindowLevel.DAY,
-        time.width(),
-        startMillis,
-        Math.max(endMillis, time.width().end(WindowLevel.DAY, startMillis)));
-  }
-
-  /** The scan that shows which earlier weeks have counts; empty if there are none to check. */
-  public Optional<TimedScan> weeksScan() {
-    if (weeks.isEmpty()) {
+  /** The scan of the metric's totals in the possible references; empty if there are none. */
+  public Optional<TimedScan> totalsScan() {
+    if (earlier.isEmpty()) {
       return Optional.empty();
     }
+    List<ElapsedPart> parts = List.copyOf(earlier.values());
     ScanPlan.Builder scan =
-        ScanPlan.newBuilder().setOutputs(1).setPeriod(time.period(weeks.get(0)));
-    scan.addColumnsBuilder().setMetric(plan.metric().getName());
-    weeks.forEach(week -> scan.addSlices(time.period(week)));
-    return Optional.of(TimedScan.of(scan, time.span(weeks.get(0))));
+        Slices.scan(
+            plan.scan().getColumns(0).toBuilder().clearFilters().build(),
+            parts.stream().map(part -> Slices.period(part.intervals())).toList());
+    weekdays.values().forEach(day -> scan.addSlices(Slices.period(List.of(day))));
+    return Optional.of(
+        TimedScan.of(scan, present).withScan(scan.build(), parts.get(0).endMillis()));
   }
 
   /**
-   * The scan of the trend.
+   * Chooses the references.
    *
-   * @param counted the result of {@link #weeksScan}
+   * @param totals the result of {@link #totalsScan}
    */
-  public TimedScan plan(ScanResponse counted) {
-    List<Interval> ofWeeks =
-        counted.getGroupsList().stream()
-            .filter(
-                group ->
-                    group.getId().hasSlice() && Aggregate.valueOf(group.getSums(0)).orElse(1) != 0)
-            .map(group -> group.getId().getSlice())
-            .sorted()
-            .map(weeks::get)
-            .toList();
-    List<Interval> parts = ofWeeks.isEmpty() ? rightBefore() : ofWeeks;
-    long baselineMillis =
-        parts.stream().mapToLong(part -> part.endMillis() - part.startMillis()).sum();
-    ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(present.interval()));
-    scan.getScoringBuilder().setBaselineMillis(baselineMillis).setElapsedMillis(elapsedMillis());
-    parts.forEach(
-        part ->
-            scan.getColumnsBuilder(scan.getScoring().getColumns(1))
-                .getBaselineBuilder()
-                .addAdded(Intervals.toProto(part)));
-    return TimedScan.of(scan, present)
-        .withBaseline(
-            Baseline.newBuilder()
-                .setWeeks(ofWeeks.size())
-                .setHours(baselineMillis / HOUR_MILLIS)
-                .setStartTime(
-                    ProtoTimes.timestamp(
-                        parts.stream().mapToLong(Interval::startMillis).min().orElseThrow()))
-                .build());
-  }
-
-  /**
-   * Whole seconds, so that the queries of one second share a result. Frequent users are there from
-   * the start of a window, so for them all of it counts as elapsed.
-   */
-  private long elapsedMillis() {
-    Interval window = present.interval();
-    long until =
-        plan.metric().hasDistinct()
-            ? window.endMillis()
-            : Math.min(time.nowMillis(), window.endMillis());
-    return Math.max(1, (until - window.startMillis()) / SECOND_MILLIS) * SECOND_MILLIS;
+  public TrendBaseline baseline(ScanResponse totals) {
+    long[] sums = Slices.sums(totals, earlier.size() + weekdays.size());
+    List<ElapsedPart> weeks = new ArrayList<>();
+    List<ElapsedPart> days = new ArrayList<>();
+    ListMultimap<Integer, Long> byWeekday = ArrayListMultimap.create();
+    int slice = 0;
+    for (Map.Entry<Integer, ElapsedPart> each : earlier.entrySet()) {
+      long sum = sums[slice++];
+      int distance = each.getKey();
+      byWeekday.put(distance % WEEK_DAYS, sum);
+      boolean observed =
+          sum != 0
+              || (weekdays.containsKey(distance)
+                  && sums[earlier.size() + weekdays.headMap(distance).size()] != 0);
+      if (observed
+          && distance % WEEK_DAYS == 0
+          && distance <= UsualHistory.DEFAULT_WEEKS * WEEK_DAYS) {
+        weeks.add(each.getValue());
+      } else if (sum != 0 && distance < WEEK_DAYS && days.size() < UsualHistory.DEFAULT_WEEKS) {
+        days.add(each.getValue());
+      }
+    }
+    TrendBaseline.References references;
+    if (!weeks.isEmpty()) {
+      // Keys move together, which a sample of keys in the same four weeks would understate.
+      double noise =
+          Usual.noise(
+              byWeekday.asMap().values().stream().map(Doubles::toArray).toList(),
+              (double) Decimals.unit(plan.metric().getScale()));
+      references = new TrendBaseline.References(TrendBaseline.Kind.WEEKS, weeks, noise);
+    } else if (!days.isEmpty()) {
+      references = new TrendBaseline.References(TrendBaseline.Kind.DAYS, days, Usual.DEFAULT_NOISE);
+    } else {
+      references =
+          new TrendBaseline.References(
+              TrendBaseline.Kind.RIGHT_BEFORE,
+              List.of(new ElapsedPart(List.of(), rightBefore())),
+              Usual.DEFAULT_NOISE);
+    }
+    return new TrendBaseline(plan, time, present, elapsed, references);
   }
 
   /**

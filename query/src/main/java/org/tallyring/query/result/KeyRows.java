@@ -198,9 +198,12 @@ public final class KeyRows {
       }
       row.addIncluded(absent ? 0 : counts[column]);
     }
-    return plan.request().hasTrend()
-        ? row.setBaselineCount(counts[plan.scan().getScoring().getColumns(1)])
-        : row;
+    if (plan.request().hasTrend()) {
+      Scorer scorer = new Scorer(plan.scan());
+      scorer.expected(counts).ifPresent(row::setExpected);
+      row.setBaselineCount(scorer.baseline(counts));
+    }
+    return row;
   }
 
   /** The same with its score, unless that is a growth, which depends on the period. */

@@ -105,7 +105,7 @@ final class Group {
       for (int i = 0; i < inputs.length; i++) {
         row[inputs[i]] = counts[i].applyAsLong(slot);
       }
-      if (scorer.isDefined(row)) {
+      if (scorer.isDefined(row) && scorer.mayBeRanked(row)) {
         slots[size] = slot;
         values[size] = scorer.value(row);
         boolean ranked =

@@ -164,7 +164,7 @@ final class GroupColumn {
       return lookup;
     }
     if (counts.length == 0) {
-      return slot -> estimate(users.get(slot));
+      return users.isEmpty() ? slot -> 0 : slot -> estimate(users.get(slot));
     }
     long[] dense = mode == Mode.DENSE ? counts : addTo(new long[keys]);
     return slot -> dense[slot];

@@ -17,8 +17,8 @@ import org.tallyring.topology.window.WindowLevel;
 /** A plan, decoded once for all ranges, and what it needs of each of them. Immutable. */
 public final class Scan {
 
-  /** The version of scans that this release evaluates. Aggregators of 0.4.0 require it. */
-  public static final int VERSION = 1;
+  /** The version of scans that this release evaluates; see {@code ScanResponse.version}. */
+  public static final int VERSION = 2;
 
   private final ScanPlan plan;
   private final BucketSet period;

@@ -7,16 +7,20 @@ import com.google.common.primitives.Longs;
 import io.grpc.Status;
 import java.math.BigInteger;
 import java.math.RoundingMode;
+import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.ScanPlanOrBuilder;
 import org.tallyring.proto.internal.v1.Scoring;
+import org.tallyring.proto.internal.v1.UsualScoring;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.query.usual.Usual;
 
 /** Computes the value that ranks a key or a group from its counts. Immutable. */
 public final class Scorer {
@@ -27,6 +31,7 @@ public final class Scorer {
   private static final double SMOOTHING = 3.0 / 8.0;
 
   private final Scoring scoring;
+  private final boolean ascending;
   private final int[] inputs;
   private final long[] weights;
 
@@ -41,6 +46,7 @@ public final class Scorer {
 
   public Scorer(ScanPlanOrBuilder plan) {
     scoring = plan.getScoring();
+    ascending = plan.getAscending();
     inputs = plan.hasScoring() ? Ints.toArray(scoring.getColumnsList()) : new int[] {0};
     weights = Longs.toArray(scoring.getWeightsMicrosList());
     valueInputs =
@@ -73,8 +79,28 @@ public final class Scorer {
     return !scoring.getRatio() || counts[inputs[1]] != 0;
   }
 
+  /** False for most rows that are not ranked by growth, without computing their score. */
+  boolean mayBeRanked(long[] counts) {
+    if (!scoring.hasUsual()) {
+      return true;
+    }
+    double highest = 0;
+    double lowest = Double.MAX_VALUE;
+    for (int i = 0; i < inputs.length / 2; i++) {
+      highest = Math.max(highest, reference(counts, i));
+      lowest = Math.min(lowest, reference(counts, i));
+    }
+    long count = counts[inputs[0]];
+    return ascending
+        ? highest + 1 >= scoring.getMinCount() && count < highest
+        : count >= scoring.getMinCount() && count > lowest;
+  }
+
   /** Whether a row with a defined value is ranked. */
   public boolean isRanked(long[] counts, long value) {
+    if (scoring.hasUsual() && ascending) {
+      return value < 0 && usual(counts).expected() >= scoring.getMinCount();
+    }
     if (scoring.getBaselineMillis() > 0) {
       return value > 0 && counts[inputs[0]] >= scoring.getMinCount();
     }
@@ -94,9 +120,45 @@ public final class Scorer {
     if (inputs.length == 1) {
       return counts[0];
     }
+    if (scoring.hasUsual()) {
+      return Math.round(MICROS * usual(counts).score((double) counts[inputs[0]]));
+    }
     return scoring.getRatio()
         ? ratio(counts[inputs[0]], counts[inputs[1]])
         : growth(counts[inputs[0]], counts[inputs[1]]);
+  }
+
+  /** For growth, the count over all references. */
+  public long baseline(long[] counts) {
+    long sum = 0;
+    for (int i = 1; i < inputs.length; i++) {
+      sum = LongMath.saturatedAdd(sum, counts[inputs[i]]);
+    }
+    return sum;
+  }
+
+  /** For growth, the usual count, if it is known. */
+  public OptionalLong expected(long[] counts) {
+    return scoring.hasUsual() && !scoring.getUsual().getUnobserved()
+        ? OptionalLong.of(usual(counts).expected())
+        : OptionalLong.empty();
+  }
+
+  private Usual usual(long[] counts) {
+    double[] references = new double[inputs.length / 2];
+    Arrays.setAll(references, i -> reference(counts, i));
+    UsualScoring model = scoring.getUsual();
+    long size = baseline(counts);
+    int sizeClass = 0;
+    while (sizeClass < model.getClassMinimumsCount() && size < model.getClassMinimums(sizeClass)) {
+      sizeClass++;
+    }
+    return Usual.of(references, model.getNoise(sizeClass), unit);
+  }
+
+  private double reference(long[] counts, int index) {
+    return counts[inputs[2 * index + 1]]
+        + scoring.getUsual().getPartialWeight() * counts[inputs[2 * index + 2]];
   }
 
   /** Sums in 128 bits, so that terms may cancel out and their order does not matter. */
@@ -135,8 +197,8 @@ public final class Scorer {
   }
 
   /**
-   * The two-sample Poisson statistic that {@code TopKService.GetTrending} defines. Division and
-   * square roots of doubles are exactly specified, so every server gets the same value.
+   * The two-sample Poisson statistic of scan version 1, which all shards use while a server of
+   * release 0.5.0 takes part.
    */
   private long growth(long count, long baseline) {
     double ratio = (double) scoring.getElapsedMillis() / scoring.getBaselineMillis();

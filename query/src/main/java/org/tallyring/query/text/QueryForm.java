@@ -39,17 +39,19 @@ public enum QueryForm {
       "window last at align start end where key prefix contains search by include score keys compare order zeros ties page_size page_token offset"),
   /** The counts of one key or of all, step by step. */
   SERIES(
-      "step window last at start end where prefix contains search by include score keys compare k order zeros ties"),
-  /** The keys or label values that grow most. */
+      "step window last at start end where prefix contains search by include score keys compare k order zeros ties expected"),
+  /** The unusual hours or days of a key or of the total. */
+  ANOMALIES("key step window last at start end where prefix contains search k min_score"),
+  /** The keys or label values that rise or fall most. */
   TRENDING(
-      "window at where prefix contains search by include keys k ties min_count baseline_hours"),
+      "window at where prefix contains search by include keys k order ties min_count baseline_hours"),
   /** Keys by their first and later active steps. */
   COHORTS("step window last at start end where prefix contains search"),
   /** Keys that were active in several metrics in order. */
   FUNNEL("steps window last at align start end where prefix contains search"),
   /** Any query. */
   QUERY(
-      "metric key window last at align start end where prefix contains search filter_scope by step include score keys compare k order zeros ties rank_of neighbors page_size page_token offset trending min_count baseline_hours cohorts steps");
+      "metric key window last at align start end where prefix contains search filter_scope by step include score keys compare k order zeros ties rank_of neighbors page_size page_token offset trending min_count baseline_hours expected anomalies min_score cohorts steps");
 
   /** The parameters that may be given more than once. */
   public static final ImmutableSet<String> REPEATABLE =
@@ -106,6 +108,7 @@ public enum QueryForm {
         }
       }
       case SERIES -> series(key.isEmpty() ? request : request.addKeys(key));
+      case ANOMALIES -> request.getAnomaliesBuilder();
       case TRENDING -> request.getTrendBuilder();
       case COHORTS ->
           request
@@ -120,6 +123,9 @@ public enum QueryForm {
         }
       }
       case QUERY -> {}
+    }
+    if (request.hasAnomalies() && request.getStep() == Window.WINDOW_UNSPECIFIED) {
+      request.setStep(Window.WINDOW_HOUR);
     }
     RequestChecks.check(request.build());
     return request;

@@ -17,6 +17,7 @@ import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.time.TimeText;
 import org.tallyring.proto.v1.Align;
+import org.tallyring.proto.v1.Anomalies;
 import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.FilterScope;
@@ -103,7 +104,19 @@ final class QueryParameters {
             ErrorReason.ERROR_REASON_BAD_PARAMETER,
             "1.." + RequestChecks.MAX_BASELINE_HOURS)
         .ifPresent(hours -> request.getTrendBuilder().setBaselineHours(hours));
+    if (flag("anomalies")) {
+      request.setAnomalies(Anomalies.getDefaultInstance());
+    }
+    text("min_score")
+        .ifPresent(
+            text -> {
+              if (!FilterText.isNumber(text)) {
+                throw QueryErrors.invalid("min_score", text, "1..100");
+              }
+              request.getAnomaliesBuilder().setMinScore(Double.parseDouble(text));
+            });
     return request
+        .setExpected(flag("expected"))
         .setCountKeys(flag("keys"))
         .setZeros(flag("zeros"))
         .setCohorts(flag("cohorts"))

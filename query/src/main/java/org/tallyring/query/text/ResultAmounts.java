@@ -1,6 +1,7 @@
 package org.tallyring.query.text;
 
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.QueryResponse;
@@ -31,5 +32,10 @@ record ResultAmounts(QueryResponse response) {
   /** The mean per hour over the baseline of a trend. */
   double baselineMean(QueryRow row) {
     return of(row.getBaselineCount()).doubleValue() / response.getBaseline().getHours();
+  }
+
+  /** A usual count of a row, or a bound of it; null if there is too little history. */
+  @Nullable Number usual(QueryRow row, ToLongFunction<QueryRow> field) {
+    return row.hasExpected() ? of(field.applyAsLong(row)) : null;
   }
 }

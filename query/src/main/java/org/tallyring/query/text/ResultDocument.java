@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.criterion.CriterionText;
@@ -191,7 +192,7 @@ public final class ResultDocument {
       case KIND_KEY -> fields.put("items", list(parent, this::item));
       case KIND_TIME ->
           fields.put(
-              "points",
+              request.hasAnomalies() ? "items" : "points",
               list(
                   parent, row -> group("start", boundaries.apply(row.getStartTime()), row, depth)));
       default -> {
@@ -221,6 +222,13 @@ public final class ResultDocument {
             && !DirectLookups.isPlain(
                 request.toBuilder().clearBy().clearK().clearKeys().clearWhere());
     counts(fields, row);
+    if (RequestChecks.hasExpected(request)) {
+      fields.put("expected", amounts.usual(row, QueryRow::getExpected));
+    }
+    if (request.getExpected() && !request.hasAnomalies()) {
+      fields.put("low", amounts.usual(row, QueryRow::getLow));
+      fields.put("high", amounts.usual(row, QueryRow::getHigh));
+    }
     if (ranked) {
       fields.put("rank", narrowToInt(row.getRank()));
     }
@@ -268,6 +276,8 @@ public final class ResultDocument {
     if (row.hasBaselineCount()) {
       fields.put("baseline_count", amounts.of(row.getBaselineCount()));
       fields.put("baseline_mean", amounts.baselineMean(row));
+      fields.put("expected", amounts.usual(row, QueryRow::getExpected));
+      fields.put("change_percent", changePercent(row).orElse(null));
     }
     if (row.hasScoreMicros() || request.hasRatio() || request.getScoreCount() > 0) {
       fields.put(
@@ -284,6 +294,13 @@ public final class ResultDocument {
       fields.put("keys", narrowToInt(row.getKeys()));
     }
     return fields;
+  }
+
+  /** How far a count is from the usual one, to one decimal; empty if that is 0 or unknown. */
+  public static Optional<Double> changePercent(QueryRow row) {
+    return row.getExpected() > 0
+        ? Optional.of(Math.round(1_000 * ((double) row.getCount() / row.getExpected() - 1)) / 10.0)
+        : Optional.empty();
   }
 
   private Map<String, @Nullable Object> cohort(QueryRow cohort) {

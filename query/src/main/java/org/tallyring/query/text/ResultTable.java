@@ -6,7 +6,9 @@ import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,7 +47,11 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
         if (innermost == Dimension.Kind.KIND_KEY || innermost == Dimension.Kind.KIND_LABEL) {
           columns.add(compared(ofRow("rank", QueryRow::getRank)));
         }
-        measures.forEach(measure -> columns.add(compared(measure)));
+        measures(
+                request.toBuilder().clearExpected().clearAnomalies().build(),
+                response,
+                innermost != Dimension.Kind.KIND_KEY)
+            .forEach(measure -> columns.add(compared(measure)));
       }
     }
     List<List<Object>> rows =
@@ -116,7 +122,21 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
                       .setScale(
                           Math.max(2, response.getLabel().getScale()), RoundingMode.HALF_UP)));
     }
-    if (request.hasTrend() || request.hasRatio() || request.getScoreCount() > 0) {
+    BiConsumer<String, ToLongFunction<QueryRow>> addUsual =
+        (name, field) ->
+            columns.add(
+                ofRow(name, row -> Objects.requireNonNullElse(amounts.usual(row, field), "")));
+    if (RequestChecks.hasExpected(request)) {
+      addUsual.accept("expected", QueryRow::getExpected);
+    }
+    if (request.getExpected() && !request.hasAnomalies()) {
+      addUsual.accept("low", QueryRow::getLow);
+      addUsual.accept("high", QueryRow::getHigh);
+    }
+    if (request.hasTrend()
+        || request.hasAnomalies()
+        || request.hasRatio()
+        || request.getScoreCount() > 0) {
       columns.add(
           ofRow(
               "score",

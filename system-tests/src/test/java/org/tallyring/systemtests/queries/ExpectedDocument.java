@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.queries;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -47,15 +48,16 @@ final class ExpectedDocument {
   private static void addCounts(
       Map<String, Object> document, Warehouse warehouse, QuerySpec query) {
     Optional<Baseline> baseline =
-        query.is("trending") ? Optional.of(Baseline.of(warehouse, query)) : Optional.empty();
+        query.is("trending") ? Optional.of(new Baseline(warehouse, query)) : Optional.empty();
     baseline.ifPresent(found -> found.describe(document));
     long hours = baseline.map(Baseline::hours).orElse(1L);
-    Ranker ranker = new Ranker(query, query.interval().length().toHours() / (double) hours);
+    Ranker ranker = new Ranker(query, baseline);
     Groups now =
-        new Groups(warehouse, query, query.interval(), baseline.map(Baseline::sql).orElse("false"));
+        new Groups(
+            warehouse, query, query.interval(), baseline.map(Baseline::parts).orElse(List.of()));
     Optional<Interval> before = Comparison.of(query).earlier();
     Optional<Groups> earlier =
-        before.map(interval -> new Groups(warehouse, query, interval, "false"));
+        before.map(interval -> new Groups(warehouse, query, interval, List.of()));
     ExpectedRows rows = new ExpectedRows(ranker, now, earlier, hours);
 
     long listed = now.total(GroupId.ROOT).count(query.metric());

@@ -240,6 +240,14 @@ final class ExpectedRows {
     if (query.is("trending")) {
       fields.put("baseline_count", query.amount(sums.baseline()));
       fields.put("baseline_mean", query.amount(sums.baseline()).doubleValue() / baselineHours);
+      Baseline baseline = ranker.baseline().orElseThrow();
+      long usual = baseline.usual(sums).expected();
+      fields.put("expected", baseline.isObserved() ? query.amount(usual) : null);
+      fields.put(
+          "change_percent",
+          usual > 0
+              ? Math.round(1_000 * ((double) sums.count(query.metric()) / usual - 1)) / 10.0
+              : null);
     }
     return fields;
   }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The keys of every group of a query in one interval, summed and filtered by SQL. */
@@ -25,9 +26,13 @@ final class Groups {
   private final boolean zeroPasses;
 
   /**
-   * @param baseline the SQL condition for the baseline of a trend
+   * @param references those of a trend
    */
-  Groups(Warehouse warehouse, QuerySpec query, Interval interval, String baseline) {
+  Groups(Warehouse warehouse, QuerySpec query, Interval interval, List<Interval> references) {
+    List<String> baseline =
+        IntStream.range(0, 4)
+            .mapToObj(i -> i < references.size() ? references.get(i).sql() : "false")
+            .toList();
     existing =
         query.has("zeros")
             ? warehouse.select(FilterSql.keys(query)).stream().map(row -> row.get(0)).toList()
@@ -68,14 +73,16 @@ final class Groups {
                 Shop.METRICS.stream()
                     .map(metric -> FilterSql.sum(metric, interval.sql()) + " AS " + metric)
                     .collect(Collectors.joining(", ")),
-                FilterSql.sum(query.metric(), baseline),
+                baseline.stream()
+                    .map(when -> FilterSql.sum(query.metric(), when))
+                    .collect(Collectors.joining(", ")),
                 FilterSql.conditions(
                     query,
-                    where -> FilterSql.sum(where.metric(), where.isOfEarlierTime() ? then : now)),
+                    where -> conditionCount(query, where, where.isOfEarlierTime() ? then : now)),
                 slot,
                 FilterSql.increments(query),
                 interval.sql(),
-                baseline,
+                String.join(" OR ", baseline),
                 now,
                 then,
                 values,
@@ -88,12 +95,21 @@ final class Groups {
           new Sums(
               row.get(2),
               row.subList(3, 6).stream().map(Long::valueOf).toList(),
-              Long.parseLong(row.get(6)));
+              row.subList(6, 10).stream().map(Long::valueOf).toList());
       all.computeIfAbsent(id, unused -> new ArrayList<>()).add(sums);
-      if (Boolean.parseBoolean(row.get(7))) {
+      if (Boolean.parseBoolean(row.get(10))) {
         passing.computeIfAbsent(id, unused -> new ArrayList<>()).add(sums);
       }
     }
+  }
+
+  /** In the released scope, no condition has label filters, not even one on the ranked metric. */
+  private static String conditionCount(QuerySpec query, Where where, String when) {
+    String sum = FilterSql.sum(where.metric(), when);
+    return query.filtersMetricOnly() && where.metric().equals(query.metric())
+        ? "(SELECT %s FROM (SELECT metric, t, delta, id AS other FROM %s) WHERE other = id)"
+            .formatted(sum, query.shop().namespace())
+        : sum;
   }
 
   /** The keys of a group that pass the count conditions. */

@@ -199,9 +199,7 @@ final class QueryGenerator {
 
   private void order(Map<String, String> options, String command) {
     maybe(options, 30, "ties", "equal");
-    if (!command.equals("trending")) {
-      maybe(options, 20, "order", "asc", "asc", "desc");
-    }
+    maybe(options, 20, "order", "asc", "asc", "desc");
     switch (command) {
       case "rank" -> maybe(options, 70, "neighbors", "0", "1", "3", "100");
       case "ranking" -> maybe(options, 90, "page_size", "4", "20", "20", "50", "50");

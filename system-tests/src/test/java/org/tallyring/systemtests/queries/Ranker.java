@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 /**
  * Scores and orders keys or label values.
  *
- * @param elapsedShare the {@code r} of a trend
+ * @param baseline that of a trend
  */
-record Ranker(QuerySpec query, double elapsedShare) {
+record Ranker(QuerySpec query, Optional<Baseline> baseline) {
 
   /** A row with its rank, which is 0 if it is not ranked. */
   record Ranked(Sums sums, int rank) {}
@@ -32,10 +32,7 @@ record Ranker(QuerySpec query, double elapsedShare) {
   Optional<BigDecimal> value(Sums sums) {
     BigDecimal count = query.amount(sums);
     if (query.is("trending")) {
-      double now = Math.sqrt(Math.max(0, count.doubleValue()) + 0.375);
-      double baseline = query.amount(sums.baseline()).doubleValue();
-      double before = Math.sqrt(elapsedShare * (Math.max(0, baseline) + 0.375));
-      double z = 2 * (now - before) / Math.sqrt(1 + elapsedShare);
+      double z = baseline.orElseThrow().usual(sums).score((double) sums.count(query.metric()));
       return Optional.of(BigDecimal.valueOf(z).setScale(6, RoundingMode.HALF_UP));
     }
     String score = query.option("score");
@@ -57,6 +54,11 @@ record Ranker(QuerySpec query, double elapsedShare) {
   }
 
   boolean isRanked(Sums sums) {
+    if (query.is("trending") && query.option("order").equals("asc")) {
+      return query.amount(baseline.orElseThrow().usual(sums).expected()).doubleValue()
+              >= query.number("min_count", 10)
+          && value(sums).orElseThrow().signum() < 0;
+    }
     if (query.is("trending")) {
       return query.amount(sums).doubleValue() >= query.number("min_count", 10)
           && value(sums).orElseThrow().signum() > 0;

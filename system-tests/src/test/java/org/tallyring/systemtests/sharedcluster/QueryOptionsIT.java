@@ -268,7 +268,10 @@ final class QueryOptionsIT {
           BAD_PARAMETER  | "page_size":5,"by":"country,key"
           BAD_PARAMETER  | "trending":true,"score":"1*m"
           BAD_PARAMETER  | "trending":true,"compare":"week"
-          BAD_PARAMETER  | "trending":true,"order":"asc"
+          BAD_PARAMETER  | "expected":true,"step":"day","by":"country"
+          BAD_PARAMETER  | "min_score":0
+          BAD_WINDOW     | "anomalies":true,"step":"month"
+          BAD_STRATEGY   | "anomalies":true,"metric":"hitters","key":"a"
           BAD_PARAMETER  | "trending":true,"by":"weekday"
           BAD_WINDOW     | "trending":true,"window":"month"
           BAD_WINDOW     | "window":"month","compare":"week"

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Interval(WindowLevel level, BucketWidth width, long startMillis, long endMillis) {
 
-  private static final long WEEK_MILLIS = 7 * 24 * 3_600_000L;
+  private static final long DAY_MILLIS = 24 * 3_600_000L;
 
   /**
    * Checks that the start and end are bucket boundaries.
@@ -114,6 +114,27 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
   }
 
   /**
+   * Returns the buckets with the same local times some days earlier. If a transition skipped the
+   * start, they begin after it. One bucket stays one.
+   *
+   * @throws IllegalStateException if the buckets are longer than a day
+   */
+  public Interval daysBefore(int days) {
+    if (level.compareTo(WindowLevel.DAY) > 0) {
+      throw new IllegalStateException("there is no weekday of " + this);
+    }
+    long start = boundaryBefore(startMillis, days);
+    return isWindow()
+        ? bucket(start)
+        : new Interval(level, width, start, Math.max(end(start), boundaryBefore(endMillis, days)));
+  }
+
+  private long boundaryBefore(long timeMillis, int days) {
+    Calendar calendar = width.calendar();
+    return width.start(level, calendar.firstAt(calendar.localTime(timeMillis) - days * DAY_MILLIS));
+  }
+
+  /**
    * Returns the bucket with the same local time and weekday some weeks earlier, or the next one if
    * a transition skipped that time.
    *
@@ -123,9 +144,7 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
     if (!isWindow() || level.compareTo(WindowLevel.HOUR) > 0) {
       throw new IllegalStateException("there is no weekday of " + this);
     }
-    Calendar calendar = width.calendar();
-    long start = calendar.firstAt(calendar.localTime(startMillis) - weeks * WEEK_MILLIS);
-    return bucket(width.start(level, start));
+    return daysBefore(7 * weeks);
   }
 
   /** Returns the single bucket that starts at a time. */

@@ -1,0 +1,110 @@
+package org.tallyring.query.usual;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * The earlier windows from which the usual count of an hour or a day is learned. The references are
+ * the same local time and weekday in earlier weeks. A sample of other times shows the spread; it is
+ * small, because a rule reads it on the range's writer. Immutable.
+ */
+public final class UsualHistory {
+
+  /** The number of reference weeks, unless a rule sets it. */
+  public static final int DEFAULT_WEEKS = 4;
+
+  /** With fewer references, there is no usual count. */
+  public static final int MIN_WEEKS = 2;
+
+  private static final int WEEK_DAYS = 7;
+
+  /** Every seventh hour of a week covers each hour of the day once, and every weekday. */
+  private static final int HOUR_STRIDE = 7;
+
+  /** The weeks of the sample. Those of hours fit their default retention. */
+  private static final int HOUR_WEEKS = 5;
+
+  private static final int DAY_WEEKS = 8;
+
+  private final Interval window;
+  private final int weeks;
+  private final long fromMillis;
+
+  /**
+   * Selects the history of a window.
+   *
+   * @param fromMillis the time from which the metric was observed, and its windows are retained
+   */
+  public UsualHistory(Interval window, int weeks, long fromMillis) {
+    this.window = window;
+    this.weeks = weeks;
+    this.fromMillis = fromMillis;
+  }
+
+  /** Whether there are enough references. */
+  public boolean isSufficient() {
+    return window.daysBefore(MIN_WEEKS * WEEK_DAYS).startMillis() >= fromMillis;
+  }
+
+  /** The references, latest first. */
+  public List<Interval> references() {
+    return weekly(window, 1, weeks);
+  }
+
+  /** Every window that {@link #usual} reads. */
+  public List<Interval> windows() {
+    return series().stream().flatMap(List::stream).distinct().toList();
+  }
+
+  /** The end of the latest of those windows. */
+  public long endMillis() {
+    return strideBefore(window).endMillis();
+  }
+
+  /**
+   * The usual count, if the history {@linkplain #isSufficient is sufficient}.
+   *
+   * @param unit the number of minor units in 1
+   */
+  public Usual usual(ToLongFunction<Interval> counts, double unit) {
+    return Usual.learn(
+        series().stream()
+            .map(
+                each ->
+                    each.stream().mapToDouble(one -> (double) counts.applyAsLong(one)).toArray())
+            .toList(),
+        weeks,
+        unit);
+  }
+
+  private List<List<Interval>> series() {
+    int length = window.level() == WindowLevel.HOUR ? HOUR_WEEKS : DAY_WEEKS;
+    List<List<Interval>> series = new ArrayList<>();
+    series.add(weekly(window, 1, Math.max(weeks, length)));
+    long weekAgo = window.daysBefore(WEEK_DAYS).startMillis();
+    for (Interval other = strideBefore(window);
+        other.startMillis() > weekAgo;
+        other = strideBefore(other)) {
+      series.add(weekly(other, 0, length));
+    }
+    return series;
+  }
+
+  private static Interval strideBefore(Interval later) {
+    return later.level() == WindowLevel.HOUR
+        ? later.bucket(
+            later.width().start(WindowLevel.HOUR, later.startMillis() - HOUR_STRIDE * 3_600_000L))
+        : later.before();
+  }
+
+  private List<Interval> weekly(Interval latest, int firstWeek, int count) {
+    return IntStream.range(firstWeek, firstWeek + count)
+        .mapToObj(week -> latest.daysBefore(week * WEEK_DAYS))
+        .takeWhile(earlier -> earlier.startMillis() >= fromMillis)
+        .toList();
+  }
+}
