@@ -13,13 +13,14 @@ import com.linecorp.armeria.server.annotation.Put;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.DurationText;
@@ -44,7 +45,12 @@ final class ThresholdsResource {
           "rearm_below",
           "above_usual",
           "weeks",
-          "where");
+          "where",
+          "total",
+          "below",
+          "below_usual",
+          "recovery",
+          "max_age");
 
   private final ForwardedAdminService admin;
   private final NamespaceDirectory namespaces;
@@ -95,11 +101,9 @@ final class ThresholdsResource {
       rule.setMetric(namespace.getMetrics(0).getName());
     }
     int scale = Namespaces.scale(namespace, rule.getMetric());
-    rule.setLimit(Objects.requireNonNull(body.amount("limit", scale)));
-    Long rearmBelow = body.amount("rearm_below", scale);
-    if (rearmBelow != null) {
-      rule.setRearmBelow(rearmBelow);
-    }
+    Optional.ofNullable(body.amount("limit", scale)).ifPresent(rule::setLimit);
+    Optional.ofNullable(body.amount("below", scale)).ifPresent(rule::setBelow);
+    Optional.ofNullable(body.amount("rearm_below", scale)).ifPresent(rule::setRearmBelow);
     return SetThresholdRequest.newBuilder().setNamespace(namespace.getName()).setRule(rule).build();
   }
 
@@ -136,16 +140,17 @@ final class ThresholdsResource {
     } else if (window != null) {
       rule.setWindow(Parameters.window("window", window));
     }
-    if (body.value("limit") == null) {
-      throw Parameters.bad("limit", "none (expected: a number above 0)");
+    Optional.ofNullable(body.fraction("above_usual")).ifPresent(rule::setAboveUsual);
+    Optional.ofNullable(body.fraction("below_usual")).ifPresent(rule::setBelowUsual);
+    if (body.value("limit") == null && body.value("below") == null && !Rules.isAnomaly(rule)) {
+      throw Parameters.bad(
+          "limit", "none (expected: a number above 0, or else below, above_usual or below_usual)");
     }
-    Double aboveUsual = body.fraction("above_usual");
-    if (aboveUsual != null) {
-      rule.setAboveUsual(aboveUsual);
-    }
-    Integer weeks = body.int32("weeks");
-    if (weeks != null) {
-      rule.setWeeks(weeks);
+    Optional.ofNullable(body.int32("weeks")).ifPresent(rule::setWeeks);
+    Optional.ofNullable(body.millis("max_age")).ifPresent(rule::setMaxAgeMillis);
+    rule.setTotal(body.flag("total"));
+    if (body.value("recovery") != null) {
+      rule.setRecovery(body.flag("recovery"));
     }
     String where = body.text("where");
     if (where != null) {
@@ -191,6 +196,21 @@ final class ThresholdsResource {
       }
       if (rule.hasAboveUsual()) {
         row.put("above_usual", rule.getAboveUsual());
+      }
+      if (rule.hasBelow()) {
+        row.putPOJO("below", Decimals.of(rule.getBelow(), scale));
+      }
+      if (rule.hasBelowUsual()) {
+        row.put("below_usual", rule.getBelowUsual());
+      }
+      if (rule.getTotal()) {
+        row.put("total", true);
+      }
+      if (rule.hasRecovery() || Rules.isScheduled(rule)) {
+        row.put("recovery", Rules.reportsRecovery(rule));
+      }
+      if (rule.getMaxAgeMillis() > 0) {
+        row.put("max_age", DurationText.format(Duration.ofMillis(rule.getMaxAgeMillis())));
       }
       if (rule.hasWeeks()) {
         row.put("weeks", rule.getWeeks());

@@ -1,13 +1,17 @@
 package org.tallyring.cli.alert;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.AdminCommand;
@@ -19,10 +23,12 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.WindowOptions;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
@@ -32,6 +38,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.query.text.SpanText;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,7 +47,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "threshold",
-    description = "Manages threshold rules, which fire when a count reaches a limit.",
+    description = "Manages threshold rules, which fire when a count rises or drops.",
     footer = {
       "",
       "Examples:",
@@ -59,29 +66,56 @@ public final class ThresholdCommand {
   }
 
   private static void print(Console console, OutputOption output, NamespaceDefinition namespace) {
-    List<ThresholdRule> rules = namespace.getRulesList();
-    // The where column appears only if a rule has filters, so that existing scripts keep working.
-    boolean filtered = rules.stream().anyMatch(rule -> rule.getWhereCount() > 0);
+    List<Map<String, Object>> rows =
+        namespace.getRulesList().stream()
+            .map(rule -> cells(rule, Namespaces.scale(namespace, rule.getMetric())))
+            .toList();
     List<String> columns =
         new ArrayList<>(List.of("name", "metric", "window", "limit", "rearm_below", "key"));
-    if (filtered) {
-      columns.add("where");
-    }
+    // These columns appear only if a rule uses them, and TSV gains none, so that scripts keep
+    // working.
+    Stream.of(
+            "where", "total", "below", "above_usual", "below_usual", "weeks", "recovery", "max_age")
+        .limit(output.format() == OutputFormat.TSV ? 1 : Long.MAX_VALUE)
+        .filter(
+            column ->
+                rows.stream()
+                    .anyMatch(
+                        row ->
+                            !Set.of("", false, Listing.UNKNOWN)
+                                .contains(row.getOrDefault(column, ""))))
+        .forEach(columns::add);
     Listing listing = new Listing("rules", columns.toArray(String[]::new));
-    for (ThresholdRule rule : rules) {
-      int scale = Namespaces.scale(namespace, rule.getMetric());
-      Object[] cells = {
-        rule.getName(),
-        rule.getMetric(),
-        time(rule),
-        Decimals.of(rule.getLimit(), scale),
-        Decimals.of(rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit(), scale),
-        rule.getKey().toStringUtf8(),
-        EventText.where(rule.getWhereList())
-      };
-      listing.add(Arrays.copyOf(cells, columns.size()));
-    }
+    rows.forEach(row -> listing.add(columns.stream().map(row::get).toArray()));
     listing.print(output.format(), console.out());
+  }
+
+  private static Map<String, Object> cells(ThresholdRule rule, int scale) {
+    Object none = Listing.UNKNOWN;
+    return ImmutableMap.<String, Object>builder()
+        .put("name", rule.getName())
+        .put("metric", rule.getMetric())
+        .put("window", time(rule))
+        .put("limit", rule.getLimit() == 0 ? none : Decimals.of(rule.getLimit(), scale))
+        .put(
+            "rearm_below",
+            rule.getLimit() == 0 || Rules.isDrop(rule)
+                ? none
+                : Decimals.of(Rules.rearmBelow(rule), scale))
+        .put("key", rule.getKey().toStringUtf8())
+        .put("where", EventText.where(rule.getWhereList()))
+        .put("total", rule.getTotal())
+        .put("below", rule.hasBelow() ? Decimals.of(rule.getBelow(), scale) : none)
+        .put("above_usual", rule.hasAboveUsual() ? BigDecimal.valueOf(rule.getAboveUsual()) : none)
+        .put("below_usual", rule.hasBelowUsual() ? BigDecimal.valueOf(rule.getBelowUsual()) : none)
+        .put("weeks", rule.hasWeeks() ? rule.getWeeks() : none)
+        .put("recovery", Rules.reportsRecovery(rule))
+        .put(
+            "max_age",
+            rule.getMaxAgeMillis() == 0
+                ? none
+                : DurationText.format(Duration.ofMillis(rule.getMaxAgeMillis())))
+        .buildOrThrow();
   }
 
   /** Formats the rule's window or span: {@code day}, {@code last 5m}. */
@@ -101,7 +135,9 @@ public final class ThresholdCommand {
         "  tally threshold set sold --metric purchases --window all --limit 100 --key sku-17",
         "  tally threshold set busy-de --window day --limit 1000 --where country=DE",
         "  tally threshold set burst --metric clicks --last 5m --limit 100 --rearm-below 50",
-        "  tally threshold set surge --metric clicks --window hour --limit 100 --above-usual 5"
+        "  tally threshold set surge --metric clicks --window hour --limit 100 --above-usual 5",
+        "  tally threshold set stopped --metric sales --total --last 15m --below 1",
+        "  tally threshold set slump --metric views --total --window hour --below-usual 4"
       })
   private static final class Put extends AdminCommand {
     private static final Set<String> WINDOWS = Set.of("hour", "day", "month", "all");
@@ -132,9 +168,40 @@ public final class ThresholdCommand {
     @Option(
         names = "--limit",
         paramLabel = "N",
-        required = true,
-        description = "Fire when a count rises to N or more; N must be above 0.")
-    private String limit = "";
+        description =
+            "Fire when a count rises to N or more; N must be above 0. With --below-usual, ignore usual counts below N.")
+    private @Nullable String limit;
+
+    @Option(
+        names = "--below",
+        paramLabel = "N",
+        description =
+            "Fire when a window or span ends with a count below N. Without --key or --total, only for keys that reached N in the one before.")
+    private @Nullable String below;
+
+    @Option(
+        names = "--below-usual",
+        paramLabel = "Z",
+        description =
+            "Fire when an hour or a day ends Z standard deviations below its usual count, 1 to 100.")
+    private @Nullable Double belowUsual;
+
+    @Option(names = "--total", description = "Watch the sum of all keys.")
+    private boolean total;
+
+    @Option(
+        names = "--recovery",
+        negatable = true,
+        description =
+            "Report when the count is back to normal. Default: only with --total, --below or --below-usual.")
+    private @Nullable Boolean recovery;
+
+    @Option(
+        names = "--max-age",
+        paramLabel = "SPAN",
+        description =
+            "Do not fire for windows that ended longer ago than this, such as 1h, so that importing history sends no alerts. Default: no limit.")
+    private @Nullable String maxAge;
 
     @Option(
         names = "--key",
@@ -160,18 +227,16 @@ public final class ThresholdCommand {
 
     @Option(
         names = "--above-usual",
-        paramLabel = "N",
+        paramLabel = "Z",
         description =
-            "For the window hour: fire only if the count is also N standard deviations"
-                + " above the baseline for this hour and weekday.")
+            "Fire when an hour or a day is Z standard deviations above its usual count, 1 to 100, and has reached --limit.")
     private @Nullable Double aboveUsual;
 
     @Option(
         names = "--weeks",
         paramLabel = "N",
         description =
-            "The number of earlier weeks in the baseline of --above-usual, 2 to 12 and"
-                + " within the retention of hours. Default: 4.")
+            "The number of earlier weeks in the usual count, 2 to 12 and within the retention of the window. Default: 4.")
     private @Nullable Integer weeks;
 
     Put(Console console) {
@@ -183,21 +248,12 @@ public final class ThresholdCommand {
       ThresholdRule.Builder rule =
           ThresholdRule.newBuilder().setName(NameChecks.checked("name", name));
       setTime(rule);
-      BigDecimal parsedLimit = Amounts.number("--limit", limit);
-      if (parsedLimit.signum() <= 0) {
-        throw CliException.usage("--limit", limit, "above 0");
-      }
-      if (rearmBelow != null
-          && Amounts.number("--rearm-below", rearmBelow).compareTo(parsedLimit) > 0) {
-        throw CliException.usage("--rearm-below", rearmBelow, "at most the limit, " + limit);
-      }
-
-      if (aboveUsual != null) {
-        rule.setAboveUsual(aboveUsual);
-      }
-      if (weeks != null) {
-        rule.setWeeks(weeks);
-      }
+      Optional.ofNullable(aboveUsual).ifPresent(rule::setAboveUsual);
+      Optional.ofNullable(belowUsual).ifPresent(rule::setBelowUsual);
+      Optional.ofNullable(weeks).ifPresent(rule::setWeeks);
+      Optional.ofNullable(recovery).ifPresent(rule::setRecovery);
+      rule.setTotal(total).setMaxAgeMillis(maxAge == null ? 0 : millis(maxAge));
+      checkLimit(below == null && !Rules.isAnomaly(rule));
       if (key != null) {
         rule.setKey(ByteString.copyFrom(NameChecks.key(key)));
       }
@@ -211,13 +267,43 @@ public final class ThresholdCommand {
             Namespaces.scale(
                 connection.admin(stub -> stub.getNamespace(lookup)).getNamespace(),
                 rule.getMetric());
-        rule.setLimit(Amounts.minorUnits("--limit", limit, scale));
+        if (limit != null) {
+          rule.setLimit(Amounts.minorUnits("--limit", limit, scale));
+        }
+        if (below != null) {
+          rule.setBelow(Amounts.minorUnits("--below", below, scale));
+        }
         if (rearmBelow != null) {
           rule.setRearmBelow(Amounts.minorUnits("--rearm-below", rearmBelow, scale));
         }
         SetThresholdRequest request =
             SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
         print(console, output, connection.admin(stub -> stub.setThreshold(request)).getNamespace());
+      }
+    }
+
+    private void checkLimit(boolean required) {
+      if (limit == null) {
+        if (required) {
+          throw CliException.usage(
+              "--limit", "missing", "a number, or else --below, --above-usual or --below-usual");
+        }
+        return;
+      }
+      BigDecimal parsed = Amounts.number("--limit", limit);
+      if (parsed.signum() <= 0) {
+        throw CliException.usage("--limit", limit, "above 0");
+      }
+      if (rearmBelow != null && Amounts.number("--rearm-below", rearmBelow).compareTo(parsed) > 0) {
+        throw CliException.usage("--rearm-below", rearmBelow, "at most the limit, " + limit);
+      }
+    }
+
+    private static long millis(String age) {
+      try {
+        return SpanText.parse("--max-age", age).toMillis();
+      } catch (StatusRuntimeException invalid) {
+        throw CliException.usage(String.valueOf(invalid.getStatus().getDescription()));
       }
     }
 

@@ -15,6 +15,7 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.LoggedBatch;
@@ -121,6 +122,21 @@ final class LogPrinter {
                   "snapshot_taken",
                   entry.getSnapshotTaken().getNamespace(),
                   Map.of("snapshot", entry.getSnapshotTaken().getSnapshot())));
+      case RULE_CHECKED ->
+          List.of(
+              line(
+                  "rule_checked",
+                  "",
+                  ImmutableMap.of(
+                      "uid",
+                      entry.getRuleChecked().getNamespaceUid(),
+                      "rule",
+                      entry.getRuleChecked().getRule(),
+                      "incidents",
+                      entry.getRuleChecked().getIncidents())));
+      case AVAILABLE_SINCE_MILLIS ->
+          List.of(
+              line("uptime", "", Map.of("since", EventText.time(entry.getAvailableSinceMillis()))));
       // Written by a later version. Its position and owner are still useful.
       case CONTENT_NOT_SET -> List.of(line("unknown", "", Map.of()));
     };

@@ -101,6 +101,7 @@ final class RpcPermissionsTest {
       QueryService/Query: read:shop admin:shop read:* admin:* peer
       QueryService/WatchQuery: read:shop admin:shop read:* admin:* peer
       RangeService/AnnounceSnapshot: peer
+      RangeService/CheckRule: peer
       RangeService/CollectTopK: peer
       RangeService/CutNamespace: peer
       RangeService/DeleteRangeKeys: peer

@@ -132,6 +132,9 @@ public final class EventText {
       details.put("end", time(exceeded.getEndMillis()));
     }
     details.put("limit", Decimals.of(exceeded.getLimit(), scale));
+    if (exceeded.getDrop()) {
+      details.put("drop", true);
+    }
     details.put("count", Decimals.of(exceeded.getCount(), scale));
     if (exceeded.hasUsualCount()) {
       details.put("usual", Decimals.of(exceeded.getUsualCount(), scale));

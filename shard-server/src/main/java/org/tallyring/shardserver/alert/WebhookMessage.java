@@ -3,12 +3,21 @@ package org.tallyring.shardserver.alert;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.YearMonth;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.Event;
+import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WebhookFormat;
@@ -48,23 +57,52 @@ record WebhookMessage(String id, byte[] body) {
 
   private static ObjectNode slack(Event event) {
     ThresholdExceeded crossing = event.getThresholdExceeded();
+    boolean recovered = event.getKind() == EventKind.EVENT_KIND_THRESHOLD_RECOVERED;
+    List<String> bounds = new ArrayList<>();
+    if (crossing.hasUsualCount()) {
+      bounds.add("usually " + Decimals.of(crossing.getUsualCount(), event.getScale()));
+    }
+    if (crossing.getLimit() > 0 && !(crossing.getDrop() && crossing.hasUsualCount())) {
+      bounds.add("limit " + Decimals.of(crossing.getLimit(), event.getScale()));
+    }
     String text =
         String.format(
             Locale.ROOT,
-            "%s: %s reached %s %s%s in %s (limit %s)",
+            "%s: %s %s %s %s%s in %s%s, %s",
             crossing.getRule(),
-            event.getKey().toStringUtf8(),
+            event.getKey().isEmpty() ? "the total" : event.getKey().toStringUtf8(),
+            recovered ? "has recovered, at" : crossing.getDrop() ? "fell to" : "reached",
             Decimals.of(crossing.getCount(), event.getScale()),
             event.getMetric(),
             crossing.getWhereCount() == 0
                 ? ""
                 : " with " + EventText.where(crossing.getWhereList()),
             event.getNamespace(),
-            Decimals.of(crossing.getLimit(), event.getScale()));
+            bounds.isEmpty() ? "" : " (" + String.join(", ", bounds) + ")",
+            window(crossing));
     // Escape the text, so that Slack does not render a key as a mention, a link or formatting.
     return JSON.createObjectNode()
         .put("text", text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;"))
         .put("mrkdwn", false)
         .put("unfurl_links", false);
+  }
+
+  /** The window on the namespace's clock. */
+  private static String window(ThresholdExceeded crossing) {
+    OffsetDateTime start =
+        Instant.ofEpochMilli(crossing.getStartMillis())
+            .atOffset(ZoneOffset.ofTotalSeconds(crossing.getUtcOffsetSeconds()));
+    return switch (crossing.getWindow()) {
+      case WINDOW_ALL -> "in all time";
+      case WINDOW_MONTH -> "in the month " + YearMonth.from(start);
+      case WINDOW_DAY -> "on the day " + start.toLocalDate();
+      case WINDOW_HOUR -> "in the hour from " + start;
+      default ->
+          "in the "
+              + DurationText.format(
+                  Duration.ofMillis(crossing.getEndMillis() - crossing.getStartMillis()))
+              + " from "
+              + start;
+    };
   }
 }

@@ -9,11 +9,14 @@ import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.tallyring.proto.internal.v1.CheckRuleRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.correction.Corrections;
 import org.tallyring.shardserver.grpc.namespace.DefinitionEdits;
@@ -23,10 +26,15 @@ import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 import org.tallyring.shardserver.grpc.namespace.NamespaceListing;
 import org.tallyring.shardserver.grpc.namespace.NamespaceUsageReader;
 import org.tallyring.shardserver.grpc.namespace.WebhookEditor;
+import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
+import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.rule.RuleMonitor;
 
 /** Serves the admin methods that read, define and correct namespaces. */
 final class NamespaceAdmin {
+
+  private static final long FIRST_CHECK_SECONDS = 3;
 
   private final AdminEndpoint admin;
   private final ShardRouting routing;
@@ -126,10 +134,33 @@ final class NamespaceAdmin {
                     DefinitionEdits.addLabel(stored, request.getMetric(), request.getLabel())));
     returningDefinition(
         AdminServiceGrpc.getSetThresholdMethod(),
-        request -> editor.setRule(request.getNamespace(), request.getRule()));
+        request ->
+            editor
+                .setRule(request.getNamespace(), request.getRule())
+                .thenCompose(stored -> checkFirst(stored, request.getRule())));
     returningDefinition(
         AdminServiceGrpc.getDeleteThresholdMethod(),
         request -> editor.deleteRule(request.getNamespace(), request.getName()));
+  }
+
+  /** Waits a little for a rule on a total to note the windows that were high before it was set. */
+  private CompletableFuture<NamespaceDefinition> checkFirst(
+      NamespaceDefinition stored, ThresholdRule rule) {
+    CheckRuleRequest request =
+        CheckRuleRequest.newBuilder().setNamespace(stored).setRule(rule.getName()).build();
+    return RangeOwners.serving(
+            routing.watch.view(), RuleMonitor.rangeOf(stored, rule, routing.ranges.rangeCount()))
+        .filter(owner -> rule.getTotal())
+        .map(
+            owner ->
+                Calls.toFuture(
+                        routing
+                            .peers
+                            .ranges(owner.getAddress())
+                            .withDeadlineAfter(FIRST_CHECK_SECONDS, TimeUnit.SECONDS)
+                            .checkRule(request))
+                    .handle((done, failure) -> stored))
+        .orElseGet(() -> CompletableFuture.completedFuture(stored));
   }
 
   private CompletableFuture<NamespaceDefinition> edit(

@@ -10,6 +10,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotResponse;
+import org.tallyring.proto.internal.v1.CheckRuleRequest;
+import org.tallyring.proto.internal.v1.CheckRuleResponse;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CutNamespaceRequest;
@@ -51,6 +53,7 @@ import org.tallyring.shardserver.grpc.scan.RangeScans;
 import org.tallyring.shardserver.grpc.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.rule.RuleMonitor;
 
 /** Serves RangeService: requests from aggregators and other shards for the local ranges. */
 final class RangeEndpoint extends RangeServiceImplBase {
@@ -65,6 +68,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   private final NamespaceDirectory namespaces;
   private final RangeSnapshots snapshots;
   private final RangeCorrections corrections;
+  private final RuleMonitor rules;
   private final InstantSource clock;
   private final Executor executor;
   private final Set<ForwardedBatches> forwarded = ConcurrentHashMap.newKeySet();
@@ -80,6 +84,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       NamespaceDirectory namespaces,
       RangeSnapshots snapshots,
       RangeCorrections corrections,
+      RuleMonitor rules,
       InstantSource clock,
       Executor executor) {
     this.ranges = ranges;
@@ -92,6 +97,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
     this.namespaces = namespaces;
     this.snapshots = snapshots;
     this.corrections = corrections;
+    this.rules = rules;
     this.clock = clock;
     this.executor = executor;
   }
@@ -154,6 +160,15 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void resetRangeSource(
       ResetRangeSourceRequest request, StreamObserver<ResetRangeSourceResponse> call) {
     Calls.respond(call, corrections.reset(request));
+  }
+
+  @Override
+  public void checkRule(CheckRuleRequest request, StreamObserver<CheckRuleResponse> call) {
+    Calls.respond(
+        call,
+        rules
+            .checkNow(request.getNamespace(), request.getRule())
+            .thenApply(done -> CheckRuleResponse.getDefaultInstance()));
   }
 
   /** Resolves the metric's namespace, runs the query and sends its result. */

@@ -40,6 +40,7 @@ import org.tallyring.shardserver.grpc.snapshot.NamedSnapshots;
 import org.tallyring.shardserver.grpc.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.rule.RuleMonitor;
 import org.tallyring.topology.range.RangeTable;
 
 /** Wires together a shard's gRPC services, independently of the transport. */
@@ -52,6 +53,7 @@ public final class ShardServices implements AutoCloseable {
   private final TopologyEndpoint topology;
   private final RangeEndpoint rangeEndpoint;
   private final RangeScans scans;
+  private final RuleMonitor rules;
   private final EventWatches events;
 
   /** Runs blocking admin calls and their parallel tasks, one thread each. */
@@ -111,6 +113,13 @@ public final class ShardServices implements AutoCloseable {
     new AbandonedSnapshots(snapshots, shardId, watch, snapshotCalls).start();
 
     scans = new RangeScans(shardId, table, ranges, clock);
+    rules =
+        new RuleMonitor(
+            routing.shard,
+            ranges,
+            watch,
+            new OwnerScans(watch, routing.peers)::complete,
+            routing.scheduler);
     rangeEndpoint =
         new RangeEndpoint(
             ranges,
@@ -122,6 +131,7 @@ public final class ShardServices implements AutoCloseable {
             namespaces,
             new RangeSnapshots(ranges, routing.owners, snapshots),
             new RangeCorrections(ranges, routing.owners, clock),
+            rules,
             clock,
             routing.scheduler);
     audit =
@@ -158,6 +168,7 @@ public final class ShardServices implements AutoCloseable {
             admin,
             topology);
     new QuotaPoller(shardId, watch, ranges.quotas(), routing.peers).start(routing.scheduler);
+    rules.start();
     health.setStatus(PeerChannels.healthName(shardId), ServingStatus.SERVING);
     healthy(false);
   }
@@ -208,11 +219,13 @@ public final class ShardServices implements AutoCloseable {
     rangeEndpoint.close();
     topology.close();
     events.close();
+    rules.close();
   }
 
   @Override
   public void close() {
     snapshotCalls.shutdownNow();
+    rules.close();
     scans.close();
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.Event;
@@ -85,6 +86,24 @@ final class WebhookVersionsTest {
     Webhook slack = PAGER.toBuilder().setFormat(WebhookFormat.WEBHOOK_FORMAT_SLACK).build();
 
     assertThat(new String(WebhookMessage.of("main", slack, EVENT).body(), StandardCharsets.UTF_8))
-        .startsWith("{\"text\":\"busy: &lt;!channel&gt; reached 12 clicks in shop (limit 10)\"");
+        .startsWith(
+            "{\"text\":\"busy: &lt;!channel&gt; reached 12 clicks in shop (limit 10), in all time\"");
+  }
+
+  @Test
+  void aSlackMessageNamesItsLocalWindowAndTheUsualCount() {
+    Event.Builder drop = EVENT.toBuilder().clearKey();
+    drop.getThresholdExceededBuilder()
+        .setDrop(true)
+        .setUsualCount(900)
+        .setWindow(Window.WINDOW_DAY)
+        .setStartMillis(Instant.parse("2026-03-01T23:00:00Z").toEpochMilli())
+        .setUtcOffsetSeconds(3_600);
+    Webhook slack = Webhook.newBuilder().setFormat(WebhookFormat.WEBHOOK_FORMAT_SLACK).build();
+
+    assertThat(
+            new String(
+                WebhookMessage.of("main", slack, drop.build()).body(), StandardCharsets.UTF_8))
+        .contains("busy: the total fell to 12 clicks in shop (usually 900), on the day 2026-03-02");
   }
 }

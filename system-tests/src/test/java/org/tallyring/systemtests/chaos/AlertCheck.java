@@ -30,6 +30,7 @@ final class AlertCheck implements AutoCloseable {
 
   private static final String NAMESPACE = "alerts";
   private static final String METRIC = "clicks";
+  private static final String OF_TOTAL = "total threshold_exceeded";
   private static final long PERIOD_MILLIS = 200;
   private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(45);
 
@@ -50,7 +51,21 @@ final class AlertCheck implements AutoCloseable {
                         .setName("first")
                         .setMetric(METRIC)
                         .setWindow(Window.WINDOW_ALL)
-                        .setLimit(1)));
+                        .setLimit(1))
+                .addRules(
+                    ThresholdRule.newBuilder()
+                        .setName("total")
+                        .setMetric(METRIC)
+                        .setWindow(Window.WINDOW_ALL)
+                        .setTotal(true)
+                        .setLimit(1))
+                .addRules(
+                    ThresholdRule.newBuilder()
+                        .setName("stopped")
+                        .setMetric(METRIC)
+                        .setSpanMillis(60_000)
+                        .setTotal(true)
+                        .setBelow(1)));
     SetWebhookRequest webhook =
         SetWebhookRequest.newBuilder()
             .setNamespace(NAMESPACE)
@@ -80,6 +95,7 @@ final class AlertCheck implements AutoCloseable {
   List<String> differences() {
     client.flush();
     Set<String> missing = new HashSet<>(crossed);
+    missing.add(OF_TOTAL);
     List<String> differences = new ArrayList<>();
     try {
       await()
@@ -92,6 +108,11 @@ final class AlertCheck implements AutoCloseable {
               });
     } catch (ConditionTimeoutException late) {
       differences.add(missing.size() + " of " + crossings() + " alerts did not arrive");
+    }
+    List<String> ofTotals =
+        receiver.keys().values().stream().filter(key -> !key.startsWith("key-")).toList();
+    if (!ofTotals.equals(List.of(OF_TOTAL))) {
+      differences.add("a fault repeated an alert or looked like a drop: " + ofTotals);
     }
     differences.addAll(receiver.violations());
     return differences;

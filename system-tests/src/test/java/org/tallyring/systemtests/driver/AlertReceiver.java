@@ -59,7 +59,7 @@ public final class AlertReceiver implements AutoCloseable {
     return Math.max(0, failures.get());
   }
 
-  /** The keys of the received alerts, by message id. */
+  /** The keys of the received alerts, by message id. For a total, its rule and the message type. */
   public Map<String, String> keys() {
     return Map.copyOf(keys);
   }
@@ -105,8 +105,12 @@ public final class AlertReceiver implements AutoCloseable {
         violations.add(id + ": wrong signature");
       }
       JsonNode data = json.readTree(body).path("data");
-      String before = keys.put(id, data.path("key").textValue());
-      if (before != null && !before.equals(data.path("key").textValue())) {
+      String key =
+          data.has("key")
+              ? data.get("key").textValue()
+              : data.path("rule").textValue() + " " + json.readTree(body).path("type").textValue();
+      String before = keys.put(id, key);
+      if (before != null && !before.equals(key)) {
         violations.add(id + ": another message than before");
       }
       exchange.sendResponseHeaders(204, -1);

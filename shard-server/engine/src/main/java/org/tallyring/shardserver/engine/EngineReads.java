@@ -19,6 +19,7 @@ import org.tallyring.shardserver.engine.event.AlertedNamespaces;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.engine.event.NextAlert;
+import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.query.RankingPublisher;
@@ -236,5 +237,10 @@ public final class EngineReads {
   /** Increases with every event, including sampled hits. */
   public long eventCount() {
     return state.events.lastNumber() + state.events.hits().taken();
+  }
+
+  /** The state of periodically checked rules. Callers must only read it. */
+  public RuleStates rules() {
+    return state.events.rules();
   }
 }

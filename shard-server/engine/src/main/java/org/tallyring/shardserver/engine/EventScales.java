@@ -8,7 +8,10 @@ import org.tallyring.shardserver.engine.event.NextAlert;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.RangeNamespaces;
 
-/** Adds the scale of their metric to events that have amounts, when they are read. */
+/**
+ * Adds the scale of their metric and the UTC offset to events that have amounts, when they are
+ * read.
+ */
 final class EventScales {
 
   private EventScales() {}
@@ -35,8 +38,15 @@ final class EventScales {
       HeldNamespace namespace = namespaces.named(event.getNamespace());
       NamespaceDefinition definition = namespace == null ? null : namespace.definition();
       if (definition != null) {
-        int scale = Namespaces.scale(definition, event.getMetric());
-        return scale == 0 ? event : event.toBuilder().setScale(scale).build();
+        Event.Builder added =
+            event.toBuilder().setScale(Namespaces.scale(definition, event.getMetric()));
+        if (event.hasThresholdExceeded()) {
+          long offsetMillis =
+              Namespaces.calendar(definition)
+                  .offsetMillis(event.getThresholdExceeded().getStartMillis());
+          added.getThresholdExceededBuilder().setUtcOffsetSeconds((int) (offsetMillis / 1_000));
+        }
+        return added.build();
       }
     }
     return event;

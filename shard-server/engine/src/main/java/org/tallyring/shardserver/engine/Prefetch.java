@@ -98,6 +98,7 @@ public final class Prefetch {
       case NAMESPACE_DEFINED ->
           loadWithArchives(control.getNamespaceDefined().getDefinition().getUid());
       case KEYS_DELETED -> loadWithArchives(control.getKeysDeleted().getNamespaceUid());
+      case RULE_CHECKED -> loadWithArchives(control.getRuleChecked().getNamespaceUid());
       case SOURCE_RESET -> load(control.getSourceReset().getNamespaceUid());
       default -> {
         boolean ready = true;

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
+import org.tallyring.proto.internal.v1.RuleChecked;
 import org.tallyring.proto.internal.v1.SourceReset;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RowResults;
@@ -183,6 +184,8 @@ public final class RangeEngine {
       case HISTORY_DISCARDED ->
           HistoryDiscards.apply(state, entry.getHistoryDiscarded(), ++batches);
       case SNAPSHOT_COMPLETED -> state.events.snapshotTaken(entry.getSnapshotCompleted());
+      case RULE_CHECKED -> apply(entry.getRuleChecked());
+      case UPTIME -> state.events.rules().addUptime(entry.getUptime());
       case CONTENT_NOT_SET ->
           throw new IllegalStateException("the journal has an entry of an unknown type");
     }
@@ -214,10 +217,15 @@ public final class RangeEngine {
     if (!state.deletedNamespaceUids.contains(uid)) {
       activateNamespace(state.restores.finish(definition), definition);
       NamespaceCounts namespace = state.namespaces.forWriting(uid, definition.getName());
+      // Rule states name their namespace, which may have replaced a deleted one.
+      if (namespace.definitionRevision() == NamespaceCounts.UNDEFINED) {
+        state.events.rules().retain(namespace.name(), List.of());
+      }
       int expiryDay = KeyRemoval.expiryDay(namespace);
       boolean hadCounts = !namespace.metrics().isEmpty();
       if (namespace.define(definition, state.ttlStartMillis(), state.events)) {
         state.redefinitions += hadCounts ? 1 : 0;
+        state.events.rules().retain(namespace.name(), definition.getRulesList());
         state.events.metricsUpdated(namespace.name(), definition.getRevision());
         removal.expire(namespace, expiryDay);
         state.namespaces.rescheduleSealing(uid);
@@ -270,12 +278,20 @@ public final class RangeEngine {
     if (restored != null) {
       NamespaceCounts counts = restored.counts();
       state.namespaces.put(counts);
+      state.events.rules().retain(counts.name(), List.of());
       state.events.snapshotRestored(counts.name(), restored.snapshot(), counts.keys().size());
     }
     long replaced = definition.getReplacesUid();
     if (replaced != 0) {
       state.namespaces.remove(replaced);
       markDeleted(replaced, definition.getFormerUidsList().contains(replaced));
+    }
+  }
+
+  private void apply(RuleChecked check) {
+    NamespaceCounts namespace = state.namespaces.get(check.getNamespaceUid());
+    if (namespace != null) {
+      namespace.thresholds().apply(check, namespace, state.events);
     }
   }
 

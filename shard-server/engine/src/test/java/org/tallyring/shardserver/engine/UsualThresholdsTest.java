@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.event.EventQuery;
 
-/** Threshold rules that compare an hour with the same hour of earlier weeks. */
+/** Anomaly rules before storage format 6, whose journals must replay unchanged. */
 class UsualThresholdsTest {
 
   private static final long HOUR = 3_600_000L;

@@ -127,6 +127,13 @@ final class AuditMessages {
               .getSnapshotTakenBuilder()
               .setNamespace(entry.getSnapshotCompleted().getNamespace())
               .setSnapshot(entry.getSnapshotCompleted().getSnapshot());
+      case RULE_CHECKED ->
+          message
+              .getRuleCheckedBuilder()
+              .setNamespaceUid(entry.getRuleChecked().getNamespaceUid())
+              .setRule(entry.getRuleChecked().getRule().getName())
+              .setIncidents(entry.getRuleChecked().getChangesCount());
+      case UPTIME -> message.setAvailableSinceMillis(entry.getUptime().getStartMillis());
       // Written by a later release; its position is still useful.
       case CONTENT_NOT_SET -> {}
     }

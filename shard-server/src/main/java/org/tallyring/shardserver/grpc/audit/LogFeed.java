@@ -243,7 +243,8 @@ final class LogFeed {
                   .anyMatch(bucket -> uids.contains(bucket.getNamespaceUid()));
       case SNAPSHOT_COMPLETED ->
           entry.getSnapshotCompleted().getNamespace().equals(request.getNamespace());
-      case HEADER, BATCH_REJECTED, CONTENT_NOT_SET -> false;
+      case RULE_CHECKED -> uids.contains(entry.getRuleChecked().getNamespaceUid());
+      case HEADER, BATCH_REJECTED, UPTIME, CONTENT_NOT_SET -> false;
     };
   }
 

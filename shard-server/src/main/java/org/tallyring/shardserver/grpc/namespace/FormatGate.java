@@ -3,10 +3,13 @@ package org.tallyring.shardserver.grpc.namespace;
 import io.grpc.Status.Code;
 import java.util.function.IntSupplier;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /** Rejects operations that need a storage format which some live shard cannot read. */
@@ -40,10 +43,22 @@ public final class FormatGate {
   /** Rejects a definition that a live shard would misread. */
   public void require(NamespaceDefinition definition) {
     require(definition.getLimits());
+    definition.getRulesList().forEach(this::require);
     for (MetricDefinition metric : definition.getMetricsList()) {
       if (metric.getFixedWindow().hasHorizonMillis()) {
         require(StorageFormat.V5, "the horizon of metric " + metric.getName());
       }
+    }
+  }
+
+  /** Rejects a rule that a live shard would evaluate differently. */
+  void require(ThresholdRule rule) {
+    if (Rules.isScheduled(rule)
+        || rule.getRecovery()
+        || rule.getMaxAgeMillis() != 0
+        || (rule.hasAboveUsual()
+            && (rule.getWindow() != Window.WINDOW_HOUR || rule.getLimit() == 0))) {
+      require(StorageFormat.V6, "rule " + rule.getName());
     }
   }
 

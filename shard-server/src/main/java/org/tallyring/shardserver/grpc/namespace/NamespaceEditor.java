@@ -329,6 +329,7 @@ public final class NamespaceEditor {
 
   /** Adds a threshold rule, or replaces the rule with the same name. */
   public CompletableFuture<NamespaceDefinition> setRule(String name, ThresholdRule rule) {
+    formats.require(rule);
     return changeRules(
         name,
         rules -> {

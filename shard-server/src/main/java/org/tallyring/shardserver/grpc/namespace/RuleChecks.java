@@ -7,6 +7,7 @@ import java.util.Set;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
@@ -16,6 +17,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.query.usual.UsualHistory;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.LabelRules;
 
@@ -81,10 +83,18 @@ final class RuleChecks {
     } else {
       checkSpan(rule, metric, Namespaces.minuteRetentionMillis(definition));
     }
-    checkUsual(rule, metric, Namespaces.hourRetentionMillis(definition));
+    checkUsual(
+        rule,
+        metric,
+        rule.getWindow() == Window.WINDOW_DAY
+            ? Namespaces.dayRetentionMillis(definition)
+            : Namespaces.hourRetentionMillis(definition));
+    checkDrop(rule, metric);
+    checkScheduled(rule, metric, definition);
     checkWhere(rule, metric);
     Number limit = Decimals.of(rule.getLimit(), metric.getScale());
-    if (rule.getLimit() <= 0) {
+    if (rule.getLimit() < 0
+        || (rule.getLimit() == 0 && !rule.hasBelow() && !Rules.isAnomaly(rule))) {
       throw bad("limit", limit, "more than 0");
     }
     if (rule.hasRearmBelow() && rule.getRearmBelow() > rule.getLimit()) {
@@ -140,29 +150,97 @@ final class RuleChecks {
   }
 
   private static void checkUsual(ThresholdRule rule, MetricDefinition metric, long retention) {
-    if (!rule.hasAboveUsual()) {
+    if (!Rules.isAnomaly(rule)) {
       if (rule.hasWeeks()) {
-        throw bad("weeks", rule.getWeeks(), "only together with above_usual");
+        throw bad("weeks", rule.getWeeks(), "only together with above_usual or below_usual");
       }
       return;
     }
+    String field = rule.hasAboveUsual() ? "above_usual" : "below_usual";
+    double score = rule.hasAboveUsual() ? rule.getAboveUsual() : rule.getBelowUsual();
     // Negated, so that NaN is rejected too.
-    if (!(rule.getAboveUsual() >= 1 && rule.getAboveUsual() <= 100)) {
-      throw bad("above_usual", rule.getAboveUsual(), "1 to 100 standard deviations");
+    if (!(score >= 1 && score <= 100)) {
+      throw bad(field, score, "1 to 100 standard deviations");
     }
-    if (rule.getWindow() != Window.WINDOW_HOUR || metric.hasSlidingWindow()) {
+    if ((rule.getWindow() != Window.WINDOW_HOUR && rule.getWindow() != Window.WINDOW_DAY)
+        || metric.hasSlidingWindow()) {
       throw bad(
-          "above_usual",
-          rule.getAboveUsual(),
-          "a rule with window hour, on a metric that retains hourly buckets");
+          field, score, "a rule with window hour or day, on a metric that retains those buckets");
     }
     long retainedWeeks = retention / WEEK_MILLIS;
+    // Released hourly rules were accepted with any retention.
+    if (retention <= UsualHistory.MIN_WEEKS * WEEK_MILLIS
+        && (Rules.isScheduled(rule) || rule.getWindow() == Window.WINDOW_DAY)) {
+      throw bad(
+          field,
+          score,
+          "a retention of more than " + UsualHistory.MIN_WEEKS + " weeks for the rule's window");
+    }
     if (rule.hasWeeks()
         && (rule.getWeeks() < 2 || rule.getWeeks() > Math.min(retainedWeeks, MAX_WEEKS))) {
       throw bad(
           "weeks",
           Integer.toUnsignedString(rule.getWeeks()),
-          "2.." + Math.min(retainedWeeks, MAX_WEEKS) + ", within the retention of hourly buckets");
+          "2.."
+              + Math.min(retainedWeeks, MAX_WEEKS)
+              + ", within the retention of the rule's window");
+    }
+  }
+
+  private static void checkDrop(ThresholdRule rule, MetricDefinition metric) {
+    if (!Rules.isDrop(rule)) {
+      return;
+    }
+    String field = rule.hasBelow() ? "below" : "below_usual";
+    Number value =
+        rule.hasBelow()
+            ? Decimals.of(rule.getBelow(), metric.getScale())
+            : (Number) rule.getBelowUsual();
+    if (rule.hasAboveUsual()
+        || rule.hasRearmBelow()
+        || (rule.hasBelow() && (rule.hasBelowUsual() || rule.getLimit() != 0))) {
+      throw bad(field, value, "the only condition of its rule; set another rule for the other");
+    }
+    if (rule.hasBelow() && rule.getBelow() <= 0) {
+      throw bad(field, value, "more than 0");
+    }
+    if (rule.getWindow() == Window.WINDOW_ALL) {
+      throw bad(
+          "window", "all", "hour, day, month or a span, because a drop shows when a window ends");
+    }
+  }
+
+  private static void checkScheduled(
+      ThresholdRule rule, MetricDefinition metric, NamespaceDefinition namespace) {
+    if (rule.getMaxAgeMillis() < 0) {
+      throw bad("max_age_millis", rule.getMaxAgeMillis(), "0 or more");
+    }
+    if (!Rules.isScheduled(rule) && !rule.getRecovery()) {
+      return;
+    }
+    if (!metric.hasFixedWindow()
+        && metric.getStrategyCase() != MetricDefinition.StrategyCase.STRATEGY_NOT_SET) {
+      throw bad(
+          "metric", metric.getName(), "a fixed_window metric, for totals, drops and recoveries");
+    }
+    if (rule.getTotal() && !rule.getKey().isEmpty()) {
+      throw bad("key", rule.getKey().toStringUtf8(), "no key in a rule on the total");
+    }
+    if (rule.getTotal() && rule.hasAboveUsual() && rule.hasRearmBelow()) {
+      throw bad(
+          "rearm_below",
+          Decimals.of(rule.getRearmBelow(), metric.getScale()),
+          "none with above_usual");
+    }
+    // A rule for drops of every key also reads the span before.
+    int spans = rule.hasBelow() && !rule.getTotal() && rule.getKey().isEmpty() ? 2 : 1;
+    long retained =
+        Namespaces.minuteRetentionMillis(namespace) - Namespaces.latenessMillis(namespace);
+    if (rule.getSpanMillis() > 0 && spans * rule.getSpanMillis() >= retained) {
+      throw bad(
+          "span_millis",
+          rule.getSpanMillis(),
+          "less than " + Math.max(0, retained / spans) + ", to be retained until it is final");
     }
   }
 

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.engine.event;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -10,10 +12,11 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.tallyring.proto.event.Rules;
+import org.tallyring.proto.internal.v1.RuleAlert;
 import org.tallyring.proto.internal.v1.SnapshotCompleted;
 import org.tallyring.proto.internal.v1.SnapshotEvents;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
@@ -42,60 +45,48 @@ import org.tallyring.topology.window.Interval;
  * stores the last number. An event therefore has the same number on every owner, so a subscriber
  * can resume at a new owner and compute how many events it missed.
  *
- * <p><b>Retention.</b> The log retains {@value #MAX_EVENTS} events and {@value #MAX_BYTES} bytes,
- * and evicts the oldest first. Threshold events are rare and drive alerts, so they have a separate
- * buffer of {@value #MAX_THRESHOLD_EVENTS} and are stored in the snapshot. Beyond that buffer,
- * {@link AlertBacklogs} retains them for readers of one namespace. Other events are lost on
- * restart, unless the replay emits them again.
+ * <p><b>Retention.</b> The log retains {@value #MAX_EVENTS} events, and evicts the oldest first.
+ * Threshold events are rare and drive alerts, so they have a separate buffer of {@value
+ * #MAX_THRESHOLD_EVENTS} and are stored in the snapshot. Beyond that buffer, {@link AlertBacklogs}
+ * retains them for readers of one namespace. Other events are lost on restart, unless the replay
+ * emits them again.
  */
 public final class EventLog {
 
   private static final int MAX_EVENTS = 4096;
-  private static final int MAX_BYTES = 1 << 20;
   private static final int MAX_THRESHOLD_EVENTS = 1024;
   private static final int MAX_THRESHOLD_BYTES = 1 << 19;
 
   /** The heap size of a retained event beyond its serialized size. */
   private static final int EVENT_BYTES = 160;
 
-  /** A FIFO buffer of events, bounded by count and size. */
-  private static final class BoundedBuffer {
-    private final int maxEvents;
-    private final int maxBytes;
-    private final ArrayDeque<Event> events = new ArrayDeque<>();
-    private int bytes;
+  /** The heap size of another event. */
+  private static final int OTHER_BYTES = 150;
 
-    /** The number of the last evicted event; 0 for none. */
-    private long droppedNumber;
-
-    BoundedBuffer(int maxEvents, int maxBytes) {
-      this.maxEvents = maxEvents;
-      this.maxBytes = maxBytes;
-    }
-
-    void add(Event event, Map<Long, Event> retained, Consumer<Event> dropped) {
-      events.add(event);
-      bytes += event.getSerializedSize();
-      retained.put(event.getNumber(), event);
-      while (events.size() > maxEvents || bytes > maxBytes) {
-        Event oldest = events.remove();
-        bytes -= oldest.getSerializedSize();
-        retained.remove(oldest.getNumber());
-        droppedNumber = oldest.getNumber();
-        dropped.accept(oldest);
-      }
+  /**
+   * An event other than a threshold event. An import logs one per window, so it is built when it is
+   * read.
+   */
+  private record Other(long number, long journalTimeMillis, Supplier<Event.Builder> content) {
+    Event toEvent() {
+      return content.get().setNumber(number).setJournalTimeMillis(journalTimeMillis).build();
     }
   }
 
   private final int rangeId;
   private final HitSample hits;
+  private final RuleStates rules = new RuleStates();
 
-  /** The events of both buffers, by number. */
-  private final TreeMap<Long, Event> retained = new TreeMap<>();
+  /** By number. */
+  private final TreeMap<Long, Event> thresholds = new TreeMap<>();
 
-  private final BoundedBuffer thresholds =
-      new BoundedBuffer(MAX_THRESHOLD_EVENTS, MAX_THRESHOLD_BYTES);
-  private final BoundedBuffer others = new BoundedBuffer(MAX_EVENTS, MAX_BYTES);
+  private final ArrayDeque<Other> others = new ArrayDeque<>();
+  private int thresholdBytes;
+
+  // The numbers of the last evicted events; 0 for none.
+  private long droppedThresholdNumber;
+  private long droppedOtherNumber;
+
   private AlertBacklogs backlogs = new AlertBacklogs(0);
   private long lastNumber;
   private long journalTimeMillis;
@@ -108,10 +99,10 @@ public final class EventLog {
   /** The approximate heap size. */
   public long bytes() {
     // The backlogs have a copy of each recent threshold event.
-    return (long) EVENT_BYTES * (retained.size() + thresholds.events.size())
-        + 2L * thresholds.bytes
-        + others.bytes
-        + backlogs.bytes();
+    return 2 * ((long) EVENT_BYTES * thresholds.size() + thresholdBytes)
+        + (long) OTHER_BYTES * others.size()
+        + backlogs.bytes()
+        + rules.bytes();
   }
 
   /** Sets the journal time of subsequent events. */
@@ -122,114 +113,124 @@ public final class EventLog {
   /** Logs that a metric dropped entries to stay within its bounds. */
   public void pruned(String namespace, String metric, long entries) {
     add(
-        event(EventKind.EVENT_KIND_PRUNED, namespace)
-            .setMetric(metric)
-            .setPruned(Pruned.newBuilder().setEntries(entries)));
+        () ->
+            event(EventKind.EVENT_KIND_PRUNED, namespace)
+                .setMetric(metric)
+                .setPruned(Pruned.newBuilder().setEntries(entries)));
   }
 
   public void strategySwapped(String namespace, String metric, String from, String to) {
     add(
-        event(EventKind.EVENT_KIND_STRATEGY_SWAPPED, namespace)
-            .setMetric(metric)
-            .setStrategySwapped(StrategySwapped.newBuilder().setFrom(from).setTo(to)));
+        () ->
+            event(EventKind.EVENT_KIND_STRATEGY_SWAPPED, namespace)
+                .setMetric(metric)
+                .setStrategySwapped(StrategySwapped.newBuilder().setFrom(from).setTo(to)));
   }
 
   /** Logs that a metric's strategy restarted with empty state. */
   public void strategyReset(String namespace, String metric, String strategy) {
     add(
-        event(EventKind.EVENT_KIND_STRATEGY_RESET, namespace)
-            .setMetric(metric)
-            .setStrategyReset(StrategyReset.newBuilder().setStrategy(strategy)));
+        () ->
+            event(EventKind.EVENT_KIND_STRATEGY_RESET, namespace)
+                .setMetric(metric)
+                .setStrategyReset(StrategyReset.newBuilder().setStrategy(strategy)));
   }
 
   /** Logs that a window with counts became final. */
   public void windowSealed(String namespace, String metric, Interval window) {
     add(
-        event(EventKind.EVENT_KIND_WINDOW_SEALED, namespace)
-            .setMetric(metric)
-            .setWindowSealed(
-                WindowSealed.newBuilder()
-                    .setWindowValue(SnapshotFormat.numberOf(window.level()))
-                    .setStartMillis(window.startMillis())
-                    .setEndMillis(window.endMillis())));
+        () ->
+            event(EventKind.EVENT_KIND_WINDOW_SEALED, namespace)
+                .setMetric(metric)
+                .setWindowSealed(
+                    WindowSealed.newBuilder()
+                        .setWindowValue(SnapshotFormat.numberOf(window.level()))
+                        .setStartMillis(window.startMillis())
+                        .setEndMillis(window.endMillis())));
   }
 
   /** Logs that a late batch changed a final window. */
   public void windowCorrected(String namespace, String metric, Interval window, long revision) {
     add(
-        event(EventKind.EVENT_KIND_WINDOW_CORRECTED, namespace)
-            .setMetric(metric)
-            .setWindowCorrected(
-                WindowCorrected.newBuilder()
-                    .setWindowValue(SnapshotFormat.numberOf(window.level()))
-                    .setStartMillis(window.startMillis())
-                    .setEndMillis(window.endMillis())
-                    .setRevision(revision)));
+        () ->
+            event(EventKind.EVENT_KIND_WINDOW_CORRECTED, namespace)
+                .setMetric(metric)
+                .setWindowCorrected(
+                    WindowCorrected.newBuilder()
+                        .setWindowValue(SnapshotFormat.numberOf(window.level()))
+                        .setStartMillis(window.startMillis())
+                        .setEndMillis(window.endMillis())
+                        .setRevision(revision)));
   }
 
-  /**
-   * Logs that a count reached the limit of a rule.
-   *
-   * @param time the window or span of the count
-   * @param usual the baseline count, if the rule compares with one
-   */
-  public void thresholdExceeded(
-      String namespace,
-      ThresholdRule rule,
-      byte[] key,
-      Interval time,
-      long count,
-      OptionalLong usual,
-      long eventTimeMillis) {
-    ThresholdExceeded.Builder exceeded = ThresholdExceeded.newBuilder();
-    usual.ifPresent(exceeded::setUsualCount);
+  /** Logs that a rule fired, or that its count has recovered. */
+  public void alert(String namespace, ThresholdRule rule, RuleAlert alert) {
+    ThresholdExceeded.Builder exceeded =
+        ThresholdExceeded.newBuilder()
+            .setRule(rule.getName())
+            .setWindow(rule.getWindow())
+            .setStartMillis(alert.getStartMillis())
+            .setEndMillis(rule.getSpanMillis() == 0 ? 0 : alert.getEndMillis())
+            .setLimit(rule.hasBelow() ? rule.getBelow() : rule.getLimit())
+            .setDrop(Rules.isDrop(rule))
+            .addAllWhere(rule.getWhereList())
+            .setCount(alert.getCount())
+            .setEventTimeMillis(alert.getEventTimeMillis());
+    if (alert.hasUsualCount()) {
+      exceeded.setUsualCount(alert.getUsualCount());
+    }
     lastNumber++;
     addThreshold(
-        event(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED, namespace)
+        event(
+                alert.getRecovered()
+                    ? EventKind.EVENT_KIND_THRESHOLD_RECOVERED
+                    : EventKind.EVENT_KIND_THRESHOLD_EXCEEDED,
+                namespace)
             .setNumber(lastNumber)
             .setMetric(rule.getMetric())
-            .setKey(ByteString.copyFrom(key))
-            .setThresholdExceeded(
-                exceeded
-                    .setRule(rule.getName())
-                    .setWindow(rule.getWindow())
-                    .setStartMillis(time.startMillis())
-                    .setEndMillis(rule.getSpanMillis() == 0 ? 0 : time.endMillis())
-                    .setLimit(rule.getLimit())
-                    .addAllWhere(rule.getWhereList())
-                    .setCount(count)
-                    .setEventTimeMillis(eventTimeMillis))
+            .setKey(alert.getKey())
+            .setThresholdExceeded(exceeded)
             .build());
   }
 
   private void addThreshold(Event event) {
     backlogs.add(event);
-    thresholds.add(event, retained, dropped -> backlogs.displace(dropped, journalTimeMillis));
+    thresholds.put(event.getNumber(), event);
+    thresholdBytes += event.getSerializedSize();
+    while (thresholds.size() > MAX_THRESHOLD_EVENTS || thresholdBytes > MAX_THRESHOLD_BYTES) {
+      Event oldest = thresholds.pollFirstEntry().getValue();
+      thresholdBytes -= oldest.getSerializedSize();
+      droppedThresholdNumber = oldest.getNumber();
+      backlogs.displace(oldest, journalTimeMillis);
+    }
   }
 
   /** Logs that a definition took effect. */
   public void metricsUpdated(String namespace, long revision) {
     add(
-        event(EventKind.EVENT_KIND_METRICS_UPDATED, namespace)
-            .setMetricsUpdated(MetricsUpdated.newBuilder().setRevision(revision)));
+        () ->
+            event(EventKind.EVENT_KIND_METRICS_UPDATED, namespace)
+                .setMetricsUpdated(MetricsUpdated.newBuilder().setRevision(revision)));
   }
 
   /** Logs that a namespace was restored from a named snapshot. */
   public void snapshotRestored(String namespace, String snapshot, long keys) {
     add(
-        event(EventKind.EVENT_KIND_SNAPSHOT_RESTORED, namespace)
-            .setSnapshotRestored(
-                SnapshotRestored.newBuilder().setSnapshot(snapshot).setKeys(keys)));
+        () ->
+            event(EventKind.EVENT_KIND_SNAPSHOT_RESTORED, namespace)
+                .setSnapshotRestored(
+                    SnapshotRestored.newBuilder().setSnapshot(snapshot).setKeys(keys)));
   }
 
   /** Logs that a named snapshot is complete. */
   public void snapshotTaken(SnapshotCompleted snapshot) {
     add(
-        event(EventKind.EVENT_KIND_SNAPSHOT_TAKEN, snapshot.getNamespace())
-            .setSnapshotTaken(
-                SnapshotTaken.newBuilder()
-                    .setSnapshot(snapshot.getSnapshot())
-                    .setKeys(snapshot.getKeys())));
+        () ->
+            event(EventKind.EVENT_KIND_SNAPSHOT_TAKEN, snapshot.getNamespace())
+                .setSnapshotTaken(
+                    SnapshotTaken.newBuilder()
+                        .setSnapshot(snapshot.getSnapshot())
+                        .setKeys(snapshot.getKeys())));
   }
 
   /** Removes the threshold events of deleted keys, which snapshots would otherwise retain. */
@@ -237,12 +238,12 @@ public final class EventLog {
       String namespace, Predicate<String> metrics, Predicate<ByteString> keys) {
     Predicate<Event> erased = event -> metrics.test(event.getMetric()) && keys.test(event.getKey());
     backlogs.erase(namespace, erased);
-    for (Iterator<Event> events = thresholds.events.iterator(); events.hasNext(); ) {
+    rules.erase(namespace, metrics, keys);
+    for (Iterator<Event> events = thresholds.values().iterator(); events.hasNext(); ) {
       Event event = events.next();
       if (event.getNamespace().equals(namespace) && erased.test(event)) {
         events.remove();
-        thresholds.bytes -= event.getSerializedSize();
-        retained.remove(event.getNumber());
+        thresholdBytes -= event.getSerializedSize();
       }
     }
   }
@@ -251,6 +252,15 @@ public final class EventLog {
   public void removeNamespace(String namespace) {
     removeThresholdEvents(namespace, metric -> true, key -> true);
     backlogs.remove(namespace);
+    rules.retain(namespace, List.of());
+  }
+
+  public RuleStates rules() {
+    return rules;
+  }
+
+  public long journalTimeMillis() {
+    return journalTimeMillis;
   }
 
   public HitSample hits() {
@@ -265,9 +275,12 @@ public final class EventLog {
         .setNamespace(namespace);
   }
 
-  private void add(Event.Builder event) {
+  private void add(Supplier<Event.Builder> content) {
     lastNumber++;
-    others.add(event.setNumber(lastNumber).build(), retained, dropped -> {});
+    others.add(new Other(lastNumber, journalTimeMillis, content));
+    if (others.size() > MAX_EVENTS) {
+      droppedOtherNumber = others.remove().number;
+    }
   }
 
   /** The number of the newest event; 0 before the first. */
@@ -319,12 +332,12 @@ public final class EventLog {
     }
     long droppedThreshold =
         query.namespace().isEmpty()
-            ? thresholds.droppedNumber
+            ? droppedThresholdNumber
             : backlogs.evictedNumber(query.namespace());
     boolean wantedDropped =
         !query.startsWithBacklog()
             && ((query.wantsThresholds() && droppedThreshold > after)
-                || (query.wantsOthers() && others.droppedNumber > after));
+                || (query.wantsOthers() && droppedOtherNumber > after));
     return new EventPage(
         events,
         wantedDropped ? upTo - after - scanned : 0,
@@ -339,24 +352,28 @@ public final class EventLog {
    */
   private Iterable<Event> visible(EventQuery query, long after, boolean newestFirst) {
     List<NavigableMap<Long, Event>> parts = new ArrayList<>();
-    parts.add(retained.tailMap(after, false));
+    parts.add(thresholds.tailMap(after, false));
     NamespaceAlerts own = backlogs.find(query.namespace());
-    if (own != null && after < thresholds.droppedNumber) {
-      parts.add(own.events().subMap(after, false, thresholds.droppedNumber, true));
+    if (own != null && after < droppedThresholdNumber) {
+      parts.add(own.events().subMap(after, false, droppedThresholdNumber, true));
     }
     Comparator<Event> order = Comparator.comparingLong(Event::getNumber);
-    return Iterables.mergeSorted(
-        Iterables.transform(parts, part -> (newestFirst ? part.descendingMap() : part).values()),
-        newestFirst ? order.reversed() : order);
+    List<Iterable<Event>> sorted = new ArrayList<>();
+    parts.forEach(part -> sorted.add((newestFirst ? part.descendingMap() : part).values()));
+    List<Other> unread =
+        Streams.stream(others.descendingIterator())
+            .takeWhile(other -> other.number > after)
+            .toList();
+    sorted.add(Lists.transform(newestFirst ? unread : Lists.reverse(unread), Other::toEvent));
+    return Iterables.mergeSorted(sorted, newestFirst ? order.reversed() : order);
   }
 
   /** The namespaces with threshold events after an event number. */
   public AlertedNamespaces alertedAfter(long number) {
     return new AlertedNamespaces(
-        number < thresholds.droppedNumber
+        number < droppedThresholdNumber
             ? backlogs.alertedAfter(number)
-            : retained.tailMap(number, false).values().stream()
-                .filter(Event::hasThresholdExceeded)
+            : thresholds.tailMap(number, false).values().stream()
                 .map(Event::getNamespace)
                 .distinct()
                 .toList(),
@@ -388,19 +405,19 @@ public final class EventLog {
 
   /** The recent threshold events, in order. */
   public Collection<Event> thresholdEvents() {
-    return thresholds.events;
+    return thresholds.values();
   }
 
   /** The number of the last threshold event that is no longer recent; 0 for none. */
   public long droppedThresholdNumber() {
-    return thresholds.droppedNumber;
+    return droppedThresholdNumber;
   }
 
   /** Restores the numbering from a snapshot. Events that it does not contain count as evicted. */
   public void restoreNumbers(long last, long droppedThreshold) {
     lastNumber = last;
-    others.droppedNumber = last;
-    thresholds.droppedNumber = droppedThreshold;
+    droppedOtherNumber = last;
+    droppedThresholdNumber = droppedThreshold;
     resetBacklogs();
   }
 
@@ -414,17 +431,17 @@ public final class EventLog {
    * 6. At the switch to that format, this gives every replica the same backlogs.
    */
   public void resetBacklogs() {
-    backlogs = new AlertBacklogs(thresholds.droppedNumber);
-    thresholds.events.forEach(backlogs::add);
+    backlogs = new AlertBacklogs(droppedThresholdNumber);
+    thresholds.values().forEach(backlogs::add);
   }
 
   /** The backlogs as small parts of snapshot pieces, to follow the recent threshold events. */
   public Iterable<SnapshotEvents> captureBacklogs() {
-    return backlogs.capture(thresholds.droppedNumber);
+    return backlogs.capture(droppedThresholdNumber);
   }
 
   /** Restores the parts of {@link #captureBacklogs} that a piece has. */
   public void restoreBacklogs(SnapshotEvents piece) {
-    backlogs.restore(piece, thresholds.droppedNumber);
+    backlogs.restore(piece, droppedThresholdNumber);
   }
 }

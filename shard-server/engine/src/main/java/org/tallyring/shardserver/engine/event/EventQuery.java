@@ -53,7 +53,8 @@ public record EventQuery(
   }
 
   boolean wantsThresholds() {
-    return kinds.contains(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
+    return kinds.contains(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED)
+        || kinds.contains(EventKind.EVENT_KIND_THRESHOLD_RECOVERED);
   }
 
   boolean wantsOthers() {
@@ -61,6 +62,7 @@ public record EventQuery(
         .anyMatch(
             kind ->
                 kind != EventKind.EVENT_KIND_THRESHOLD_EXCEEDED
+                    && kind != EventKind.EVENT_KIND_THRESHOLD_RECOVERED
                     && kind != EventKind.EVENT_KIND_HIT_RECORDED);
   }
 }

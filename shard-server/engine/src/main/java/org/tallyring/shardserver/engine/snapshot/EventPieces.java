@@ -12,7 +12,6 @@ import org.tallyring.proto.internal.v1.SnapshotFired;
 import org.tallyring.proto.internal.v1.SnapshotSealing;
 import org.tallyring.proto.internal.v1.SnapshotToldSpans;
 import org.tallyring.proto.v1.Event;
-import org.tallyring.proto.v1.EventKind;
 import org.tallyring.shardserver.engine.key.FreezableTree;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
@@ -56,6 +55,8 @@ final class EventPieces {
     if (state.history.isAtLeast(StorageFormat.V6)) {
       Iterable<SnapshotEvents> backlogs = state.events.captureBacklogs();
       steps.add(pieces -> backlogs.forEach(pieces::addPart));
+      List<SnapshotEvents> rules = state.events.rules().capture();
+      steps.add(pieces -> rules.forEach(pieces::addPart));
     }
     for (HeldNamespace held : state.namespaces.all()) {
       long uid = held.uid();
@@ -199,12 +200,11 @@ final class EventPieces {
       state.events.restoreNumbers(piece.getLastNumber(), piece.getDroppedThresholdNumber());
     }
     for (Event event : piece.getThresholdEventsList()) {
-      require(
-          event.getKind() == EventKind.EVENT_KIND_THRESHOLD_EXCEEDED,
-          "the snapshot has an event of an unexpected type");
+      require(event.hasThresholdExceeded(), "the snapshot has an event of an unexpected type");
       state.events.restoreThreshold(event);
     }
     state.events.restoreBacklogs(piece);
+    state.events.rules().restore(piece);
     for (SnapshotSealing sealing : piece.getSealingsList()) {
       held(state, sealing.getNamespaceUid()).sealing().restore(sealing.getSealedUntilMillis());
     }

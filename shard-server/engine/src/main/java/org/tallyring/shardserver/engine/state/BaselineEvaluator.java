@@ -1,79 +1,207 @@
 package org.tallyring.shardserver.engine.state;
 
+import com.google.protobuf.ByteString;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.Incident;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.query.plan.Extent;
+import org.tallyring.query.usual.Usual;
+import org.tallyring.query.usual.UsualHistory;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.topology.window.WindowLevel;
 
 /*
- * Traffic has a weekly pattern, so an hour's count is compared with the same hour and weekday in
- * earlier weeks, using their median m and median absolute deviation d. Medians keep one outlier,
- * such as a sale, from suppressing the next alert. 1.4826 d estimates the standard deviation of
- * normally distributed counts. With few weeks it is often too small or 0, so sqrt(m), the Poisson
- * noise of a count, is its lower bound.
+ * Time before the metric's first count is not part of the history. A range sees only its own first
+ * count, and may have had no key so far. If that leaves too little history, the key's window is stored
+ * as undecided, until the owner has journaled the first count of the whole cluster.
  *
- * An open hour is compared with complete ones, so the rule detects only spikes, not drops. Weeks
- * without a positive count in that hour are skipped, because the key may not have existed. With
- * fewer than two weeks there is no baseline, and the rule does not fire.
+ * Learning the spread reads many buckets, so it is done only for a count that would be unusual at the
+ * lowest spread, and then cached. Every change of its inputs drops the entry, so a replay with an
+ * empty cache fires the same alerts.
  */
-
-/** Evaluates a rule that fires when an hour's count exceeds its weekly baseline. */
+/**
+ * Evaluates a rule that fires when the count of an hour or a day exceeds its {@link Usual} count.
+ */
 final class BaselineEvaluator extends WindowEvaluator {
 
-  private static final int DEFAULT_WEEKS = 4;
-  private static final int MIN_WEEKS = 2;
+  private static final int CACHED_WINDOWS = 3;
 
-  /** Scales a median absolute deviation to a standard deviation. */
-  private static final double MAD_TO_STANDARD_DEVIATION = 1.4826;
+  /** What all cached results depend on, apart from increments. */
+  private record Version(
+      long hoursFromMillis, long daysFromMillis, long elsewhereFromMillis, int invalidations) {}
+
+  /**
+   * The cached results of one window.
+   *
+   * @param references empty if there are too few
+   */
+  private record Learned(
+      UsualHistory history,
+      List<Interval> references,
+      long untilMillis,
+      Map<Integer, Usual> bySlot) {}
+
+  private final TreeMap<Long, Learned> learned = new TreeMap<>();
+  private final int weeks;
+  private final double unit;
+  private @Nullable Version version;
+
+  /** The start of the first hour with counts in this range, while {@link #version} is set. */
+  private long firstMillis;
 
   BaselineEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
     super(rule, namespace);
+    weeks = rule.hasWeeks() ? rule.getWeeks() : UsualHistory.DEFAULT_WEEKS;
+    unit = (double) Decimals.unit(Namespaces.scale(namespace.definition(), rule.getMetric()));
   }
 
   @Override
-  boolean crosses(MetricCounts metric, Interval time, int keySlot, long before, long after) {
-    if (after < limit() || after <= before) {
-      return false;
+  void notice(int keySlot, long eventTimeMillis) {
+    if (eventTimeMillis < firstMillis) {
+      version = null;
     }
-    long[] weeks = weeksBefore(metric, time, keySlot);
-    if (weeks.length < MIN_WEEKS) {
-      return false;
-    }
-    double median = median(weeks);
-    double[] distances = Arrays.stream(weeks).mapToDouble(n -> Math.abs(n - median)).toArray();
-    double deviation = Math.max(MAD_TO_STANDARD_DEVIATION * median(distances), Math.sqrt(median));
-    double threshold = median + rule().getAboveUsual() * deviation;
-    return after > threshold && (before <= threshold || before < limit());
-  }
-
-  @Override
-  OptionalLong baseline(MetricCounts metric, Interval time, int keySlot) {
-    return OptionalLong.of(Math.round(median(weeksBefore(metric, time, keySlot))));
-  }
-
-  /** The positive, retained counts of the same hour in earlier weeks. */
-  private long[] weeksBefore(MetricCounts metric, Interval time, int keySlot) {
-    int weeks = rule().hasWeeks() ? rule().getWeeks() : DEFAULT_WEEKS;
-    long[] found = new long[weeks];
-    int size = 0;
-    for (int week = 1; week <= weeks; week++) {
-      Interval hour = time.weeksBefore(week);
-      long count = metric.reads().keeps(hour) ? count(metric, hour, keySlot) : 0;
-      if (count > 0) {
-        found[size++] = count;
+    for (Learned window : learned.values()) {
+      if (eventTimeMillis < window.untilMillis) {
+        window.bySlot.remove(keySlot);
       }
     }
-    return Arrays.copyOf(found, size);
   }
 
-  private static double median(long[] numbers) {
-    return median(Arrays.stream(numbers).asDoubleStream().toArray());
+  @Override
+  boolean crosses(
+      MetricCounts metric, Interval time, int keySlot, long before, long after, RuleStates states) {
+    long lowest = Math.max(1, limit());
+    if (after < lowest || after <= before) {
+      return false;
+    }
+    if (isBeforeFormat6()) {
+      double deviations = rule().getAboveUsual();
+      return format5(metric, time, keySlot)
+          .filter(
+              bound ->
+                  bound.isExceeded(after, deviations)
+                      && (before < lowest || !bound.isExceeded(before, deviations)))
+          .isPresent();
+    }
+    if (before < lowest && learned(metric, time, states).references.isEmpty()) {
+      states.add(namespace().name(), rule(), undecided(time, keySlot));
+    }
+    if (!isUnusual(metric, time, keySlot, after, states)
+        || isUnusual(metric, time, keySlot, before, states)) {
+      return false;
+    }
+    states.remove(namespace().name(), rule(), undecided(time, keySlot));
+    return true;
   }
 
-  private static double median(double[] numbers) {
-    double[] sorted = numbers.clone();
-    Arrays.sort(sorted);
-    int middle = sorted.length / 2;
-    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+  private Incident undecided(Interval time, int keySlot) {
+    return Incident.newBuilder()
+        .setKey(ByteString.copyFrom(namespace().keys().key(keySlot)))
+        .setStartMillis(time.startMillis())
+        .setEndMillis(time.endMillis())
+        .setStatus(Incident.Status.STATUS_UNDECIDED)
+        .build();
+  }
+
+  /** Whether a count of a key meets the rule's condition. */
+  boolean isUnusual(
+      MetricCounts metric, Interval time, int keySlot, long count, RuleStates states) {
+    Learned window = learned(metric, time, states);
+    if (count < limit() || window.references.isEmpty()) {
+      return false;
+    }
+    double[] lowest =
+        window.references.stream()
+            .mapToLong(week -> count(metric, week, keySlot))
+            .asDoubleStream()
+            .toArray();
+    // The usual count of a shrinking key is below all its references.
+    Arrays.fill(
+        lowest,
+        Math.min(
+            Arrays.stream(lowest).min().orElseThrow(),
+            lowest[0] - (lowest[lowest.length - 1] - lowest[0]) / lowest.length));
+    return Usual.of(lowest, Usual.MIN_NOISE, unit).score((double) count) >= rule().getAboveUsual()
+        && usual(metric, window, keySlot).score((double) count) >= rule().getAboveUsual();
+  }
+
+  private Usual usual(MetricCounts metric, Learned window, int keySlot) {
+    return window.bySlot.computeIfAbsent(
+        keySlot, slot -> window.history.usual(earlier -> count(metric, earlier, slot), unit));
+  }
+
+  private Learned learned(MetricCounts metric, Interval time, RuleStates states) {
+    MetricBuckets buckets = metric.buckets();
+    Version current =
+        new Version(
+            buckets.edge(WindowLevel.HOUR),
+            buckets.edge(WindowLevel.DAY),
+            states.observedFromMillis(namespace().name(), rule()),
+            metric.invalidations());
+    if (!current.equals(version)) {
+      version = current;
+      learned.clear();
+      KeptBuckets kept =
+          KeptBuckets.EVERYTHING
+              .butOf(WindowLevel.MINUTE, Long.MAX_VALUE)
+              .butOf(WindowLevel.HOUR, current.hoursFromMillis)
+              .butOf(WindowLevel.DAY, current.daysFromMillis);
+      firstMillis =
+          Extent.of(buckets.extents(), kept, buckets.width(), time.startMillis()).startMillis();
+    }
+    Learned window = learned.get(time.startMillis());
+    if (window == null) {
+      if (learned.size() == CACHED_WINDOWS) {
+        learned.pollFirstEntry();
+      }
+      UsualHistory history =
+          new UsualHistory(
+              time,
+              weeks,
+              Math.max(
+                  buckets.edge(time.level()), Math.min(firstMillis, current.elsewhereFromMillis)));
+      window =
+          new Learned(
+              history,
+              history.isSufficient() ? history.references() : List.of(),
+              history.endMillis(),
+              new HashMap<>());
+      learned.put(time.startMillis(), window);
+    }
+    return window;
+  }
+
+  @Override
+  OptionalLong baseline(MetricCounts metric, Interval time, int keySlot, RuleStates states) {
+    return OptionalLong.of(
+        isBeforeFormat6()
+            ? Math.round(format5(metric, time, keySlot).orElseThrow().median())
+            : usual(metric, learned(metric, time, states), keySlot).expected());
+  }
+
+  private Optional<Format5Baseline> format5(MetricCounts metric, Interval time, int keySlot) {
+    return time.level() != WindowLevel.HOUR
+        ? Optional.empty()
+        : Format5Baseline.of(
+            time, weeks, hour -> metric.reads().keeps(hour) ? count(metric, hour, keySlot) : 0);
+  }
+
+  @Override
+  void forget(BitSet slots) {
+    super.forget(slots);
+    version = null;
   }
 }

@@ -25,6 +25,9 @@ public final class BatchApplier {
   private final RowBlock rows = new RowBlock();
   private final RowBlock labelledRows = new RowBlock();
 
+  /** Whether the watermark advances row by row in the current batch. */
+  private boolean stepwise;
+
   public BatchApplier(EngineState state) {
     this.state = state;
   }
@@ -34,7 +37,9 @@ public final class BatchApplier {
    * their quotas. A batch with results is added row by row, because each row reads a count.
    *
    * <p>The watermark advances over the whole batch before any row is added. So the result does not
-   * depend on row order, and no bucket is created only to expire within the batch.
+   * depend on row order, and no bucket is created only to expire within the batch. With threshold
+   * rules it advances row by row, so that a rule sees the buckets that it would see in any other
+   * batch.
    *
    * @param number the batch's number in this process, increasing from 1
    * @param skipped receives the indexes of the rows that did not count
@@ -55,7 +60,10 @@ public final class BatchApplier {
       activity.note(accepted.getActiveDaysMap(), namespace.keys());
       return 0;
     }
-    namespace.advanceWatermark(columns.highestTimeMillis(accepted));
+    stepwise = namespace.thresholds().hasRules() && state.history.isAtLeast(StorageFormat.V6);
+    if (!stepwise) {
+      namespace.advanceWatermark(columns.highestTimeMillis(accepted));
+    }
     expireEventIds(namespace, columns);
     if (columns.rows() == 0 && state.history.isAtLeast(StorageFormat.V5)) {
       expireHits(namespace, columns, columns.baseTimeMillis(accepted));
@@ -102,6 +110,9 @@ public final class BatchApplier {
       if (decisions != null) {
         decisions.finish(row, /* rejected= */ false);
       }
+    }
+    if (stepwise) {
+      namespace.advanceWatermark(columns.highestTimeMillis(accepted));
     }
     return absoluteSum;
   }
@@ -180,6 +191,9 @@ public final class BatchApplier {
         metric = namespace.metricForWriting(columns.metric(index));
         batchMetrics[index] = metric;
       }
+      if (stepwise) {
+        namespace.expireFor(rows.timesMillis[from]);
+      }
       metric.moveTo(rows.timesMillis[from]);
       // Heavy hitters have no per-key count for a rule to check.
       boolean hasRules = rows.slots[from] != KeyTable.NO_SLOT && thresholds.hasRules(metric.name());
@@ -199,10 +213,13 @@ public final class BatchApplier {
         labelled.add(metric, number, acceptedAtMillis, columns, rows, from, to, labelledRows);
       }
       if (hasRules) {
-        thresholds.check(metric, rows, from, namespace, state.events);
+        thresholds.check(metric, rows, from, state.events);
       }
       if (!metric.keepsValues()) {
         absoluteSum = AbsoluteSum.add(absoluteSum, rows.absoluteSum(from, to));
+      }
+      for (int row = from + 1; stepwise && row < to; row++) {
+        namespace.expireFor(rows.timesMillis[row]);
       }
       from = to;
     }

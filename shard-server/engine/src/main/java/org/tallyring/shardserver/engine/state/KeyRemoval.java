@@ -85,7 +85,8 @@ public final class KeyRemoval {
     deletions++;
     long batch = nextBatch.getAsLong();
     long latenessMillis = Namespaces.latenessMillis(namespace.definition());
-    state.events.removeThresholdEvents(namespace.name(), affected, keys.matches());
+    state.events.removeThresholdEvents(
+        namespace.name(), affected, key -> !key.isEmpty() && keys.matches().test(key));
     for (MetricCounts metric : metrics) {
       metric.buckets().sorted().forEach(bucket -> bucket.removeKeys(keys.matches()));
       if (!metric.strategy().usesSlots() && state.history.isAtLeast(StorageFormat.V5)) {

@@ -506,6 +506,17 @@ public final class NamespaceCounts {
     return kept;
   }
 
+  /**
+   * Advances the watermark within a batch, without compressing. {@link #advanceWatermark} must
+   * follow.
+   */
+  void expireFor(long timeMillis) {
+    if (timeMillis > watermarkMillis) {
+      watermarkMillis = timeMillis;
+      retire();
+    }
+  }
+
   /** Advances the watermark, and expires and compresses the buckets behind it. */
   void advanceWatermark(long timeMillis) {
     watermarkMillis = Math.max(watermarkMillis, timeMillis);

@@ -3,17 +3,21 @@ package org.tallyring.shardserver.engine.state;
 import java.util.BitSet;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
+import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 
 /** Evaluates one threshold rule, and holds the state needed to fire once per crossing. */
 public abstract class RuleEvaluator {
 
   private final ThresholdRule rule;
+  private final NamespaceCounts namespace;
   private final byte @Nullable [] key;
   private final long rearmBelow;
 
@@ -28,9 +32,10 @@ public abstract class RuleEvaluator {
 
   RuleEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
     this.rule = rule;
+    this.namespace = namespace;
     filtered = rule.getWhereCount() == 0 ? null : new FilteredCounts(namespace, rule);
     key = rule.getKey().isEmpty() ? null : rule.getKey().toByteArray();
-    rearmBelow = rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit();
+    rearmBelow = Rules.rearmBelow(rule);
   }
 
   static RuleEvaluator of(ThresholdRule rule, NamespaceCounts namespace) {
@@ -45,6 +50,29 @@ public abstract class RuleEvaluator {
   public ThresholdRule rule() {
     return rule;
   }
+
+  NamespaceCounts namespace() {
+    return namespace;
+  }
+
+  /** Whether the journal is of a storage format before 6, which must replay as it was applied. */
+  boolean isBeforeFormat6() {
+    return !namespace.history().isAtLeast(StorageFormat.V6);
+  }
+
+  /**
+   * Whether increments fire the rule. Release 0.5.0 ignores the fields that make it a scheduled
+   * one.
+   */
+  boolean isActive() {
+    return !Rules.isScheduled(rule) || isBeforeFormat6();
+  }
+
+  /**
+   * Notes an increment of the rule's metric before it is added, even if the rule does not apply to
+   * it.
+   */
+  void notice(int keySlot, long eventTimeMillis) {}
 
   long limit() {
     return rule.getLimit();
@@ -72,11 +100,12 @@ public abstract class RuleEvaluator {
   }
 
   /**
-   * The interval to evaluate for an increment; null if it is not retained.
+   * The interval to evaluate for an increment that is not added yet; null if it is not retained.
    *
    * @param metric its cursor must be on the increment's buckets
    */
-  abstract @Nullable Interval time(MetricCounts metric, long eventTimeMillis);
+  abstract @Nullable Interval time(
+      MetricCounts metric, int keySlot, long delta, long eventTimeMillis);
 
   /** The count of a key in the interval of the increment that the metric's cursor is on. */
   long currentCount(MetricCounts metric, Interval time, int keySlot) {
@@ -99,10 +128,10 @@ public abstract class RuleEvaluator {
    * @return whether the rule fires
    */
   abstract boolean crosses(
-      MetricCounts metric, Interval time, int keySlot, long before, long after);
+      MetricCounts metric, Interval time, int keySlot, long before, long after, RuleStates states);
 
   /** The key's baseline count for the interval; empty unless this is a baseline rule. */
-  OptionalLong baseline(MetricCounts metric, Interval time, int keySlot) {
+  OptionalLong baseline(MetricCounts metric, Interval time, int keySlot, RuleStates states) {
     return OptionalLong.empty();
   }
 

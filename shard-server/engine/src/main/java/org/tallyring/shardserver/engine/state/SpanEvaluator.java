@@ -1,11 +1,13 @@
 package org.tallyring.shardserver.engine.state;
 
+import com.google.common.math.LongMath;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.key.FreezableTree;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -15,6 +17,8 @@ import org.tallyring.topology.window.WindowLevel;
  * An increment is evaluated in the span that ends with the base-resolution bucket of its event
  * time, regardless of the watermark. So firing depends neither on batch boundaries nor on a
  * producer that runs ahead, and a lagging producer is still evaluated.
+ * From storage format 6 on, a late increment is evaluated in the first span that contains it and
+ * reaches the limit, if there is one. So the arrival order does not decide whether a key fires.
  *
  * A span's count falls without increments, so the count alone does not show whether the rule has
  * fired. Each key that fired is stored with the latest span end at which it fired or stayed at or
@@ -54,9 +58,49 @@ public final class SpanEvaluator extends RuleEvaluator {
   }
 
   @Override
-  @Nullable Interval time(MetricCounts metric, long eventTimeMillis) {
+  @Nullable Interval time(MetricCounts metric, int keySlot, long delta, long eventTimeMillis) {
     Interval span = spanOf(metric, eventTimeMillis);
+    long latest = namespace().watermarkMillis();
+    if (span.endMillis() <= latest && delta > 0 && !isBeforeFormat6()) {
+      Long firedAt = fired.get(keySlot);
+      long keptFrom = metric.reads().finestKeptFrom();
+      long bucket = metric.bucketWidth().millis();
+      // The distance from the first bucket of a span to its last.
+      long reach = span.endMillis() - bucket - span.startMillis();
+      long first = Math.max(eventTimeMillis, keptFrom + reach);
+      long last = Math.min(latest, eventTimeMillis + reach);
+      boolean ignored = firedAt != null && firedAt > keptFrom && span.endMillis() < firedAt;
+      Interval reached =
+          ignored || first > last
+              ? null
+              : firstReaching(
+                  metric, keySlot, limit() - delta, spanOf(metric, first), spanOf(metric, last));
+      if (reached != null) {
+        return reached;
+      }
+    }
     return metric.reads().keeps(span) ? span : null;
+  }
+
+  /**
+   * The first of some consecutive spans that has a count. Their union rules out most with one read.
+   */
+  private @Nullable Interval firstReaching(
+      MetricCounts metric, int keySlot, long wanted, Interval first, Interval last) {
+    Interval union =
+        new Interval(first.level(), first.width(), first.startMillis(), last.endMillis());
+    if (!metric.reads().keeps(union) || count(metric, union, keySlot) < wanted) {
+      return null;
+    }
+    if (first.equals(last)) {
+      return first;
+    }
+    long lastBucket = last.width().previous(last.level(), last.endMillis());
+    Interval middle = spanOf(metric, LongMath.mean(first.endMillis(), lastBucket) - 1);
+    Interval found = firstReaching(metric, keySlot, wanted, first, middle);
+    return found != null
+        ? found
+        : firstReaching(metric, keySlot, wanted, spanOf(metric, middle.endMillis()), last);
   }
 
   private Interval spanOf(MetricCounts metric, long timeMillis) {
@@ -67,7 +111,8 @@ public final class SpanEvaluator extends RuleEvaluator {
   }
 
   @Override
-  boolean crosses(MetricCounts metric, Interval time, int keySlot, long before, long after) {
+  boolean crosses(
+      MetricCounts metric, Interval time, int keySlot, long before, long after, RuleStates states) {
     long end = time.endMillis();
     Long firedAt = fired.get(keySlot);
     if (firedAt != null && firedAt <= metric.reads().finestKeptFrom()) {

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -8,10 +9,17 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.event.Rules;
+import org.tallyring.proto.internal.v1.Incident;
+import org.tallyring.proto.internal.v1.IncidentChange;
+import org.tallyring.proto.internal.v1.RuleAlert;
+import org.tallyring.proto.internal.v1.RuleChecked;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.event.EventLog;
+import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.topology.window.Interval;
 
@@ -46,10 +54,14 @@ public final class Thresholds {
               .orElse(null);
       if (kept == null) {
         kept = RuleEvaluator.of(rule, namespace);
-        kept.initialize(namespace);
+        if (kept.isActive()) {
+          kept.initialize(namespace);
+        }
       }
       defined.add(kept);
-      ruleMetrics.add(rule.getMetric());
+      if (kept.isActive()) {
+        ruleMetrics.add(rule.getMetric());
+      }
     }
     evaluators = defined;
     metrics = ruleMetrics;
@@ -60,6 +72,11 @@ public final class Thresholds {
   /** The approximate heap size of the keys for which rules have fired. */
   public long bytes() {
     return evaluators.stream().mapToLong(RuleEvaluator::bytes).sum();
+  }
+
+  /** Whether an increment can fire any rule. */
+  boolean hasRules() {
+    return !metrics.isEmpty() && evaluators.stream().anyMatch(RuleEvaluator::isActive);
   }
 
   boolean hasRules(String metric) {
@@ -76,11 +93,16 @@ public final class Thresholds {
     int slot = rows.slots[row];
     for (int i = 0; i < times.length; i++) {
       RuleEvaluator evaluator = evaluators.get(i);
+      boolean ofMetric = evaluator.rule().getMetric().equals(metric.name()) && evaluator.isActive();
+      if (ofMetric) {
+        evaluator.notice(slot, rows.timesMillis[row]);
+      }
       boolean applies =
-          evaluator.rule().getMetric().equals(metric.name())
+          ofMetric
               && evaluator.appliesTo(slot, keys)
               && evaluator.appliesTo(columns, rows.labels(row));
-      Interval time = applies ? evaluator.time(metric, rows.timesMillis[row]) : null;
+      Interval time =
+          applies ? evaluator.time(metric, slot, rows.deltas[row], rows.timesMillis[row]) : null;
       times[i] = time;
       before[i] = time == null ? 0 : evaluator.currentCount(metric, time, slot);
     }
@@ -90,7 +112,7 @@ public final class Thresholds {
    * Evaluates the rules after the row of the last {@link #readBefore} was added, and logs
    * crossings.
    */
-  void check(MetricCounts metric, RowBlock rows, int row, NamespaceCounts of, EventLog events) {
+  void check(MetricCounts metric, RowBlock rows, int row, EventLog events) {
     int slot = rows.slots[row];
     for (int i = 0; i < times.length; i++) {
       RuleEvaluator evaluator = evaluators.get(i);
@@ -99,16 +121,120 @@ public final class Thresholds {
         continue;
       }
       long count = evaluator.currentCount(metric, time, slot);
-      if (evaluator.crosses(metric, time, slot, before[i], count)) {
-        events.thresholdExceeded(
-            of.name(),
-            evaluator.rule(),
-            of.keys().key(slot),
+      if (evaluator.crosses(metric, time, slot, before[i], count, events.rules())) {
+        fire(
+            evaluator,
+            metric,
             time,
-            count,
-            evaluator.baseline(metric, time, slot),
-            rows.timesMillis[row]);
+            slot,
+            RuleAlert.newBuilder().setCount(count).setEventTimeMillis(rows.timesMillis[row]),
+            events);
       }
+    }
+  }
+
+  private static void fire(
+      RuleEvaluator evaluator,
+      MetricCounts metric,
+      Interval time,
+      int slot,
+      RuleAlert.Builder alert,
+      EventLog events) {
+    NamespaceCounts namespace = evaluator.namespace();
+    ThresholdRule rule =
+        evaluator.isBeforeFormat6()
+            ? evaluator.rule().toBuilder()
+                .clearBelow()
+                .clearBelowUsual()
+                .clearMaxAgeMillis()
+                .clearRecovery()
+                .build()
+            : evaluator.rule();
+    if (Rules.isTooOld(rule, time.endMillis(), events.journalTimeMillis())) {
+      return;
+    }
+    alert
+        .setKey(ByteString.copyFrom(namespace.keys().key(slot)))
+        .setStartMillis(time.startMillis())
+        .setEndMillis(time.endMillis());
+    evaluator.baseline(metric, time, slot, events.rules()).ifPresent(alert::setUsualCount);
+    events.alert(namespace.name(), rule, alert.build());
+    if (rule.getRecovery()) {
+      events
+          .rules()
+          .add(
+              namespace.name(),
+              rule,
+              Incident.newBuilder()
+                  .setKey(alert.getKey())
+                  .setStartMillis(time.startMillis())
+                  .setEndMillis(time.endMillis())
+                  .build());
+    }
+  }
+
+  /** Applies the outcome of a periodic check. It changes nothing within the namespace. */
+  public void apply(RuleChecked check, NamespaceCounts namespace, EventLog events) {
+    ThresholdRule rule = check.getRule();
+    RuleEvaluator evaluator =
+        evaluators.stream().filter(each -> each.rule().equals(rule)).findFirst().orElse(null);
+    if (evaluator == null) {
+      return;
+    }
+    RuleStates states = events.rules();
+    states.advance(namespace.name(), rule, check.getProgress());
+    check.getChangesList().forEach(change -> apply(change, rule, namespace, events));
+    if (check.getProgress().hasObservedFromMillis()
+        && evaluator instanceof BaselineEvaluator baseline) {
+      states.of(namespace.name(), rule).getIncidentsList().stream()
+          .filter(incident -> incident.getStatus() == Incident.Status.STATUS_UNDECIDED)
+          .forEach(incident -> decide(baseline, incident, events));
+    }
+  }
+
+  /** Since the check, its key may have been deleted, or have fired again. */
+  private static void apply(
+      IncidentChange change, ThresholdRule rule, NamespaceCounts namespace, EventLog events) {
+    RuleStates states = events.rules();
+    states.remove(namespace.name(), rule, change.getRemoved());
+    ByteString key = change.hasAdded() ? change.getAdded().getKey() : change.getRemoved().getKey();
+    if (!key.equals(rule.getKey())
+        && namespace.keys().slotOf(key.toByteArray()) == KeyTable.NO_SLOT) {
+      return;
+    }
+    if (change.hasAdded()) {
+      states.add(namespace.name(), rule, change.getAdded());
+    }
+    if (change.hasAlert()
+        && !(change.getAlert().getRecovered() && states.isOpen(namespace.name(), rule, key))) {
+      events.alert(namespace.name(), rule, change.getAlert());
+    }
+  }
+
+  private static void decide(BaselineEvaluator evaluator, Incident incident, EventLog events) {
+    NamespaceCounts namespace = evaluator.namespace();
+    ThresholdRule rule = evaluator.rule();
+    events.rules().remove(namespace.name(), rule, incident);
+    MetricCounts metric = namespace.metric(rule.getMetric());
+    int slot = namespace.keys().slotOf(incident.getKey().toByteArray());
+    if (metric == null || slot == KeyTable.NO_SLOT) {
+      return;
+    }
+    Interval time =
+        metric
+            .buckets()
+            .width()
+            .window(SnapshotFormat.levelOf(rule.getWindowValue()), incident.getStartMillis());
+    long count = evaluator.count(metric, time, slot);
+    if (evaluator.isUnusual(metric, time, slot, count, events.rules())) {
+      long eventTimeMillis = Math.min(namespace.watermarkMillis(), time.endMillis() - 1);
+      fire(
+          evaluator,
+          metric,
+          time,
+          slot,
+          RuleAlert.newBuilder().setCount(count).setEventTimeMillis(eventTimeMillis),
+          events);
     }
   }
 

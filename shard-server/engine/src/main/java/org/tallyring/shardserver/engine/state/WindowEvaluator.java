@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -51,7 +52,7 @@ public class WindowEvaluator extends RuleEvaluator {
   }
 
   @Override
-  @Nullable Interval time(MetricCounts metric, long eventTimeMillis) {
+  @Nullable Interval time(MetricCounts metric, int keySlot, long delta, long eventTimeMillis) {
     return metric.currentWindow(level);
   }
 
@@ -64,7 +65,8 @@ public class WindowEvaluator extends RuleEvaluator {
   }
 
   @Override
-  boolean crosses(MetricCounts metric, Interval time, int keySlot, long before, long after) {
+  boolean crosses(
+      MetricCounts metric, Interval time, int keySlot, long before, long after, RuleStates states) {
     long start = time.startMillis();
     if (before < rearmBelow()) {
       // The slot can still be stored if a strategy swap has reset the counts.

@@ -3,17 +3,16 @@ package org.tallyring.shardserver.engine.event;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Lists;
-import java.util.OptionalLong;
+import com.google.protobuf.ByteString;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.RuleAlert;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.engine.Batches;
-import org.tallyring.topology.window.Interval;
-import org.tallyring.topology.window.WindowLevel;
 
 /** Checks the retention of threshold events per namespace, through the event log. */
 class AlertBacklogsTest {
@@ -27,14 +26,14 @@ class AlertBacklogsTest {
 
   private static void fire(EventLog log, String namespace, int alerts) {
     for (int i = 0; i < alerts; i++) {
-      log.thresholdExceeded(
+      log.alert(
           namespace,
           RULE,
-          Batches.bytes("key-" + i),
-          Interval.window(WindowLevel.ALL, 0),
-          10,
-          OptionalLong.empty(),
-          Batches.NOON);
+          RuleAlert.newBuilder()
+              .setKey(ByteString.copyFromUtf8("key-" + i))
+              .setCount(10)
+              .setEventTimeMillis(Batches.NOON)
+              .build());
     }
   }
 

@@ -2,25 +2,24 @@ package org.tallyring.shardserver.engine.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.RuleAlert;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.Batches;
-import org.tallyring.topology.window.Interval;
-import org.tallyring.topology.window.WindowLevel;
 
 class EventLogTest {
 
@@ -44,14 +43,14 @@ class EventLogTest {
   }
 
   private void threshold() {
-    log.thresholdExceeded(
+    log.alert(
         "shop",
         RULE,
-        Batches.bytes("a"),
-        Interval.window(WindowLevel.ALL, 0),
-        10,
-        OptionalLong.empty(),
-        1);
+        RuleAlert.newBuilder()
+            .setKey(ByteString.copyFromUtf8("a"))
+            .setCount(10)
+            .setEventTimeMillis(1)
+            .build());
   }
 
   private void others(int count) {
@@ -128,12 +127,12 @@ class EventLogTest {
 
   @Test
   void boundsTheRetainedBytes() {
-    String longName = "n".repeat(2_000);
+    ByteString longKey = ByteString.copyFromUtf8("k".repeat(1_000));
     for (int i = 0; i < 1_000; i++) {
-      log.metricsUpdated(longName, i);
+      log.alert("shop", RULE, RuleAlert.newBuilder().setKey(longKey).build());
     }
 
-    int kept = log.read(query(0, ALL, 1_000)).events().size();
+    int kept = log.thresholdEvents().size();
 
     assertThat(kept).isBetween(500, 524);
   }
@@ -161,14 +160,14 @@ class EventLogTest {
     int count = 1 + random.nextInt(3 * RETAINED);
     for (int i = 0; i < count; i++) {
       if (random.nextInt(4) == 0) {
-        mixed.thresholdExceeded(
+        mixed.alert(
             "shop",
             RULE,
-            Batches.bytes("a"),
-            Interval.window(WindowLevel.ALL, 0),
-            10,
-            OptionalLong.empty(),
-            1);
+            RuleAlert.newBuilder()
+                .setKey(ByteString.copyFromUtf8("a"))
+                .setCount(10)
+                .setEventTimeMillis(1)
+                .build());
       } else {
         mixed.metricsUpdated("shop", i);
       }

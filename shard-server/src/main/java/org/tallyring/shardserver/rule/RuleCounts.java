@@ -1,0 +1,261 @@
+package org.tallyring.shardserver.rule;
+
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Table;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.tallyring.proto.event.Rules;
+import org.tallyring.proto.internal.v1.Condition;
+import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.Period;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanColumn;
+import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.query.plan.Extent;
+import org.tallyring.query.plan.Slices;
+import org.tallyring.query.usual.Usual;
+import org.tallyring.query.usual.UsualHistory;
+import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
+import org.tallyring.topology.window.Interval;
+
+/** Reads counts for one round of a rule's checks, whose ranges share the results. Blocks. */
+final class RuleCounts {
+
+  /** Keeps a scan of all their history within the limit on rows. */
+  private static final int KEYS_PER_SCAN = 200;
+
+  private final NamespaceDefinition namespace;
+  private final ThresholdRule rule;
+  private final RuleWindows windows;
+  private final Function<ScanRequest, ScanResponse> scanner;
+  private final Map<ScanRequest, ScanResponse> ofCluster = new HashMap<>();
+  private final Map<Interval, Long> totals = new HashMap<>();
+
+  /**
+   * Reads nothing yet.
+   *
+   * @param scanner throws unless every requested range responds
+   */
+  RuleCounts(
+      NamespaceDefinition namespace,
+      ThresholdRule rule,
+      long nowMillis,
+      Function<ScanRequest, ScanResponse> scanner) {
+    this.namespace = namespace;
+    this.rule = rule;
+    this.scanner = scanner;
+    windows = RuleWindows.of(namespace, rule, nowMillis);
+  }
+
+  RuleWindows windows() {
+    return windows;
+  }
+
+  private ScanColumn column() {
+    return ScanColumn.newBuilder()
+        .setMetric(rule.getMetric())
+        .addAllFilters(rule.getWhereList())
+        .build();
+  }
+
+  private ScanResponse scanCluster(ScanPlan plan) {
+    return ofCluster.computeIfAbsent(
+        ScanRequest.newBuilder().setNamespace(namespace.getName()).setPlan(plan).build(), scanner);
+  }
+
+  private ScanResponse rank(int rangeId, ScanPlan.Builder plan) {
+    return scanner.apply(
+        ScanRequest.newBuilder()
+            .setNamespace(namespace.getName())
+            .setPlan(plan.setRankKeys(true))
+            .addRanges(rangeId)
+            .setRows(RowSelection.newBuilder().setK(Limits.RANKED_KEYS))
+            .build());
+  }
+
+  private static List<Period> periods(List<Interval> intervals) {
+    return intervals.stream().map(each -> Slices.period(List.of(each))).toList();
+  }
+
+  /** Whether an interval is within its retention by the clock, which takes no scan. */
+  boolean isRecent(Interval interval) {
+    return interval.startMillis()
+        > new RetentionCutoffs()
+            .of(interval.level(), namespace, windows.width().calendar(), windows.nowMillis());
+  }
+
+  /** Whether any range has counted the metric. */
+  boolean hasAny() {
+    return extents().getExtentsCount() > 0;
+  }
+
+  Extent extent() {
+    return Extent.of(extents(), windows.width(), windows.nowMillis());
+  }
+
+  private ScanResponse extents() {
+    return scanCluster(Extent.scan(List.of(rule.getMetric())));
+  }
+
+  /**
+   * The sums of some intervals, which each range reads at one moment.
+   *
+   * @param ofMetric whether to ignore the rule's key and filters
+   */
+  long[] sums(List<Interval> intervals, boolean ofMetric) {
+    ScanPlan.Builder plan =
+        Slices.scan(
+            ofMetric ? column().toBuilder().clearFilters().build() : column(), periods(intervals));
+    if (!ofMetric && !rule.getKey().isEmpty()) {
+      plan.addKeys(rule.getKey());
+    }
+    return Slices.sums(scanCluster(plan.build()), intervals.size());
+  }
+
+  /** The totals of some intervals, of which those are read that this round has not. */
+  ToLongFunction<Interval> totals(List<Interval> intervals) {
+    List<Interval> missing = intervals.stream().filter(each -> !totals.containsKey(each)).toList();
+    if (!missing.isEmpty()) {
+      long[] sums = sums(missing, /* ofMetric= */ false);
+      IntStream.range(0, sums.length).forEach(i -> totals.put(missing.get(i), sums[i]));
+    }
+    return interval -> Objects.requireNonNull(totals.get(interval));
+  }
+
+  UsualHistory history(Interval window) {
+    Extent extent = extent();
+    return new UsualHistory(
+        window,
+        rule.hasWeeks() ? rule.getWeeks() : UsualHistory.DEFAULT_WEEKS,
+        Math.max(extent.firstHourMillis(windows.width()), extent.kept().from(window.level())));
+  }
+
+  /**
+   * The counts of keys of one range, or the total for the empty key, with their usual counts if
+   * there are any.
+   */
+  List<Reading> readings(int rangeId, Collection<ByteString> keys, Interval window) {
+    Optional<UsualHistory> history =
+        Rules.isAnomaly(rule) && !keys.isEmpty()
+            ? Optional.of(history(window)).filter(UsualHistory::isSufficient)
+            : Optional.empty();
+    List<Interval> intervals =
+        Stream.concat(Stream.of(window), history.stream().flatMap(past -> past.windows().stream()))
+            .toList();
+    double unit = (double) Decimals.unit(Namespaces.scale(namespace, rule.getMetric()));
+    List<Reading> readings = new ArrayList<>();
+    for (List<ByteString> part : Lists.partition(List.copyOf(keys), KEYS_PER_SCAN)) {
+      Table<ByteString, Interval, Long> found =
+          rule.getTotal() ? HashBasedTable.create() : counts(rangeId, part, intervals);
+      for (ByteString key : part) {
+        ToLongFunction<Interval> counts =
+            rule.getTotal()
+                ? totals(intervals)
+                : interval -> found.row(key).getOrDefault(interval, 0L);
+        readings.add(
+            new Reading(
+                key,
+                window,
+                counts.applyAsLong(window),
+                history.map(past -> past.usual(counts, unit)).orElse(null)));
+      }
+    }
+    return readings;
+  }
+
+  private Table<ByteString, Interval, Long> counts(
+      int rangeId, List<ByteString> keys, List<Interval> intervals) {
+    Table<ByteString, Interval, Long> counts = HashBasedTable.create();
+    for (ScanGroup group :
+        rank(rangeId, Slices.scan(column(), periods(intervals)).addAllKeys(keys)).getGroupsList()) {
+      group
+          .getRowsList()
+          .forEach(
+              row ->
+                  counts.put(
+                      row.getKey(), intervals.get(group.getId().getSlice()), row.getValue()));
+    }
+    return counts;
+  }
+
+  /**
+   * The largest keys of a range that reached the rule's {@code below} in one window and not in a
+   * later one.
+   */
+  List<ByteString> fallenBelow(int rangeId, Interval earlier, Interval window) {
+    Filter.Builder bound = Filter.newBuilder().addValues(Long.toString(rule.getBelow()));
+    ScanPlan.Builder plan =
+        ScanPlan.newBuilder()
+            .setOutputs(1)
+            .setPeriod(Slices.period(List.of(earlier)))
+            .addColumns(column())
+            .addColumns(columnOf(List.of(window)))
+            .addConditions(
+                Condition.newBuilder()
+                    .setColumn(0)
+                    .setFilter(bound.setOperator(Filter.Operator.OPERATOR_AT_LEAST).build()))
+            .addConditions(
+                Condition.newBuilder()
+                    .setColumn(1)
+                    .setFilter(bound.setOperator(Filter.Operator.OPERATOR_BELOW).build()));
+    return rows(rank(rangeId, plan)).map(KeyRow::getKey).toList();
+  }
+
+  /**
+   * The keys of a range that may be unusually low: by half the rule's score, at the lowest spread.
+   */
+  List<ByteString> falling(int rangeId, Interval window) {
+    UsualHistory history = history(window);
+    if (!history.isSufficient()) {
+      return List.of();
+    }
+    ScanPlan.Builder plan =
+        ScanPlan.newBuilder()
+            .setOutputs(1)
+            .setAscending(true)
+            .setPeriod(Slices.period(List.of(window)))
+            .addColumns(column());
+    history
+        .references()
+        .forEach(week -> plan.addColumns(columnOf(List.of(week))).addColumns(columnOf(List.of())));
+    plan.getScoringBuilder()
+        .addAllColumns(IntStream.range(0, plan.getColumnsCount()).boxed().toList())
+        .addAllScales(Collections.nCopies(2, Namespaces.scale(namespace, rule.getMetric())))
+        .setMinCount(rule.getLimit())
+        .getUsualBuilder()
+        .addNoise(Usual.MIN_NOISE);
+    return rows(rank(rangeId, plan))
+        .filter(row -> row.getValue() / 1e6 <= -rule.getBelowUsual() / 2)
+        .map(KeyRow::getKey)
+        .toList();
+  }
+
+  private ScanColumn.Builder columnOf(List<Interval> intervals) {
+    return column().toBuilder().setBaseline(Slices.period(intervals));
+  }
+
+  private static Stream<KeyRow> rows(ScanResponse response) {
+    return response.getGroupsList().stream().flatMap(group -> group.getRowsList().stream());
+  }
+}
