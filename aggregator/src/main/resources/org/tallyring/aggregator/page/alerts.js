@@ -22,11 +22,39 @@ const removeCell = (collection, name) => element("td", { class: "number" },
 
 function condition(rule) {
   const period = rule.last ? `the last ${rule.last}` : rule.window === "all" ? "all time" : `one ${rule.window}`;
+  const what = `${rule.metric}${rule.where ? ` with ${rule.where}` : ""} in ${period}`;
+  const deviations = rule.above_usual ?? rule.below_usual;
   return [
-    rule.key ? userText(rule.key) : "any key",
-    ` reaches ${count(rule.limit)} ${rule.metric}${rule.where ? ` with ${rule.where}` : ""} in ${period}`,
-    rule.above_usual && `, and is ${rule.above_usual} standard deviations above its usual count`,
+    rule.total ? "the total" : rule.key ? userText(rule.key) : "any key",
+    deviations ? ` is ${deviations} standard deviations ${rule.above_usual ? "above" : "below"} its usual ${what}`
+      : rule.below ? ` falls below ${count(rule.below)} ${what}` : ` reaches ${count(rule.limit)} ${what}`,
+    deviations && Number(rule.limit) > 0 && `, and ${rule.above_usual ? "has" : "usually has"} at least ${count(rule.limit)}`,
+    rule.weeks && `; compares with ${rule.weeks} weeks`,
+    rule.rearm_below && `; re-arms below ${count(rule.rearm_below)}`,
+    rule.max_age && `; ignores windows older than ${rule.max_age}`,
+    rule.recovery && "; reports the recovery",
   ];
+}
+
+/** Shows the fields that the selected kind of rule has. A disabled field is not submitted. */
+function adaptRuleForm() {
+  const fields = byId("rule").elements;
+  const kind = fields.kind.value;
+  const isAnomaly = kind.endsWith("_usual");
+  for (const option of fields.window.options) {
+    option.disabled = isAnomaly ? !["hour", "day"].includes(option.value) : kind === "below" && option.value === "all";
+  }
+  if (fields.window.selectedOptions[0].disabled) {
+    fields.window.value = "hour";
+  }
+  const shown = {
+    threshold: !isAnomaly, deviations: isAnomaly, minimum: isAnomaly, weeks: isAnomaly,
+    rearm: kind === "limit", last: fields.window.value === "span", key: fields.scope.value === "keys",
+  };
+  for (const [name, isShown] of Object.entries(shown)) {
+    fields[name].disabled = !isShown;
+    fields[name].parentElement.hidden = !isShown;
+  }
 }
 
 function deliveryState(webhook) {
@@ -87,12 +115,24 @@ function onSubmit(id, save) {
     event.preventDefault();
     if (await save(Object.fromEntries(new FormData(event.target)))) {
       event.target.reset();
+      adaptRuleForm();
     }
   });
 }
 
-onSubmit("rule", ({ name, metric, limit, window, key }) =>
-  change("PUT", "thresholds", name, { metric, window, limit: jsonNumber(limit), key: key || undefined }, () => `Saved the rule ${name}.`));
+function ruleOf({ metric, kind, threshold, deviations, minimum, window, last, scope, key, where, rearm, weeks, age, recovery }) {
+  const number = (text) => text && jsonNumber(text);
+  const rule = {
+    metric, last, key, where, window: last ? "" : window, total: scope === "total",
+    limit: number(minimum), [kind]: deviations ? Number(deviations) : number(threshold),
+    rearm_below: number(rearm), weeks: number(weeks), max_age: age, recovery: recovery && recovery === "true",
+  };
+  return Object.fromEntries(Object.entries(rule).filter(([, value]) => value !== ""));
+}
+
+byId("rule").addEventListener("change", adaptRuleForm);
+adaptRuleForm();
+onSubmit("rule", (form) => change("PUT", "thresholds", form.name, ruleOf(form), () => `Saved the rule ${form.name}.`));
 onSubmit("webhook", ({ name, url }) =>
   change("PUT", "webhooks", name, { url }, ({ secret }) => `Saved the webhook ${name}. Its signing secret is ${secret}`));
 document.addEventListener("click", ({ target }) => {

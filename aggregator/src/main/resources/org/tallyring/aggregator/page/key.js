@@ -5,6 +5,7 @@ import { breakdowns } from "./panels/breakdowns.js";
 import { renderDeleteButton } from "./panels/delete-key.js";
 import { neighbors } from "./panels/neighbors.js";
 import { series } from "./panels/series.js";
+import { watchThresholdEvents } from "./panels/threshold-events.js";
 import { tiles } from "./panels/tiles.js";
 import { link } from "./state/url-state.js";
 import { userText } from "./ui/cells.js";
@@ -20,6 +21,7 @@ explore({
     return { ...state, contains: undefined, prefix: undefined };
   },
   onView(view) {
+    watchThresholdEvents(view.namespace, 0);
     document.title = `${view.state.key} · Tallyring`;
     patch(byId("key"), userText(view.state.key));
     byId("back").href = link({ key: "" }, "/");

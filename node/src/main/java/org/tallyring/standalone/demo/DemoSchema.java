@@ -12,7 +12,7 @@ import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 
-/** Defines the demo's namespaces, metrics and threshold rule. Idempotent. */
+/** Defines the demo's namespaces, metrics and threshold rules. Idempotent. */
 final class DemoSchema {
 
   static final String SHOP = "default";
@@ -34,6 +34,17 @@ final class DemoSchema {
     defineMetric(namespaces, SHOP, ShopTraffic.REVENUE, 2);
     createUnlessDefined(() -> namespaces.create(USERS, UserTraffic.STEPS));
     UserTraffic.STEPS.forEach(step -> defineMetric(namespaces, USERS, step, 0));
+    setThreshold.accept(
+        SetThresholdRequest.newBuilder()
+            .setNamespace(SHOP)
+            .setRule(
+                ThresholdRule.newBuilder()
+                    .setName("outage")
+                    .setMetric(ShopTraffic.CLICKS)
+                    .setWindow(Window.WINDOW_DAY)
+                    .setTotal(true)
+                    .setBelowUsual(4))
+            .build());
     double limit =
         TAKING_OFF_SHARE * ShopTraffic.viewsPerDay(LocalDate.now(ZoneOffset.UTC).toEpochDay());
     setThreshold.accept(

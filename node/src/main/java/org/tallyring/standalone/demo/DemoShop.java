@@ -29,6 +29,15 @@ public final class DemoShop implements AutoCloseable {
   /** The web UI reports loading until this many days have visits. */
   private static final int HISTORY_DAYS = 63;
 
+  /**
+   * The shop was down for some hours. A later start cannot fill them, because their positions are
+   * past.
+   */
+  private static final int OUTAGE_DAYS_AGO = 2;
+
+  private static final int OUTAGE_FROM = 9 * Slot.HOUR;
+  private static final int OUTAGE_UNTIL = 19 * Slot.HOUR;
+
   private static final long POLL_MILLIS = 200;
   private static final long STOP_MILLIS = 5_000;
 
@@ -106,7 +115,13 @@ public final class DemoShop implements AutoCloseable {
       if (days < HISTORY_DAYS) {
         days++;
         long start = midnight - (long) days * Slot.DAY;
-        recorders.forEach(recorder -> recorder.record(start, start + Slot.DAY, now));
+        for (TrafficRecorder recorder : recorders) {
+          if (days == OUTAGE_DAYS_AGO) {
+            recorder.record(start, start + OUTAGE_FROM, now);
+          }
+          recorder.record(
+              start + (days == OUTAGE_DAYS_AGO ? OUTAGE_UNTIL : 0), start + Slot.DAY, now);
+        }
         status = loading(days);
       }
     } while (!stopped.await(days < HISTORY_DAYS ? 0 : POLL_MILLIS, TimeUnit.MILLISECONDS));

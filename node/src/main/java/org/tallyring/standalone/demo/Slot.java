@@ -26,8 +26,8 @@ record Slot(long start, int seconds) {
   /** Longest first. */
   private static final List<Level> LEVELS =
       List.of(
-          // Older than the 30-day view and the baseline of trending.
-          new Level(12 * HOUR, 31 * DAY),
+          // Older than the 30-day view and the history of a usual hour.
+          new Level(12 * HOUR, 36 * DAY),
           // The last full hour is in minutes, so that a chart of the recent minutes is smooth.
           new Level(HOUR, HOUR),
           new Level(MINUTE, 0),

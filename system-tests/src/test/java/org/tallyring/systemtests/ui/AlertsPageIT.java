@@ -27,6 +27,7 @@ final class AlertsPageIT {
     tab.find("#rule").getByLabel("Name").pressSequentially("busy");
     tab.page().keyboard().press("Tab");
     tab.page().keyboard().press("Tab");
+    tab.page().keyboard().press("Tab");
     tab.page().keyboard().type("50\n");
     assertThat(tab.find("#rule-rows")).containsText("any key reaches 50 clicks in one hour");
 
@@ -50,5 +51,29 @@ final class AlertsPageIT {
     assertThat(tab.find("#webhooks")).containsText("No webhooks");
     tab.field("Remove busy").press("Enter");
     assertThat(tab.find("#rules")).containsText("No rules");
+  }
+
+  @Test
+  void theFormSavesRulesForTotalsDropsAndAnomalies() {
+    site.define("{\"name\": \"ui-kinds\", \"metrics\": [\"clicks\"]}");
+    tab.open(site.url("/alerts?namespace=ui-kinds"));
+    Locator rule = tab.find("#rule");
+    rule.getByLabel("Name").fill("stopped");
+    rule.locator("[name=kind]").selectOption("below");
+    rule.locator("[name=window]").selectOption("span");
+    rule.locator("[name=scope]").selectOption("total");
+    rule.locator("[name=threshold]").fill("1");
+    rule.getByLabel("Name").press("Enter");
+    assertThat(tab.find("#rule-rows"))
+        .containsText("the total falls below 1 clicks in the last 5m; reports the recovery");
+
+    rule.getByLabel("Name").fill("spike");
+    rule.locator("[name=kind]").selectOption("above_usual");
+    rule.locator("[name=window]").selectOption("day");
+    rule.getByLabel("Minimum count").fill("100");
+    rule.getByLabel("Name").press("Enter");
+    assertThat(tab.find("#rule-rows"))
+        .containsText(
+            "any key is 4 standard deviations above its usual clicks in one day, and has at least 100");
   }
 }

@@ -80,21 +80,21 @@ final class DashboardIT {
     assertThat(tab.field("To")).hasValue(last);
   }
 
-  private static void assertLast30DaysShow(String filter) {
-    assertPageShows("2024-03-02", "2024-03-31", filter);
+  private static void assertLast28DaysShow(String filter) {
+    assertPageShows("2024-03-04", "2024-03-31", filter);
   }
 
   @Test
   void opensOnTheLastDaysWithCountsAndComparesThemWithTheDaysBefore() {
     tab.open(site.url(PAGE));
 
-    assertLast30DaysShow("true");
+    assertLast28DaysShow("true");
     assertThat(tab.page().getByRole(AriaRole.STATUS))
-        .containsText("Mar 2, 2024 – Mar 31, 2024 (Asia/Kolkata) · final · exact · 8 of 8 ranges");
-    String before = "day between '2024-02-01' and '2024-03-01'";
+        .containsText("Mar 4, 2024 – Mar 31, 2024 (Asia/Kolkata) · final · exact · 8 of 8 ranges");
+    String before = "day between '2024-02-05' and '2024-03-03'";
     tab.assertRows("#tiles li", ".earlier", shop.totals(before));
     tab.assertRows(
-        "#points tr", "td:nth-of-type(2)", shop.dailyViews("2024-02-01", "2024-03-01", "true"));
+        "#points tr", "td:nth-of-type(2)", shop.dailyViews("2024-02-05", "2024-03-03", "true"));
     tab.assertRows(
         RANKING,
         ".change",
@@ -105,13 +105,13 @@ final class DashboardIT {
               from events where metric = 'views' group by key)
             order by now desc, key limit 10
             """
-                .formatted(Shop.LAST_30_DAYS, before)));
+                .formatted(Shop.LAST_28_DAYS, before)));
     Locator first = tab.find(RANKING).first();
     assertThat(first).hasAttribute("data-key", "item-1");
     assertThat(first)
         .hasAttribute(
             "data-count",
-            shop.totals(Shop.LAST_30_DAYS + " and key = 'item-1'").get(0).replace(",", ""));
+            shop.totals(Shop.LAST_28_DAYS + " and key = 'item-1'").get(0).replace(",", ""));
   }
 
   @Test
@@ -119,26 +119,26 @@ final class DashboardIT {
     tab.open(site.url(PAGE));
 
     tab.find("[data-value=DE] a").press("Enter");
-    assertLast30DaysShow("country = 'DE'");
+    assertLast28DaysShow("country = 'DE'");
     tab.find("[data-value=phone] a").click();
     String filters = "country = 'DE' and device = 'phone'";
-    assertLast30DaysShow(filters);
+    assertLast28DaysShow(filters);
     tab.field("Search keys").pressSequentially("M-2");
     String search = filters + " and contains(key, 'm-2')";
-    assertLast30DaysShow(search);
+    assertLast28DaysShow(search);
     tab.field("To").fill("2024-03-20");
-    assertPageShows("2024-03-02", "2024-03-20", search);
+    assertPageShows("2024-03-04", "2024-03-20", search);
     tab.field("Remove filter: country is DE").press("Enter");
     String remaining = "device = 'phone' and contains(key, 'm-2')";
-    assertPageShows("2024-03-02", "2024-03-20", remaining);
+    assertPageShows("2024-03-04", "2024-03-20", remaining);
 
     tab.page().reload();
-    assertPageShows("2024-03-02", "2024-03-20", remaining);
+    assertPageShows("2024-03-04", "2024-03-20", remaining);
     tab.page().goBack();
     tab.page().goBack();
-    assertLast30DaysShow(search);
+    assertLast28DaysShow(search);
     tab.page().goBack();
-    assertLast30DaysShow(filters);
+    assertLast28DaysShow(filters);
     assertThat(tab.field("Search keys")).isEmpty();
   }
 
@@ -153,7 +153,7 @@ final class DashboardIT {
       tab.find("#add-filter [value^=Korea]").check();
       tab.button("Apply").click();
 
-      assertLast30DaysShow(
+      assertLast28DaysShow(
           (operator.equals("is") ? "" : "not ") + "(country = 'DE' or country like 'Korea%')");
       assertThat(tab.find("#filters li")).containsText("country " + operator + " DE or Korea");
     }
@@ -179,14 +179,14 @@ final class DashboardIT {
     assertThat(tab.find("[data-value^='<b>'] bdi")).hasText("<b>UK</b>");
     tab.find("[data-value^=Korea] a").click();
 
-    assertLast30DaysShow("country like 'Korea%'");
+    assertLast28DaysShow("country like 'Korea%'");
     assertThat(tab.find("#filters bdi")).hasText("Korea, \"South\",device=x");
   }
 
   @Test
   void theRankingSortsAndPagesByKeyboard() {
     tab.open(site.url(PAGE));
-    String where = Shop.LAST_30_DAYS;
+    String where = Shop.LAST_28_DAYS;
 
     tab.find("#pager").getByText("Next").press("Enter");
     tab.assertRows(RANKING, RANKING_CELLS, ranking(where, "views", "desc", "limit 10 offset 10"));
@@ -216,7 +216,7 @@ final class DashboardIT {
     Path file = tab.page().waitForDownload(() -> tab.button("Download CSV").click()).path();
 
     List<String> expected = new ArrayList<>(List.of("\uFEFFrank,key,views,carts,revenue"));
-    for (String row : ranking(Shop.LAST_30_DAYS + " and device = 'phone'", "views", "desc", "")) {
+    for (String row : ranking(Shop.LAST_28_DAYS + " and device = 'phone'", "views", "desc", "")) {
       expected.add(expected.size() + "," + row.replace(",", "").replace('|', ','));
     }
     assertThat(Files.readAllLines(file)).isEqualTo(expected);
@@ -243,7 +243,7 @@ final class DashboardIT {
     tab.page().waitForCondition(() -> !held.isEmpty());
     tab.field("Remove filter: country is DE").click();
 
-    assertLast30DaysShow("true");
+    assertLast28DaysShow("true");
     tab.page().waitForCondition(() -> aborted.containsAll(held));
   }
 

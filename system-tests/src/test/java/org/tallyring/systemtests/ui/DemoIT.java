@@ -42,13 +42,13 @@ final class DemoIT {
 
   /**
    * The daily totals of every metric. Today is still counting, and the length of the slots around
-   * the 31st day back depends on the hour of the start, so these days are omitted.
+   * the 36th day back depends on the hour of the start, so these days are omitted.
    */
   private static List<String> history(ClusterApi api, LocalDate today) {
     List<String> days = new ArrayList<>();
     for (String metric :
         List.of("default/metrics/views", "default/metrics/revenue", "demo-users/metrics/cart")) {
-      for (int end : new int[] {2, 33}) {
+      for (int end : new int[] {2, 37}) {
         String path = "/v1/namespaces/%s/series?step=day&start=%s&end=%s";
         api.get(path.formatted(metric, today.minusDays(end + 26), today.minusDays(end)))
             .body()
@@ -109,5 +109,6 @@ final class DemoIT {
     assertThat(tab.find("#ranking .sparkline")).hasCount(10);
     assertThat(tab.find("[data-label=country] [data-value]").first()).containsText("United States");
     assertThat(tab.find("#firings")).containsText("taking-off");
+    assertThat(tab.find("#legend")).containsText("usual range");
   }
 }

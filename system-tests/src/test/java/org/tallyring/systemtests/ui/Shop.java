@@ -21,8 +21,8 @@ final class Shop implements AutoCloseable {
 
   static final String NAMESPACE = "ui-shop";
 
-  /** The last 30 days with counts, on which the dashboard opens. */
-  static final String LAST_30_DAYS = "day between '2024-03-02' and '2024-03-31'";
+  /** The last 28 days with counts, on which the dashboard opens. */
+  static final String LAST_28_DAYS = "day between '2024-03-04' and '2024-03-31'";
 
   private static final ZoneId ZONE = ZoneId.of("Asia/Kolkata");
   private static final LocalDateTime START = LocalDateTime.of(2024, 2, 1, 0, 0);

@@ -1,7 +1,7 @@
-// The selected metric over time, with the comparison as a second line.
+// The selected metric over time, with the comparison as a second line, the usual range and the alerts.
 
 import { ignoring } from "../api/http.js";
-import { hasCount, hasHistory, holdsEveryKey } from "../api/namespaces.js";
+import { hasCount, hasHistory, holdsEveryKey, isApproximate, keepsValues } from "../api/namespaces.js";
 import { count } from "../format/numbers.js";
 import { formatStep } from "../format/times.js";
 import { defaultStep, lengthInDays, STEPS } from "../state/period.js";
@@ -10,6 +10,7 @@ import { numberCell } from "../ui/cells.js";
 import { byId, element, patch, setOptions } from "../ui/dom.js";
 import { LineChart } from "../ui/line-chart.js";
 import { Panel } from "../ui/panel.js";
+import { alertChanges, alertsOf } from "./threshold-events.js";
 
 /** All time is shown by day if it has no more months than this. */
 const MAX_MONTHS_BY_DAY = 4;
@@ -22,7 +23,11 @@ stepSelect.addEventListener("change", () => navigate(link({ step: stepSelect.val
 
 /** Falls back to coarser steps where the buckets of a step have expired. */
 async function loadRetained(view, step) {
-  const result = view.query({ step, compare: view.compare });
+  // Weeks of history take too long to read for sketches, and for filters that visit every key.
+  const { metric, state: { contains, prefix, where } } = view;
+  const isCheap = !isApproximate(metric) && !contains && !prefix && !where.some((filter) => /[<>]/.test(filter));
+  const hasUsual = isCheap && ["hour", "day"].includes(step) && hasHistory(metric) && !keepsValues(metric);
+  const result = view.query({ step, compare: view.compare, expected: hasUsual || undefined });
   const coarser = STEPS[STEPS.indexOf(step) + 1];
   const response = await (coarser ? result.catch(ignoring("WINDOW_NOT_RETAINED")) : result);
   return response ? { response, step } : loadRetained(view, coarser);
@@ -45,14 +50,34 @@ function offeredSteps(period, selected) {
   });
 }
 
+/** Gives each point the names of the rules that fired in its step. */
+function withAlerts({ points, end }, view) {
+  const alerts = alertsOf(view.metric.name, view.state.key).map(({ rule, event_time: time }) => ({ rule, time: Date.parse(time) }));
+  return points.map((point, index) => {
+    const [from, to] = [point.start, points[index + 1]?.start ?? end].map(Date.parse);
+    return { ...point, alerts: [...new Set(alerts.filter(({ time }) => time >= from && time < to).map(({ rule }) => rule))] };
+  });
+}
+
+let redraw;
+let frame;
+alertChanges.addEventListener("change", () => {
+  cancelAnimationFrame(frame);
+  frame = requestAnimationFrame(() => redraw?.());
+});
+
 function render({ response, step }, view) {
-  const { points, end, note } = response;
+  redraw = () => view.signal.aborted || render({ response, step }, view);
+  const { end, note } = response;
   const { zone, metric } = view;
+  const points = withAlerts(response, view);
   const isCompared = points.some((point) => point.compared_count !== undefined);
   setOptions(stepSelect, offeredSteps(view.period, step).map((each) => [each, `By ${each}`]), step);
   patch(byId("legend"),
     element("span", { class: "swatch" }, metric.name),
-    isCompared && element("span", { class: "swatch earlier" }, `previous ${view.compare}`));
+    isCompared && element("span", { class: "swatch earlier" }, `previous ${view.compare}`),
+    points.some((point) => point.high) && element("span", { class: "swatch usual" }, "usual range"),
+    points.some((point) => point.alerts.length > 0) && element("span", { class: "swatch alert" }, "alert"));
   // A note says that earlier steps have expired. That about filters without a match is meant for API users.
   const hasCounts = points.some((point) => hasCount(point.count, metric));
   patch(byId("series-note"), (hasCounts || view.state.where.length === 0) && note);
@@ -60,7 +85,9 @@ function render({ response, step }, view) {
   patch(byId("points"), points.map((point) => element("tr", {},
     element("th", { scope: "row" }, formatStep(point.start, zone, step)),
     numberCell(count(point.count)),
-    numberCell(point.compared_count === undefined ? "–" : count(point.compared_count)))));
+    numberCell(point.compared_count === undefined ? "–" : count(point.compared_count)),
+    numberCell(count(point.expected)),
+    element("td", { class: "prose" }, point.alerts.join(", ")))));
 }
 
 export const series = new Panel("series", {

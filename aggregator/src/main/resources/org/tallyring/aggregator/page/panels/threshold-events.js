@@ -8,26 +8,43 @@ import { byId, element, patch } from "../ui/dom.js";
 
 /** Ranges return their latest events in journal order, which after an import is not that of event time. */
 const EVENTS_PER_RANGE = 50;
+const RETAINED = 500;
+const KINDS = ["threshold_exceeded", "threshold_recovered"];
 
 let namespace;
 let limit;
 let source;
 let latest = [];
 
+/** Dispatches "change" when the alerts have. */
+export const alertChanges = new EventTarget();
+
+/** The alerts of a metric, or of one of its keys. */
+export const alertsOf = (metric, key) =>
+  latest.filter((event) => event.kind === KINDS[0] && event.metric === metric && (!key || event.key === key));
+
+function item(event) {
+  const change = event.kind === KINDS[1] ? "recovered at " : event.drop ? "fell to " : "";
+  const target = url(event.key ? "/key" : "/", { namespace: namespace.name, metric: event.metric, key: event.key });
+  return element("li", {},
+    element("a", { href: target }, event.key ? userText(event.key) : "Total"),
+    element("small", {}, `${event.rule} · ${change}${count(event.count)} ${event.metric}${event.usual ? `, usually ${count(event.usual)}` : ""} · ${
+      formatTime(event.event_time, namespace.time_zone ?? "UTC", "dateAndClock")}`));
+}
+
 function render() {
-  patch(byId("firing-list"), latest.map((event) => element("li", {},
-    element("a", { href: url("/key", { namespace: namespace.name, metric: event.metric, key: event.key }) }, userText(event.key)),
-    element("small", {}, `${event.rule} · ${count(event.count)} ${event.metric} · ${
-      formatTime(event.event_time, namespace.time_zone ?? "UTC", "dateAndClock")}`))),
-  latest.length === 0 && element("li", {}, placeholder("No rule has fired.")));
+  if (limit > 0) {
+    patch(byId("firing-list"), latest.slice(0, limit).map(item), latest.length === 0 && element("li", {}, placeholder("No rule has fired.")));
+  }
+  alertChanges.dispatchEvent(new Event("change"));
 }
 
 function receive(message) {
   const event = JSON.parse(message.data);
   // Delivery is at least once.
   const isDuplicate = latest.some(({ range, number }) => range === event.range && number === event.number);
-  if (event.kind === "threshold_exceeded" && !isDuplicate) {
-    latest = [event, ...latest].sort((a, b) => Date.parse(b.event_time) - Date.parse(a.event_time)).slice(0, limit);
+  if (KINDS.includes(event.kind) && !isDuplicate) {
+    latest = [event, ...latest].sort((a, b) => Date.parse(b.event_time) - Date.parse(a.event_time)).slice(0, RETAINED);
     render();
   }
 }
@@ -37,13 +54,14 @@ function connect() {
   source?.close();
   if (namespace && !document.hidden) {
     source = new EventSource(url("/v1/events",
-      { namespace: namespace.name, kinds: "threshold_exceeded", kept: EVENTS_PER_RANGE, numbers: "text" }));
+      { namespace: namespace.name, kinds: KINDS.join(), kept: EVENTS_PER_RANGE, numbers: "text" }));
     source.onmessage = receive;
   }
 }
 
 document.addEventListener("visibilitychange", connect);
 
+/** @param shown the length of the list; 0 on a page without one */
 export function watchThresholdEvents(watched, shown) {
   const isOther = watched.name !== namespace?.name;
   [namespace, limit] = [watched, shown];

@@ -15,17 +15,15 @@ const MIN_SCORE = 3;
 
 const load = async (view) => ({ trend: await view.query({ ...NO_PERIOD, trending: true, k: SHOWN }) });
 
-function baseline(item, trend) {
-  const mean = Number(item.baseline_mean);
-  return mean === 0 ? "none before"
-    : `usually ${count(mean.toFixed(mean < 10 ? 1 : 0))} ${trend.baseline_weeks ? "in the whole hour" : "per hour"}`;
-}
+const usual = ({ expected, change_percent: change }) =>
+  (Number(expected) > 0 ? `usually ${count(expected)} (+${count(Math.round(change))}%)` : "usually none");
 
 function render({ trend }, view) {
   const items = trend.items.filter(({ score }) => Number(score) >= MIN_SCORE);
   patch(byId("trending-list"), items.map((item) =>
-    element("li", {}, keyLink(item.id, view), element("small", {}, `${count(item.count)} so far, ${baseline(item, trend)}`))),
-  items.length === 0 && element("li", {}, placeholder("No key is above its usual rate.")));
+    element("li", {}, keyLink(item.id, view), element("small", {}, `${count(item.count)} so far, ${usual(item)}`))),
+  items.length === 0 && element("li", {}, placeholder("No key is above its usual rate.")),
+  trend.note && view.state.where.length === 0 && element("li", { class: "hint" }, trend.note));
 }
 
 export const trending = new Panel("trending", {

@@ -14,6 +14,7 @@ export const PRESETS = [
   { name: "Yesterday", period: { window: "day", at: "previous" } },
   { name: "Last 24 hours", period: { last: "24h" } },
   { name: "Last 7 days", period: { days: "7" } },
+  { name: "Last 4 weeks", period: { days: "28" } },
   { name: "Last 30 days", period: { days: "30" } },
   { name: "Last 9 weeks", period: { days: "63" } },
   { name: "This week", period: { window: "week" } },
@@ -72,12 +73,17 @@ export function defaultStep(period) {
   return STEPS[[0.25, 3, 125, 360].findIndex((maxDays) => days <= maxDays)] ?? "month";
 }
 
-/** The `compare` values that the server accepts for a period. */
+/** The `compare` values that the server accepts for a period. The first is the default. */
 export function comparisonsOf(period) {
   if (period.window === "all" || (period.end && !period.start)) {
     return [];
   }
-  return ["month", "quarter", "year"].includes(period.window) ? ["period", "year"] : ["period", "week", "year"];
+  if (["month", "quarter", "year"].includes(period.window)) {
+    return ["period", "year"];
+  }
+  const days = lengthInDays(period);
+  // A week earlier has equal weekdays, but no minutes, and would overlap a longer period.
+  return days >= 1 && days < 7 ? ["week", "period", "year"] : ["period", "week", "year"];
 }
 
 /** The retained part of an expired period. Without one, its whole months, which are retained longer. */

@@ -88,7 +88,7 @@ async function keepCurrent(view, groups) {
  * @param onView called with each view before its panels load
  * @param adaptState removes URL parameters that the page does not use
  */
-export function explore({ groups, onView, adaptState, defaultDays = 30 }) {
+export function explore({ groups, onView, adaptState, defaultDays = 28 }) {
   const main = document.querySelector("main");
   const panels = groups.flat();
   let controller;

@@ -1,4 +1,4 @@
-// Draws a series and its comparison with uPlot.
+// Draws a series, its comparison, its usual range and its alerts with uPlot.
 
 import { keepsValues } from "../api/namespaces.js";
 import { compact, count } from "../format/numbers.js";
@@ -37,6 +37,9 @@ export class LineChart {
       points.map((point) => number(point.compared_count)),
       counts(0, complete),
       counts(isLastPartial ? complete - 1 : begun, begun),
+      points.map((point) => number(point.high)),
+      points.map((point) => number(point.low)),
+      points.map((point) => (point.alerts.length > 0 ? number(point.count) : null)),
     ];
     if (this.#plot) {
       this.#plot.setData(data);
@@ -69,6 +72,8 @@ export class LineChart {
     // Values have gaps, where an area would seem to drop to 0 and a line would hide a single point.
     const hasValues = () => keepsValues(this.#series.metric);
     const line = { stroke: this.#color("--accent"), width: 2, points: { size: 5, width: 2.5, show: (plot) => hasValues() || plot.data[0].length <= 3 } };
+    // The wide range of a young metric would flatten the line, so it extends the scale by at most 50%.
+    const bound = { stroke: "transparent", auto: false, points: { show: false } };
     return {
       ...this.#size(),
       // The last label is centered on the right edge.
@@ -78,7 +83,7 @@ export class LineChart {
       scales: {
         x: { time: false, range: (plot, min, max) => (min === max ? [min - 1, max + 1] : [min, max]) },
         y: { range: (plot, min, max) => (hasValues() && min !== null
-          ? uPlot.rangeNum(min, max, 0.1, true) : [Math.min(0, min), max > 0 ? max * 1.05 : 1]) },
+          ? uPlot.rangeNum(min, max, 0.1, true) : [Math.min(0, min), max > 0 ? 1.05 * Math.min(1.5 * max, Math.max(max, ...plot.data[4])) : 1]) },
       },
       axes: [
         { ...axis, size: 32, space: 70, incrs: TICK_STRIDES, grid: { show: false }, values: (plot, ticks) => ticks.map((index) => this.#tick(index)) },
@@ -92,9 +97,13 @@ export class LineChart {
       series: [
         {},
         { ...line, stroke: this.#color("--earlier"), width: 1.5 },
-        { ...line, fill: () => (hasValues() ? null : this.#color("--area")()) },
+        { ...line, fill: () => (hasValues() || this.#series.points.some((point) => point.high) ? null : this.#color("--area")()) },
         { ...line, dash: [4, 5] },
+        bound,
+        bound,
+        { paths: () => null, points: { show: true, size: 9, stroke: this.#color("--down"), fill: this.#color("--down") } },
       ],
+      bands: [{ series: [4, 5], fill: this.#color("--area") }],
       hooks: { setCursor: [(plot) => this.#showTooltip(plot.cursor)] },
     };
   }
@@ -107,7 +116,9 @@ export class LineChart {
       patch(this.#tooltip,
         element("strong", {}, formatStep(point.start, zone, step)),
         element("div", { class: "swatch" }, `${count(point.count)} ${metric.name}`),
-        point.compared_count !== undefined && element("div", { class: "swatch earlier" }, `${count(point.compared_count)} earlier`));
+        point.compared_count !== undefined && element("div", { class: "swatch earlier" }, `${count(point.compared_count)} earlier`),
+        point.high && element("div", { class: "swatch usual" }, `usually ${count(point.low)} to ${count(point.high)}`),
+        point.alerts.length > 0 && element("div", { class: "swatch alert" }, point.alerts.join(", ")));
       const fitsRight = left < this.#plot.over.clientWidth / 2;
       this.#tooltip.style.left = `${fitsRight ? left + 12 : left - 12 - this.#tooltip.offsetWidth}px`;
     }
