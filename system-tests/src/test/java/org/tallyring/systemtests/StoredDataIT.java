@@ -106,6 +106,13 @@ final class StoredDataIT {
 
   private static void assertCounts(ClusterApi api, List<Event> events, int format) {
     api.awaitFreshRankings("shop", "sales");
+    for (int tenant = 1; format >= 6 && tenant <= 40; tenant++) {
+      String total =
+          "/v1/namespaces/tenant-"
+              + tenant
+              + "/metrics/views/total?start=2025-03-02&end=2025-03-05";
+      assertThat(api.get(total).body().path("total").asInt()).isEqualTo(3 * tenant);
+    }
     assertThat(counts(api, "/top-k?k=100&window=all", "items", "id"))
         .isEqualTo(sums(events, event -> true, Event::key));
     assertThat(counts(api, "/top-k?k=100&window=day&at=2025-03-02", "items", "id"))
