@@ -7,7 +7,6 @@ import com.google.common.primitives.Longs;
 import io.grpc.Status;
 import java.math.BigInteger;
 import java.math.RoundingMode;
-import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
@@ -84,16 +83,15 @@ public final class Scorer {
     if (!scoring.hasUsual()) {
       return true;
     }
-    double highest = 0;
-    double lowest = Double.MAX_VALUE;
-    for (int i = 0; i < inputs.length / 2; i++) {
-      highest = Math.max(highest, reference(counts, i));
-      lowest = Math.min(lowest, reference(counts, i));
-    }
     long count = counts[inputs[0]];
-    return ascending
-        ? highest + 1 >= scoring.getMinCount() && count < highest
-        : count >= scoring.getMinCount() && count > lowest;
+    int references = inputs.length / 2;
+    // To be beyond the median, a count must be beyond half of the references.
+    int beyond = 0;
+    for (int i = 0; i < references; i++) {
+      double reference = reference(counts, i);
+      beyond += (ascending ? count < reference : count > reference) ? 1 : 0;
+    }
+    return 2 * beyond >= references && (ascending || count >= scoring.getMinCount());
   }
 
   /** Whether a row with a defined value is ranked. */
@@ -146,12 +144,15 @@ public final class Scorer {
 
   private Usual usual(long[] counts) {
     double[] references = new double[inputs.length / 2];
-    Arrays.setAll(references, i -> reference(counts, i));
+    for (int i = 0; i < references.length; i++) {
+      references[i] = reference(counts, i);
+    }
     UsualScoring model = scoring.getUsual();
     long size = baseline(counts);
-    int sizeClass = 0;
-    while (sizeClass < model.getClassMinimumsCount() && size < model.getClassMinimums(sizeClass)) {
-      sizeClass++;
+    // Most keys are in the last class.
+    int sizeClass = model.getClassMinimumsCount();
+    while (sizeClass > 0 && size >= model.getClassMinimums(sizeClass - 1)) {
+      sizeClass--;
     }
     return Usual.of(references, model.getNoise(sizeClass), unit);
   }
