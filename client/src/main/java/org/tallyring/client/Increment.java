@@ -40,6 +40,7 @@ public final class Increment {
   private final Labels labels;
   private final boolean isValue;
   private final SortedMap<String, Number> amounts;
+  private final double sampleWeight;
 
   private Increment(Builder builder, byte[] key) {
     amounts =
@@ -56,6 +57,7 @@ public final class Increment {
     eventTimeMillis = builder.eventTimeMillis;
     eventId = builder.eventId;
     labels = builder.labels;
+    sampleWeight = builder.sampleWeight;
   }
 
   /** Creates an increment of 1 without an event time. */
@@ -118,6 +120,11 @@ public final class Increment {
     return Optional.ofNullable(decimalDelta);
   }
 
+  /** The number of events that this one stands for. */
+  public double sampleWeight() {
+    return sampleWeight;
+  }
+
   boolean isZero() {
     return !isValue
         && amounts.isEmpty()
@@ -144,6 +151,7 @@ public final class Increment {
               validLabels,
               Row.Kind.AMOUNT,
               null,
+              sampleWeight,
               row);
     }
     return row != null
@@ -159,6 +167,7 @@ public final class Increment {
             validLabels,
             isValue ? Row.Kind.VALUE : Row.Kind.DELTA,
             null,
+            sampleWeight,
             null);
   }
 
@@ -228,6 +237,7 @@ public final class Increment {
         && Arrays.equals(eventId, that.eventId)
         && labels.equals(that.labels)
         && isValue == that.isValue
+        && Double.compare(sampleWeight, that.sampleWeight) == 0
         && amounts.equals(that.amounts);
   }
 
@@ -244,6 +254,7 @@ public final class Increment {
         Arrays.hashCode(eventId),
         labels,
         isValue,
+        sampleWeight,
         amounts);
   }
 
@@ -253,6 +264,7 @@ public final class Increment {
     return (amounts.isEmpty()
             ? metric + "[" + key() + (isValue ? "] = " : "] += ") + number
             : key() + " " + amounts)
+        + (sampleWeight == 1 ? "" : " with weight " + sampleWeight)
         + (user.length == 0 ? "" : " by " + user())
         + (labels.isEmpty() ? "" : " with " + labels)
         + (timed ? " at " + Instant.ofEpochMilli(eventTimeMillis) : "")
@@ -297,6 +309,7 @@ public final class Increment {
     private final byte[] key;
     private byte[] user = {};
     private long delta = 1;
+    private double sampleWeight = 1;
     private @Nullable BigDecimal decimalDelta;
     private boolean timed;
     private long eventTimeMillis;
@@ -366,6 +379,15 @@ public final class Increment {
       }
       amounts = amounts == null ? new TreeMap<>() : amounts;
       amounts.put(name, amount);
+      return this;
+    }
+
+    /**
+     * Sets the number of events that this one stands for, such as 100 in a 1% sample. The delta or
+     * each amount is multiplied by it. The metric must be sampled.
+     */
+    public Builder sampleWeight(double weight) {
+      sampleWeight = weight;
       return this;
     }
 

@@ -71,7 +71,11 @@ final class IncrementValidator {
                 + " (expected: in the years 1 to 9999)");
       }
     }
-    return increment.toRow(labels.checked(increment.sharedLabels()));
+    Row row = increment.toRow(labels.checked(increment.sharedLabels()));
+    if (row.weight() != 1) {
+      row.checkWeight();
+    }
+    return row;
   }
 
   private void check(String metric, byte[] key) {

@@ -6,6 +6,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.KeptValue;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Rounding;
+import org.tallyring.proto.v1.WhenFull;
 
 /**
  * The options of a new metric, for {@link Namespaces#createMetric(String, String, MetricOptions)}.
@@ -77,6 +78,17 @@ public final class MetricOptions {
   public MetricOptions last() {
     return new MetricOptions(
         definition.toBuilder().setLast(KeptValue.getDefaultInstance()).build());
+  }
+
+  /** Lets increments have a {@linkplain Increment.Builder#sampleWeight sample weight}. */
+  public MetricOptions sampled() {
+    return new MetricOptions(definition.toBuilder().setSampled(true).build());
+  }
+
+  /** Swaps to approximate heavy hitters before the namespace reaches a key or memory limit. */
+  public MetricOptions heavyHittersWhenFull() {
+    return new MetricOptions(
+        definition.toBuilder().setWhenFull(WhenFull.WHEN_FULL_HEAVY_HITTERS).build());
   }
 
   MetricDefinition toProto(String name) {

@@ -180,6 +180,11 @@ public final class Query {
     return with(request.toBuilder().setZeros(true));
   }
 
+  /** Counts the keys that took the steps of a funnel in any order, which is exact. */
+  public Query anyOrder() {
+    return with(request.toBuilder().setAnyOrder(true));
+  }
+
   /** Adds the values of an earlier time to each row. */
   public Query compare(EarlierTime time) {
     return with(request.toBuilder().clearComparePrevious().setCompare(time.toProto()));

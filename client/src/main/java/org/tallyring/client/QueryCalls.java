@@ -41,11 +41,12 @@ final class QueryCalls {
           "the server is too old for usual counts. Upgrade its aggregators");
     }
     if ((request.getZeros() && !response.getZeros())
+        || request.getAnyOrder() != response.getAnyOrder()
         || request.getOffset() != response.getOffset()) {
       throw TallyringException.definite(
           ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
           "the server is too old for Query."
-              + (request.getZeros() ? "zeros" : "offset")
+              + (request.getZeros() ? "zeros" : request.getAnyOrder() ? "anyOrder" : "offset")
               + "(). Upgrade its aggregators");
     }
     return new QueryResult(response, request.getIncludeList());

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import org.tallyring.proto.criterion.CriterionText;
 import org.tallyring.proto.v1.QueryResponse;
@@ -201,6 +202,13 @@ public final class QueryResult {
      */
     public OptionalLong uncertain() {
       return row.hasUncertain() ? OptionalLong.of(row.getUncertain()) : OptionalLong.empty();
+    }
+
+    /** For a sampled metric, the standard error of {@link #count}, in minor units. */
+    public OptionalDouble samplingError() {
+      return row.hasSamplingError()
+          ? OptionalDouble.of(row.getSamplingError())
+          : OptionalDouble.empty();
     }
 
     /** The count over the baseline of a trend. */

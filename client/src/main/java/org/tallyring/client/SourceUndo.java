@@ -74,6 +74,7 @@ public final class SourceUndo implements AutoCloseable {
       if (names.contains(metric.getName())
           && (metric.hasMorris()
               || metric.hasHeavyHitters()
+              || metric.getWhenFullValue() != 0
               || metric.hasDistinct()
               || Values.areKeptBy(metric)
               || metric.hasMinimum())) {

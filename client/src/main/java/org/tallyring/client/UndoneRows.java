@@ -66,7 +66,7 @@ final class UndoneRows {
           RowFingerprint.of(
               position,
               RowFingerprint.ofKey(key, 0, key.length),
-              row.delta(),
+              row.weightedDelta(),
               row.time(),
               RowFingerprint.ofLabels(row.labels().toMap()),
               RowFingerprint.ofEventId(id, 0, id.length));

@@ -70,6 +70,9 @@ final class TopKResponses {
             .setCount(row.getCount())
             .addAllIncluded(row.getIncludedList())
             .setScoreMicros(row.getScoreMicros());
+    if (row.hasSamplingError()) {
+      item.setSamplingError(row.getSamplingError());
+    }
     return (row.hasCompared() ? item.setCompared(compared(row.getCompared())) : item).build();
   }
 
@@ -112,15 +115,14 @@ final class TopKResponses {
   }
 
   private static List<RankedRow> rows(List<QueryRow> rows) {
-    return rows.stream()
-        .map(
-            row ->
-                RankedRow.newBuilder()
-                    .setRank(row.getRank())
-                    .setKey(row.getKey())
-                    .setCount(row.getCount())
-                    .build())
-        .toList();
+    return rows.stream().map(TopKResponses::row).toList();
+  }
+
+  private static RankedRow row(QueryRow row) {
+    RankedRow.Builder ranked =
+        RankedRow.newBuilder().setRank(row.getRank()).setKey(row.getKey()).setCount(row.getCount());
+    return (row.hasSamplingError() ? ranked.setSamplingError(row.getSamplingError()) : ranked)
+        .build();
   }
 
   static GetTrendingResponse trending(QueryResponse result) {

@@ -50,6 +50,7 @@ final class OpenWindowPlan {
   /** Whether a collected ranking can serve the query, provided that its window is open. */
   static boolean isPlain(QueryPlan plan) {
     return !Values.areKeptBy(plan.metric())
+        && !plan.metric().getSampled()
         && DirectLookups.isPlain(plan.request().toBuilder().clearRankKeys().clearK().clearTies());
   }
 

@@ -170,7 +170,7 @@ public final class Queries {
   }
 
   private Optional<CompletableFuture<QueryResponse>> lookUp(QueryPlan plan) {
-    if (plan.request().getKeysCount() != 1) {
+    if (plan.request().getKeysCount() != 1 || plan.metric().getSampled()) {
       return Optional.empty();
     }
     QueryRequest request =

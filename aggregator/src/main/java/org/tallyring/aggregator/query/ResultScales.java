@@ -6,10 +6,11 @@ import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.plan.QueryPlan;
 
-/** Adds the scales of a query's metrics to the response metadata. */
+/** Adds the scales of a query's metrics, and whether they are sampled, to the response metadata. */
 final class ResultScales {
 
   private ResultScales() {}
@@ -17,7 +18,8 @@ final class ResultScales {
   static QueryResponse add(QueryPlan plan, QueryResponse response) {
     // Cohorts and funnels count keys.
     if (plan.scan().getKind() != ScanPlan.Kind.KIND_GROUPS
-        || plan.metrics().stream().allMatch(metric -> metric.getScale() == 0)) {
+        || plan.metrics().stream()
+            .allMatch(metric -> metric.getScale() == 0 && !metric.getSampled())) {
       return response;
     }
     QueryResponse.Builder scaled = response.toBuilder();
@@ -30,7 +32,11 @@ final class ResultScales {
 
   private static void add(QueryPlan plan, AnswerLabel.Builder label) {
     int scale = plan.metric().getScale();
-    label.setScale(scale);
+    label
+        .setScale(scale)
+        .setSampled(plan.metric().getSampled())
+        .setExact(
+            label.getExact() && plan.metrics().stream().noneMatch(MetricDefinition::getSampled));
     List<Integer> included =
         plan.request().getIncludeList().stream()
             .map(metric -> Namespaces.scale(plan.namespace(), metric))

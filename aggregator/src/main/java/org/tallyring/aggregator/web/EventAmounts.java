@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
@@ -41,6 +42,13 @@ record EventAmounts(String prefix, JsonNode event) {
       increment.setDelta(0).setLimited(limited());
     } else if (delta != null) {
       Decimals.setDelta(increment, delta(delta));
+    }
+    JsonNode weight = field("sample_weight");
+    if (weight != null) {
+      increment.setSampleWeight(
+          parse(weight)
+              .orElseThrow(() -> bad("sample_weight", weight, Sampling.WEIGHT_RULE))
+              .doubleValue());
     }
   }
 

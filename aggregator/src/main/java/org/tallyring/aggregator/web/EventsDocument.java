@@ -40,7 +40,7 @@ final class EventsDocument {
   static final String REQUEST_ID_HEADER = "tallyring-request-id";
 
   private static final String FIELDS =
-      "key, metric, delta, value, amounts, time, user, event_id, labels, maximum, per, last, limits";
+      "key, metric, delta, value, amounts, time, user, event_id, labels, maximum, per, last, limits, sample_weight";
 
   /** The fields of an event, for error messages. */
   static final String FORM = "{" + FIELDS + "}";
@@ -141,7 +141,8 @@ final class EventsDocument {
             "maximum",
             "per",
             "last",
-            "limits" -> {}
+            "limits",
+            "sample_weight" -> {}
         default -> {
           if (!alone || !name.equals("request_id")) {
             throw bad(

@@ -40,6 +40,9 @@ final class MappedEvents implements RowParser.Sink {
     if (row.timeMillis() != null) {
       increment.setEventTimeMillis(row.timeMillis());
     }
+    if (row.sampleWeight() != 1) {
+      increment.setSampleWeight(row.sampleWeight());
+    }
     if (row.eventId() != null) {
       increment.setEventId(ByteString.copyFrom(row.eventId()));
     }

@@ -117,8 +117,8 @@ final class RequestBody implements DefinitionInput {
     return value == null ? null : value.doubleValue();
   }
 
-  /** Returns a boolean; false if absent. */
-  boolean flag(String name) {
+  @Override
+  public boolean flag(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isBoolean()) {
       throw Parameters.bad(name, value + " (expected: true or false)");

@@ -66,8 +66,18 @@ final class RecordAmounts {
           "A maximum for a span or window, such as 10/1s or 10000/month. Repeatable; the increment counts only if it passes all.")
   private List<String> limits = new ArrayList<>();
 
+  @Option(
+      names = "--sample-weight",
+      paramLabel = "W",
+      description =
+          "The number of events that this one stands for, such as 100 in a 1%% sample. Needs a sampled metric. Default: 1.")
+  private @Nullable Double sampleWeight;
+
   /** Sets the numbers of an increment, for a request with {@code major_units}. */
   void addTo(Increment.Builder increment) {
+    if (sampleWeight != null) {
+      increment.setSampleWeight(sampleWeight);
+    }
     boolean single = maximum != null || per != null || last != null;
     if (single && !limits.isEmpty()) {
       throw CliException.usage("--limit cannot be used with --maximum, --per or --last");

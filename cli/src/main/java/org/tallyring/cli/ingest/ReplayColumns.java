@@ -50,6 +50,13 @@ final class ReplayColumns {
   private @Nullable String delta;
 
   @Option(
+      names = "--sample-weight",
+      paramLabel = "FORMULA",
+      description =
+          "With --amount: the number of events that a row stands for, such as 100, a column, or 1/rate. Needs sampled metrics.")
+  private @Nullable String sampleWeight;
+
+  @Option(
       names = "--user",
       paramLabel = "COL",
       description = "The column of the user id. Required for a distinct metric.")
@@ -126,6 +133,7 @@ final class ReplayColumns {
     single.accept("metric", metric);
     single.accept("metric_column", metricColumn);
     single.accept("delta", delta);
+    single.accept("sample_weight", sampleWeight);
     single.accept("user", user);
     single.accept("event_id", eventId);
     single.accept("changes", changes);

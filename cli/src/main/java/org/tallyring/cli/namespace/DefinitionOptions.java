@@ -21,7 +21,7 @@ final class DefinitionOptions implements DefinitionInput {
   DefinitionOptions(List<DefinitionField> fields) {
     for (DefinitionField field : fields) {
       OptionSpec.Builder option =
-          OptionSpec.builder(flag(field.name()))
+          OptionSpec.builder(optionName(field.name()))
               .type(field.type())
               .paramLabel(field.placeholder())
               .description(field.help().lines().toArray(String[]::new));
@@ -45,6 +45,11 @@ final class DefinitionOptions implements DefinitionInput {
   }
 
   @Override
+  public boolean flag(String field) {
+    return Boolean.TRUE.equals(value(field));
+  }
+
+  @Override
   public @Nullable Integer int32(String field) {
     return (Integer) value(field);
   }
@@ -57,7 +62,7 @@ final class DefinitionOptions implements DefinitionInput {
   @Override
   public @Nullable Long amount(String field, int scale) {
     String text = text(field);
-    return text == null ? null : Amounts.minorUnits(flag(field), text, scale);
+    return text == null ? null : Amounts.minorUnits(optionName(field), text, scale);
   }
 
   @Override
@@ -69,14 +74,14 @@ final class DefinitionOptions implements DefinitionInput {
 
   @Override
   public RuntimeException invalid(String field, String problem) {
-    return CliException.usage(flag(field) + ": " + problem);
+    return CliException.usage(optionName(field) + ": " + problem);
   }
 
   private @Nullable Object value(String field) {
     return Objects.requireNonNull(options.get(field), field).getValue();
   }
 
-  static String flag(String field) {
+  static String optionName(String field) {
     return "--" + field.replace('_', '-');
   }
 }

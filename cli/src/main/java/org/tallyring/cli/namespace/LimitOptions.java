@@ -96,7 +96,7 @@ final class LimitOptions {
       // Reported below, like any other invalid value.
     }
     throw CliException.usage(
-        DefinitionOptions.flag(limit.text()),
+        DefinitionOptions.optionName(limit.text()),
         value,
         isSize
             ? "a positive integer of bytes, KiB, MiB, GiB or TiB, or none"

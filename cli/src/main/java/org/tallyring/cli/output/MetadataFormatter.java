@@ -90,7 +90,8 @@ public final class MetadataFormatter {
                     ? Long.toUnsignedString(label.getMaxError())
                     : Decimals.of(label.getMaxError(), label.getScale()).toString())
             : "";
-    return standardError + maxError + since;
+    boolean sampled = label.getSampled() || (standardError + maxError).isEmpty();
+    return (sampled ? ", estimated from a sample" : "") + standardError + maxError + since;
   }
 
   /** Whether all ranges are included and none is stale. */

@@ -2,6 +2,7 @@ package org.tallyring.cli.query;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.base.Joiner;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.MetadataFormatter;
 import org.tallyring.cli.output.TextTable;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.GetCountsResponse;
@@ -48,7 +50,10 @@ abstract class CountPrinter {
     for (KeyCount count : response.getCountsList()) {
       print(
           count.getKey().toStringUtf8(),
-          count.getAbsent() ? null : Decimals.of(count.getCount(), label.getScale()));
+          count.getAbsent() ? null : Decimals.of(count.getCount(), label.getScale()),
+          count.hasSamplingError()
+              ? Sampling.inMajorUnits(count.getSamplingError(), label.getScale())
+              : null);
     }
   }
 
@@ -68,15 +73,21 @@ abstract class CountPrinter {
   }
 
   /** Prints the count of a key, which is null if it has no value. */
-  abstract void print(String key, @Nullable Number count);
+  abstract void print(String key, @Nullable Number count, @Nullable Number samplingError);
 
   /** Completes the output. The metadata is null if there was no response. */
   abstract void finish(@Nullable MetadataFormatter label);
+
+  private static List<Object> cells(String key, Object count, @Nullable Number samplingError) {
+    return samplingError == null ? List.of(key, count) : List.of(key, count, samplingError);
+  }
 
   private static final class Table extends CountPrinter {
     private final PrintWriter out;
     private final QueryRequest request;
     private final TextTable table = new TextTable("KEY", "COUNT");
+    private final TextTable sampled = new TextTable("KEY", "COUNT", "SAMPLING_ERROR");
+    private TextTable used = table;
 
     Table(PrintWriter out, QueryRequest request) {
       this.out = out;
@@ -84,8 +95,9 @@ abstract class CountPrinter {
     }
 
     @Override
-    void print(String key, @Nullable Number count) {
-      table.add(key, count == null ? "-" : count);
+    void print(String key, @Nullable Number count, @Nullable Number samplingError) {
+      used = samplingError == null ? table : sampled;
+      used.add(cells(key, count == null ? "-" : count, samplingError).toArray());
     }
 
     @Override
@@ -93,7 +105,7 @@ abstract class CountPrinter {
       if (label != null) {
         out.println(request.getNamespace() + "/" + request.getMetric() + ", " + label.window());
       }
-      table.print(out);
+      used.print(out);
       if (label != null) {
         out.println(label.quality());
       }
@@ -109,8 +121,8 @@ abstract class CountPrinter {
     }
 
     @Override
-    void print(String key, @Nullable Number count) {
-      out.println(key + "\t" + (count == null ? "" : count));
+    void print(String key, @Nullable Number count, @Nullable Number samplingError) {
+      out.println(Joiner.on('\t').join(cells(key, count == null ? "" : count, samplingError)));
     }
 
     @Override
@@ -131,8 +143,11 @@ abstract class CountPrinter {
     }
 
     @Override
-    void print(String key, @Nullable Number count) {
-      csv.write(new ResultTable(COLUMNS, List.of(List.of(key, count == null ? "" : count))));
+    void print(String key, @Nullable Number count, @Nullable Number samplingError) {
+      csv.write(
+          new ResultTable(
+              samplingError == null ? COLUMNS : List.of("key", "count", "sampling_error"),
+              List.of(cells(key, count == null ? "" : count, samplingError))));
     }
 
     @Override
@@ -163,11 +178,14 @@ abstract class CountPrinter {
     }
 
     @Override
-    void print(String key, @Nullable Number count) {
+    void print(String key, @Nullable Number count, @Nullable Number samplingError) {
       try {
         json.writeStartObject();
         json.writeStringField("id", key);
         json.writeObjectField("count", count);
+        if (samplingError != null) {
+          json.writeObjectField("sampling_error", samplingError);
+        }
         json.writeEndObject();
       } catch (IOException e) {
         throw new UncheckedIOException(e);

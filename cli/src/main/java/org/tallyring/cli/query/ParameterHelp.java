@@ -70,9 +70,11 @@ record ParameterHelp(String valueLabel, String description) {
       case "order" ->
           new ParameterHelp(
               "ORDER",
-              form == QueryForm.TRENDING
-                  ? "asc lists what falls. Default: desc."
-                  : "asc ranks the lowest value first. Default: desc, or asc for a min metric.");
+              form == QueryForm.FUNNEL
+                  ? "any counts the users who took the steps in any order, which is exact. Default: sequence."
+                  : form == QueryForm.TRENDING
+                      ? "asc lists what falls. Default: desc."
+                      : "asc ranks the lowest value first. Default: desc, or asc for a min metric.");
       case "ties" ->
           new ParameterHelp(
               "RANKS",

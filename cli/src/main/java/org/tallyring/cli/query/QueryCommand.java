@@ -96,10 +96,13 @@ public abstract class QueryCommand implements Callable<Integer> {
       throw CliException.failed("the server is too old for usual counts. Upgrade its aggregators");
     }
     if ((request.getZeros() && !response.getZeros())
+        || request.getAnyOrder() != response.getAnyOrder()
         || request.getOffset() != response.getOffset()) {
       throw CliException.failed(
           "the server is too old for "
-              + (request.getZeros() ? "--zeros" : "--offset")
+              + (request.getZeros()
+                  ? "--zeros"
+                  : request.getAnyOrder() ? "--order any" : "--offset")
               + ". Upgrade its aggregators");
     }
     return response;

@@ -78,6 +78,9 @@ public final class SeriesCommand extends QueryCommand {
                 connection.call(
                     CounterServiceGrpc.newBlockingStub(connection.channel()),
                     stub -> stub.getSeries(series)))
+
+        // Only a query returns sampling errors.
+        .filter(series -> !series.getLabel().getSampled())
         .map(series -> DirectLookups.result(request, series))
         .orElseGet(() -> super.query(connection, request));
   }

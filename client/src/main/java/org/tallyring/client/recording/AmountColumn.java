@@ -1,6 +1,8 @@
 package org.tallyring.client.recording;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -8,10 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.RecordBatch;
 
-/** Marks the rows of a batch that have a value or a quota. Not thread-safe. */
+/** Marks the rows of a batch that have a value, a quota or a sample weight. Not thread-safe. */
 final class AmountColumn {
 
   /** The kind of each row with a value. */
@@ -24,7 +28,14 @@ final class AmountColumn {
 
   private int[] quotaNumbers = {};
 
-  void set(int row, Row.Kind kind, @Nullable RowQuota quota) {
+  /** 0 for a row without a weight. */
+  private double[] weights = {};
+
+  void set(int row, Row.Kind kind, @Nullable RowQuota quota, double weight) {
+    if (weight != 1) {
+      weights = row < weights.length ? weights : Arrays.copyOf(weights, 2 * row + 1);
+      weights[row] = weight;
+    }
     if (kind.isValue()) {
       kinds = row < kinds.length ? kinds : Arrays.copyOf(kinds, 2 * row + 1);
       kinds[row] = kind;
@@ -49,6 +60,10 @@ final class AmountColumn {
         : null;
   }
 
+  double weight(int row) {
+    return row < weights.length && weights[row] != 0 ? weights[row] : 1;
+  }
+
   boolean hasValues() {
     return kinds.length > 0;
   }
@@ -63,7 +78,14 @@ final class AmountColumn {
     long[] values = new long[rows];
     for (int row = 0; row < rows; row++) {
       boolean marked = kind(row).isValue() || quota(row) != null;
-      (marked ? values : deltas)[row] = numbers.applyAsLong(row);
+      long number = numbers.applyAsLong(row);
+      (marked ? values : deltas)[row] =
+          weight(row) == 1 ? number : Sampling.weighted(number, weight(row)).orElseThrow();
+    }
+    if (weights.length > 0) {
+      ByteBuffer packed = ByteBuffer.allocate(rows * Double.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+      IntStream.range(0, rows).forEach(row -> packed.putDouble(weight(row)));
+      batch.bytes(RecordBatch.SAMPLE_WEIGHTS_FIELD_NUMBER, packed.array(), packed.capacity());
     }
     batch.sint64s(RecordBatch.DELTAS_FIELD_NUMBER, deltas, rows, 0);
     batch.sint64s(RecordBatch.VALUES_FIELD_NUMBER, values, rows, 0);

@@ -48,7 +48,7 @@ final class Columns {
   private int eventIdBytes;
   private int[] eventIdLengths = NO_INTS;
 
-  /** Null until a row has a value or a quota. */
+  /** Null until a row has a value, a quota or a sample weight. */
   private @Nullable AmountColumn amounts;
 
   private boolean returnsCounts;
@@ -100,6 +100,8 @@ final class Columns {
         };
     return amountFits
         && kind(row) == other.kind()
+        && other.weight() == 1
+        && weight(row) == 1
         && (row >= eventIdLengths.length || eventIdLengths[row] == 0)
         && userLength(row) == 0
         && !isJoined(row)
@@ -183,9 +185,9 @@ final class Columns {
   void complete(Row row) {
     setUser(row.user(), 0, row.user().length);
     setLabels(row.labels());
-    if (row.kind() != Row.Kind.DELTA || row.quota() != null) {
+    if (row.kind() != Row.Kind.DELTA || row.quota() != null || row.weight() != 1) {
       amounts = amounts == null ? new AmountColumn() : amounts;
-      amounts.set(rows - 1, row.kind(), row.quota());
+      amounts.set(rows - 1, row.kind(), row.quota(), row.weight());
     }
   }
 
@@ -465,6 +467,7 @@ final class Columns {
               labels(i),
               kind(i),
               quota(i),
+              weight(i),
               isJoined(i + 1) ? all[i + 1] : null);
       userEnd -= user.length;
       idEnd -= idLength;
@@ -478,6 +481,10 @@ final class Columns {
 
   private Row.Kind kind(int row) {
     return amounts == null ? Row.Kind.DELTA : amounts.kind(row);
+  }
+
+  private double weight(int row) {
+    return amounts == null ? 1 : amounts.weight(row);
   }
 
   private long delta(int row) {

@@ -3,6 +3,9 @@ package org.tallyring.client.recording;
 import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
+import org.tallyring.client.TallyringException;
+import org.tallyring.proto.namespace.Sampling;
+import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * A validated increment. The arrays are shared, and must not be modified.
@@ -13,6 +16,7 @@ import org.tallyring.client.Increment;
  * @param time the event time in milliseconds since 1970-01-01T00:00:00Z, or {@link #UNTIMED}
  * @param eventId null for none
  * @param kind the meaning of {@code delta} and {@code decimalDelta}
+ * @param weight the sample weight, by which {@code delta} is not multiplied yet
  * @param next the next amount of the same event, which has no event id; null for none
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared, and copies would be slow.
@@ -27,6 +31,7 @@ public record Row(
     Labels labels,
     Kind kind,
     @Nullable RowQuota quota,
+    double weight,
     @Nullable Row next) {
 
   /** The meaning of a row's number. */
@@ -66,7 +71,7 @@ public record Row(
       long time,
       byte @Nullable [] eventId,
       Labels labels) {
-    this(metric, key, user, delta, decimalDelta, time, eventId, labels, Kind.DELTA, null, null);
+    this(metric, key, user, delta, decimalDelta, time, eventId, labels, Kind.DELTA, null, 1, null);
   }
 
   /** Creates an increment of 1 without further fields. */
@@ -76,18 +81,19 @@ public record Row(
 
   /** Returns a copy with a delta in minor units. */
   public Row withDelta(long minorUnits) {
-    return new Row(metric, key, user, minorUnits, null, time, eventId, labels, kind, quota, next);
+    return new Row(
+        metric, key, user, minorUnits, null, time, eventId, labels, kind, quota, weight, next);
   }
 
   Row withKind(Kind other) {
     return new Row(
-        metric, key, user, delta, decimalDelta, time, eventId, labels, other, quota, next);
+        metric, key, user, delta, decimalDelta, time, eventId, labels, other, quota, weight, next);
   }
 
   /** Returns a copy with a quota. */
   public Row withQuota(RowQuota limit) {
     return new Row(
-        metric, key, user, delta, decimalDelta, time, eventId, labels, kind, limit, next);
+        metric, key, user, delta, decimalDelta, time, eventId, labels, kind, limit, weight, next);
   }
 
   /** Returns a copy whose amounts are all negated. They must be in minor units. */
@@ -103,7 +109,27 @@ public record Row(
         labels,
         kind,
         quota,
+        weight,
         next == null ? null : next.negated());
+  }
+
+  /** Rejects an invalid weight, or one whose product with the delta cannot be counted. */
+  public void checkWeight() {
+    boolean valid = Sampling.isWeight(weight);
+    if (!valid || Sampling.weighted(delta, weight).isEmpty()) {
+      throw TallyringException.definite(
+          ErrorReason.ERROR_REASON_BAD_DELTA,
+          "sample_weight: "
+              + weight
+              + " (expected: "
+              + (valid ? Sampling.PRODUCT_RULE : Sampling.WEIGHT_RULE)
+              + ")");
+    }
+  }
+
+  /** The number that the row adds to its count. */
+  public long weightedDelta() {
+    return weight == 1 ? delta : Sampling.weighted(delta, weight).orElseThrow();
   }
 
   /** Whether the row can be sent without the definition of its metric. */
@@ -127,7 +153,9 @@ public record Row(
   public Increment toIncrement() {
     boolean single = next == null && kind != Kind.AMOUNT;
     Increment.Builder increment =
-        (single ? Increment.builder(metric, key) : Increment.forKey(key)).user(user);
+        (single ? Increment.builder(metric, key) : Increment.forKey(key))
+            .user(user)
+            .sampleWeight(weight);
     for (Row amount = this; amount != null; amount = amount.next) {
       amount.addTo(increment, single);
       amount.labels.toMap().forEach(increment::label);

@@ -83,7 +83,11 @@ public final class RowResolver {
                 labels(row.labels(), metric, definitions),
                 kind,
                 amount.quota() == null ? null : amount.quota().inMinorUnits(metric.getScale()),
+                row.weight(),
                 resolved);
+        if (row.weight() != 1) {
+          resolved.checkWeight();
+        }
       }
     }
     Row first = resolved == null ? row : resolved;
@@ -98,6 +102,7 @@ public final class RowResolver {
         first.labels(),
         resolved == null ? Row.Kind.SKIPPED : first.kind(),
         first.quota(),
+        row.weight(),
         resolved == null ? null : first.next());
   }
 

@@ -38,7 +38,7 @@ final class Increments {
       builder.eventId(row.eventId());
     }
     row.labels().forEach(builder::label);
-    return builder.user(row.user()).build();
+    return builder.user(row.user()).sampleWeight(row.sampleWeight()).build();
   }
 
   /** Describes a converted row for a message, with amounts as its input had them. */

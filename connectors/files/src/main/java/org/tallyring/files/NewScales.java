@@ -96,6 +96,7 @@ final class NewScales implements RowHandler {
     Integer given = plan.created().scale(metric);
     return plan.created().strategy(metric).toBuilder()
         .setName(metric)
+        .setSampled(plan.columns().amounts().hasWeight())
         .addAllLabels(plan.columns().labels().keySet())
         .setScale(given == null ? detect(metric) : given)
         .setRound(plan.created().round())

@@ -1,8 +1,8 @@
 package org.tallyring.mapping;
 
+import com.google.common.collect.Sets;
 import java.math.BigDecimal;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,12 +23,17 @@ public final class AmountColumns {
   /** No amounts. */
   public static final AmountColumns NONE = new AmountColumns(Map.of(), List.of());
 
+  /** The name of the sample weight among the formulas. No metric has upper-case letters. */
+  static final String WEIGHT = "FORMULA";
+
   private final Map<String, Formula> formulas;
   private final List<ColumnRef> operands;
+  private final Set<String> metrics;
 
   private AmountColumns(Map<String, Formula> formulas, List<ColumnRef> operands) {
     this.formulas = formulas;
     this.operands = operands;
+    metrics = Sets.difference(formulas.keySet(), Set.of(WEIGHT)).immutableCopy();
   }
 
   /**
@@ -52,25 +57,42 @@ public final class AmountColumns {
             ? new MappingException(option, parts[0] + " twice", "each metric once")
             : new MappingException(violation);
       }
-      try {
-        formulas.put(
-            parts[0],
-            Formula.parse(
-                parts.length == 1 ? "1" : parts[1],
-                column -> {
-                  operands.add(new ColumnRef(option + " " + parts[0], column));
-                  return operands.size() - 1;
-                }));
-      } catch (IllegalArgumentException malformed) {
-        throw new MappingException(option, value, String.valueOf(malformed.getMessage()));
-      }
+      formulas.put(
+          parts[0], formula(option, value, parts[0], parts.length == 1 ? "1" : parts[1], operands));
     }
     return new AmountColumns(formulas, List.copyOf(operands));
   }
 
+  /** Parses a formula, and appends its columns to the operands. */
+  private static Formula formula(
+      String option, String value, String name, String text, List<ColumnRef> operands) {
+    try {
+      return Formula.parse(
+          text,
+          column -> {
+            operands.add(new ColumnRef(option + " " + name, column));
+            return operands.size() - 1;
+          });
+    } catch (IllegalArgumentException malformed) {
+      throw new MappingException(option, value, String.valueOf(malformed.getMessage()));
+    }
+  }
+
+  /** Returns a copy with a formula for the sample weight, such as {@code 1/rate}. */
+  AmountColumns withWeight(String option, String text) {
+    List<ColumnRef> columns = new ArrayList<>(operands);
+    Map<String, Formula> all = new LinkedHashMap<>(formulas);
+    all.put(WEIGHT, formula(option, text, WEIGHT, text, columns));
+    return new AmountColumns(all, List.copyOf(columns));
+  }
+
+  public boolean hasWeight() {
+    return formulas.containsKey(WEIGHT);
+  }
+
   /** The metrics, in the given order. */
   public Set<String> metrics() {
-    return Collections.unmodifiableSet(formulas.keySet());
+    return metrics;
   }
 
   public boolean isEmpty() {
@@ -109,7 +131,9 @@ public final class AmountColumns {
     try {
       return Objects.requireNonNull(formulas.get(metric)).evaluate(numbers);
     } catch (ArithmeticException undefined) {
-      throw new IllegalArgumentException(metric + ": " + undefined.getMessage(), undefined);
+      throw new IllegalArgumentException(
+          (metric.equals(WEIGHT) ? "sample_weight" : metric) + ": " + undefined.getMessage(),
+          undefined);
     }
   }
 }

@@ -60,8 +60,14 @@ public final class AmountParser {
 
   /** Why a metric cannot take the rows of a mapping; null if it can. */
   public static @Nullable String violation(Columns columns, MetricDefinition metric) {
+    if (columns.amounts().hasWeight() && !metric.getSampled()) {
+      return "metric "
+          + metric.getName()
+          + " takes no sample weights. Use a metric that was created with --sampled";
+    }
     boolean subtracts =
         !metric.hasMinimum()
+            && metric.getWhenFullValue() == 0
             && (metric.hasFixedWindow()
                 || metric.hasSlidingWindow()
                 || metric.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET);
@@ -135,6 +141,13 @@ public final class AmountParser {
               definition);
     }
     return counts ? parsed : List.of();
+  }
+
+  /** The sample weight of a row. Throws as {@link #parse} does. */
+  double weight(RawRow.Amounts cells) {
+    return columns.amounts().hasWeight()
+        ? numbers.amount(AmountColumns.WEIGHT, Decimals.MAX_SCALE, cells.operands()).doubleValue()
+        : 1;
   }
 
   /**

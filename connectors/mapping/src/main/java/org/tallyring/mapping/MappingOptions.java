@@ -22,6 +22,7 @@ public final class MappingOptions {
           "metric_column",
           "delta",
           "amount",
+          "sample_weight",
           "time",
           "user",
           "event_id",
@@ -85,7 +86,7 @@ public final class MappingOptions {
             column("user", 0),
             labels(),
             new RowOptions(where, List.of(), null, false, false, false),
-            AmountColumns.parse(spelling.apply("amount"), all("amount")),
+            amounts(),
             !all("changes").isEmpty(),
             decimalMark(),
             /* legacy= */ false);
@@ -93,6 +94,22 @@ public final class MappingOptions {
       columns = withDefault(columns, value);
     }
     return columns;
+  }
+
+  private AmountColumns amounts() {
+    AmountColumns amounts = AmountColumns.parse(spelling.apply("amount"), all("amount"));
+    if (all("sample_weight").isEmpty()) {
+      return amounts;
+    }
+    if (amounts.isEmpty() || !all("changes").isEmpty()) {
+      throw new MappingException(
+          "%s needs %s, whose value can be just a metric, and cannot be used with %s"
+              .formatted(
+                  spelling.apply("sample_weight"),
+                  spelling.apply("amount"),
+                  spelling.apply("changes")));
+    }
+    return amounts.withWeight(spelling.apply("sample_weight"), all("sample_weight").get(0));
   }
 
   private @Nullable DecimalMark decimalMark() {

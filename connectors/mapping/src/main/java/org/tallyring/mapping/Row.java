@@ -26,6 +26,7 @@ public record Row(
     byte[] key,
     byte[] user,
     List<Amount> amounts,
+    double sampleWeight,
     @Nullable Long timeMillis,
     byte @Nullable [] eventId,
     Map<String, String> labels) {

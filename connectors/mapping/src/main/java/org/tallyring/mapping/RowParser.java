@@ -118,6 +118,7 @@ public final class RowParser implements RowHandler {
                     keyBytes,
                     userBytes,
                     parsed,
+                    weight(row.amounts()),
                     timeMillis,
                     eventId(row.eventId(), parsed),
                     labels(row.labels())));
@@ -155,6 +156,14 @@ public final class RowParser implements RowHandler {
     require(ErrorReason.ERROR_REASON_BAD_NAME, resolved.violation());
     try {
       return amounts.parse(resolved.metric(), cells);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidRow(ErrorReason.ERROR_REASON_BAD_DELTA, e.getMessage());
+    }
+  }
+
+  private double weight(RawRow.Amounts cells) throws InvalidRow {
+    try {
+      return amounts.weight(cells);
     } catch (IllegalArgumentException e) {
       throw new InvalidRow(ErrorReason.ERROR_REASON_BAD_DELTA, e.getMessage());
     }

@@ -13,6 +13,9 @@ public interface DefinitionInput {
   /** Returns a string. */
   @Nullable String text(String field);
 
+  /** Returns a boolean; false if the field is absent. */
+  boolean flag(String field);
+
   /** Returns a 32-bit integer. */
   @Nullable Integer int32(String field);
 

@@ -14,6 +14,7 @@ import java.util.StringJoiner;
 import java.util.stream.Stream;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Rounding;
+import org.tallyring.proto.v1.WhenFull;
 
 /**
  * Declares, parses and formats the fields of a metric, for REST and the command line. The shards
@@ -67,7 +68,17 @@ public final class MetricFields {
                       String.class,
                       "N",
                       "Reject increments that would take a key's all-time count below N, which is"
-                          + " at most 0. Only with fixed_window. Default: no minimum.")))
+                          + " at most 0. Only with fixed_window. Default: no minimum."),
+                  new DefinitionField(
+                      "sampled",
+                      Boolean.class,
+                      "",
+                      "Let increments have a sample weight, and report the sampling error of counts. Only with fixed_window."),
+                  new DefinitionField(
+                      "when_full",
+                      String.class,
+                      "STRATEGY",
+                      "heavy_hitters: swap to that strategy before the namespace reaches a key or memory limit. Default: stay exact, and reject new keys at the limit.")))
           .toList();
 
   /** The rounding modes, for error messages. */
@@ -86,7 +97,18 @@ public final class MetricFields {
     if (minimum != null) {
       metric.setMinimum(minimum);
     }
-    return metric.setScale(scale).setRound(rounding(input)).build();
+    String whenFull = input.text("when_full");
+    if (whenFull != null) {
+      if (!whenFull.equals("heavy_hitters")) {
+        throw input.invalid("when_full", whenFull + " (expected: heavy_hitters)");
+      }
+      metric.setWhenFull(WhenFull.WHEN_FULL_HEAVY_HITTERS);
+    }
+    return metric
+        .setScale(scale)
+        .setRound(rounding(input))
+        .setSampled(input.flag("sampled"))
+        .build();
   }
 
   private static Rounding rounding(DefinitionInput input) {
@@ -146,8 +168,8 @@ public final class MetricFields {
   }
 
   /**
-   * Returns the fields that are set by name, in output order. A value is a string, a number or a
-   * list of strings.
+   * Returns the fields that are set by name, in output order. A value is a string, a number, true
+   * or a list of strings.
    */
   public static Map<String, Object> format(MetricDefinition metric) {
     Map<String, Object> values = new LinkedHashMap<>();
@@ -174,6 +196,12 @@ public final class MetricFields {
     if (metric.hasMinimum()) {
       values.put("minimum", Decimals.of(metric.getMinimum(), metric.getScale()));
     }
+    if (metric.getSampled()) {
+      values.put("sampled", true);
+    }
+    if (metric.getWhenFull() == WhenFull.WHEN_FULL_HEAVY_HITTERS) {
+      values.put("when_full", "heavy_hitters");
+    }
     return values;
   }
 
@@ -185,7 +213,10 @@ public final class MetricFields {
     format(metric.toBuilder().clearLabels().build())
         .forEach(
             (field, value) ->
-                text.add(unnamed.contains(field) ? value.toString() : field + " " + value));
+                text.add(
+                    unnamed.contains(field)
+                        ? value.toString()
+                        : value instanceof Boolean ? field : field + " " + value));
     return metric.getLabelsCount() == 0
         ? text.toString()
         : text + " by " + String.join(", ", metric.getLabelsList());

@@ -5,6 +5,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Retention;
 import org.tallyring.proto.v1.UpdateNamespaceRequestOrBuilder;
+import org.tallyring.proto.v1.WhenFull;
 import org.tallyring.proto.window.Calendars;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Calendar;
@@ -124,5 +125,15 @@ public final class Namespaces {
   public static long dayRetentionMillis(NamespaceDefinition namespace) {
     Retention retention = namespace.getRetention();
     return retention.hasDayMillis() ? retention.getDayMillis() : DAY_RETENTION_MILLIS;
+  }
+
+  /** Whether a metric exists and is sampled. */
+  public static boolean isSampled(NamespaceDefinition namespace, String metric) {
+    return metric(namespace, metric).filter(MetricDefinition::getSampled).isPresent();
+  }
+
+  /** Whether a metric will swap to heavy hitters when its namespace is almost full. */
+  public static boolean swapsWhenFull(MetricDefinition metric) {
+    return metric.getWhenFull() == WhenFull.WHEN_FULL_HEAVY_HITTERS && !metric.hasHeavyHitters();
   }
 }

@@ -20,6 +20,7 @@ import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.namespace.MetricErrors;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.ErrorReason;
@@ -89,6 +90,7 @@ public final class QueryValidator {
     List<Integer> included =
         request.getIncludeList().stream().map(name -> index("include", name)).toList();
     score();
+    addVariances();
     scan.setOutputs(scan.getColumnsCount());
     conditions.forEach(this::addCondition);
     zeros();
@@ -250,6 +252,15 @@ public final class QueryValidator {
     }
   }
 
+  private void addVariances() {
+    if (metric.getSampled()) {
+      if (request.hasTrend()) {
+        scan.addAllColumns(Variances.columns(scan.getColumns(scan.getColumnsCount() - 1)));
+      }
+      scan.addAllColumns(Variances.columns(scan.getColumns(0)));
+    }
+  }
+
   private void addCondition(Filter filter) {
     boolean ofEarlier = filter.getName().startsWith(FilterText.COMPARED);
     String name = filter.getName().substring(ofEarlier ? FilterText.COMPARED.length() : 0);
@@ -366,7 +377,9 @@ public final class QueryValidator {
       List<String> outputs =
           lacking(
               by,
-              scan.getColumnsList().stream().limit(scan.getOutputs()).map(ScanColumn::getMetric));
+              scan.getColumnsList().stream()
+                  .limit(scan.getOutputs())
+                  .map(column -> Sampling.ownerOf(column.getMetric())));
       if (!outputs.isEmpty()) {
         throw QueryErrors.invalid(
             ErrorReason.ERROR_REASON_BAD_LABEL,

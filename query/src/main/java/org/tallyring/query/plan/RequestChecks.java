@@ -231,6 +231,9 @@ public final class RequestChecks {
     if (request.getComparePrevious() && request.getStep() != Window.WINDOW_UNSPECIFIED) {
       throw QueryErrors.conflict("compare=previous", "step; use compare=period");
     }
+    if (request.getAnyOrder() && request.getFunnelCount() == 0) {
+      throw QueryErrors.invalid("order", "any", "only in a funnel");
+    }
     if (request.getFunnelCount() == 1) {
       throw QueryErrors.invalid("steps", request.getFunnel(0), "2 to " + MAX_PARTS + " metrics");
     }

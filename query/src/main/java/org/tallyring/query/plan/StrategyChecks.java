@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanPlanOrBuilder;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.QueryRequest;
@@ -49,7 +50,13 @@ final class StrategyChecks {
     }
     for (int column = 0; column < scan.getColumnsCount(); column++) {
       MetricDefinition metric =
-          Objects.requireNonNull(metrics.get(scan.getColumns(column).getMetric()));
+          Objects.requireNonNull(
+              metrics.get(Sampling.ownerOf(scan.getColumns(column).getMetric())));
+      if (metric.getSampled() && scan.getKind() != ScanPlan.Kind.KIND_GROUPS) {
+        throw QueryErrors.strategy(
+            metric,
+            "is sampled (expected: a metric with every event of a user, for cohorts and funnels)");
+      }
       if (metric.hasHeavyHitters()
           && (deciding.contains(column) || scan.getKind() != ScanPlan.Kind.KIND_GROUPS)) {
         throw QueryErrors.strategy(

@@ -50,7 +50,7 @@ public final class TimePlanner {
       return Selections.translated(() -> new SeriesPlanner(plan, time).plan());
     }
     if (request.getFunnelCount() > 0) {
-      return funnel(plan, time);
+      return request.getAnyOrder() ? unorderedFunnel(plan, time) : funnel(plan, time);
     }
     Cycle cycle = plan.cycle();
     boolean allTime = RequestChecks.isAllTime(request.getWindow());
@@ -152,6 +152,17 @@ public final class TimePlanner {
       start = end;
     }
     return groups;
+  }
+
+  /** Steps within one slice count as in order, so the whole time is one slice. */
+  private static TimedScan unorderedFunnel(QueryPlan plan, Timeline time) {
+    Resolved present = compare(plan.request(), time).present();
+    TimedScan whole = scan(plan, present, time);
+    if (whole == null) {
+      throw QueryErrors.expired("steps: a funnel", present.interval().level(), time);
+    }
+    return whole.withScan(
+        whole.scan().toBuilder().addSlices(whole.scan().getPeriod()).build(), whole.endMillis());
   }
 
   /** Reads the finest level that is retained for the whole time and has few enough buckets. */

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.KeyRow;
@@ -16,6 +17,7 @@ import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.UsualScoring;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.Baseline;
 import org.tallyring.proto.v1.ErrorReason;
@@ -149,7 +151,7 @@ public final class TrendBaseline {
       scoreAsVersion1(scan);
     } else {
       double weight = partialWeight(shares, rows.size(), (double) elapsedMillis / baselineMillis);
-      score(scan, parts, noises(rows).setPartialWeight(weight).setUnobserved(unobserved));
+      score(scan, noises(rows).setPartialWeight(weight).setUnobserved(unobserved));
     }
     boolean fellBack =
         kind == Kind.RIGHT_BEFORE && !unobserved && !plan.request().getTrend().hasBaselineHours();
@@ -188,13 +190,20 @@ public final class TrendBaseline {
           ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
           "some shard cannot rank falling keys. Upgrade every shard, then retry");
     }
-    scan.getColumnsBuilder(scan.getScoring().getColumns(1))
-        .setBaseline(
-            Slices.period(parts.stream().flatMap(part -> part.intervals().stream()).toList()));
+    scan.getColumnsBuilder(scan.getScoring().getColumns(1)).setBaseline(references());
   }
 
-  private static void score(
-      ScanPlan.Builder scan, List<ElapsedPart> parts, UsualScoring.Builder usual) {
+  private Period references() {
+    return Slices.period(parts.stream().flatMap(part -> part.intervals().stream()).toList());
+  }
+
+  private void score(ScanPlan.Builder scan, UsualScoring.Builder usual) {
+    if (plan.metric().getSampled()) {
+      int first = scan.getOutputs() - 2 * Sampling.DIGITS;
+      IntStream.range(first, scan.getOutputs()).forEach(usual::addVarianceColumns);
+      IntStream.range(first, first + Sampling.DIGITS)
+          .forEach(digit -> scan.getColumnsBuilder(digit).setBaseline(references()));
+    }
     int column = scan.getScoring().getColumns(1);
     scan.getScoringBuilder().setUsual(usual).clearColumns().addColumns(0);
     for (ElapsedPart part : parts) {

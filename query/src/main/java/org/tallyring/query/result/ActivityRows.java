@@ -57,7 +57,8 @@ final class ActivityRows {
       root.addRowsBuilder()
           .setValue(plan.request().getFunnel(step))
           .setCount(sums[step])
-          .setUncertain(step == 0 ? 0 : sums[step] - sums[steps + step]);
+          .setUncertain(
+              step == 0 || plan.request().getAnyOrder() ? 0 : sums[step] - sums[steps + step]);
     }
     return root.build();
   }

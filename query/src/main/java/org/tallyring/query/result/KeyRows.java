@@ -26,6 +26,7 @@ import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.Variances;
 import org.tallyring.query.scan.Aggregate;
 import org.tallyring.query.scan.Scorer;
 
@@ -190,6 +191,9 @@ public final class KeyRows {
     QueryRow.Builder row = QueryRow.newBuilder();
     if (!Aggregate.isAbsent(counts[0], plan.scan().getColumns(0))) {
       row.setCount(counts[0]);
+    }
+    if (plan.metric().getSampled()) {
+      row.setSamplingError(Math.sqrt(Variances.of(counts)));
     }
     for (int column : plan.included()) {
       boolean absent = Aggregate.isAbsent(counts[column], plan.scan().getColumns(column));

@@ -137,6 +137,7 @@ public final class ResultTree {
         .setMetric(plan.metric().getName())
         .addAllDimensions(plan.dimensions())
         .setZeros(plan.request().getZeros())
+        .setAnyOrder(plan.request().getAnyOrder())
         .setOffset(plan.request().getOffset())
         .addAllNotes(plan.notes())
         .addAllUnfilteredMetrics(plan.unfiltered());

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.Anomalies;
 import org.tallyring.proto.v1.QueryResponse;
@@ -21,6 +22,7 @@ import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.plan.Slices;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.plan.Timeline;
+import org.tallyring.query.plan.Variances;
 import org.tallyring.query.usual.Usual;
 import org.tallyring.query.usual.UsualHistory;
 import org.tallyring.topology.window.Interval;
@@ -66,7 +68,11 @@ public final class UsualSeries {
     if (earlier.isEmpty()) {
       return Optional.empty();
     }
-    ScanPlan.Builder scan = plan.scan().toBuilder().setOutputs(1).clearCountKeys().clearZeros();
+    ScanPlan.Builder scan =
+        plan.scan().toBuilder()
+            .setOutputs(plan.metric().getSampled() ? plan.scan().getOutputs() : 1)
+            .clearCountKeys()
+            .clearZeros();
     earlier.forEach(step -> scan.addSlices(Slices.period(List.of(step))));
     return Optional.of(
         series.withScan(scan.setPeriod(scan.getSlices(0)).build(), earlier.get(0).endMillis()));
@@ -89,11 +95,21 @@ public final class UsualSeries {
     Map<Long, Long> counts = new HashMap<>();
     long[] sums = Slices.sums(history, earlier.size());
     IntStream.range(0, sums.length).forEach(i -> counts.put(earlier.get(i).startMillis(), sums[i]));
+    Map<Long, Double> variances = new HashMap<>();
+    history.getGroupsList().stream()
+        .filter(group -> plan.metric().getSampled() && group.getId().hasSlice())
+        .forEach(
+            group ->
+                variances.put(
+                    earlier.get(group.getId().getSlice()).startMillis(), Variances.of(group)));
+    double unit = (double) Decimals.unit(plan.metric().getScale());
     List<QueryRow> points = new ArrayList<>();
     int young = 0;
     for (QueryRow point : response.getTotal().getRowsList()) {
       Interval step = step(point);
       counts.put(step.startMillis(), point.getCount());
+      double variance = point.getSamplingError() * point.getSamplingError();
+      variances.put(step.startMillis(), variance);
       UsualHistory past = new UsualHistory(step, UsualHistory.DEFAULT_WEEKS, fromMillis);
       young += past.isSufficient() ? 0 : 1;
       boolean known =
@@ -104,11 +120,14 @@ public final class UsualSeries {
               ? withUsual(
                   point,
                   past.usual(
-                      each ->
-                          each.endMillis() > time.nowMillis()
-                              ? 0
-                              : counts.getOrDefault(each.startMillis(), 0L),
-                      (double) Decimals.unit(plan.metric().getScale())))
+                          each ->
+                              each.endMillis() > time.nowMillis()
+                                  ? 0
+                                  : counts.getOrDefault(each.startMillis(), 0L),
+                          each -> variances.getOrDefault(each.startMillis(), 0.0),
+                          unit)
+                      .withEventSize(
+                          unit + Sampling.addedEventSize(variance, (double) point.getCount())))
               : point);
     }
     QueryResponse.Builder result = response.toBuilder().setExpected(true);

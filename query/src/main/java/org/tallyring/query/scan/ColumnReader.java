@@ -16,6 +16,7 @@ import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.topology.window.Interval;
@@ -209,6 +210,9 @@ final class ColumnReader {
 
   /** A bound on the error that counts without label values cause. */
   long unknownBound() {
+    if (Sampling.isDigitMetric(column.getMetric())) {
+      return 0;
+    }
     return lacksValues ? Long.MAX_VALUE : Math.abs(Math.max(unknown(), -Long.MAX_VALUE));
   }
 

@@ -17,6 +17,7 @@ import org.tallyring.proto.internal.v1.Scoring;
 import org.tallyring.proto.internal.v1.UsualScoring;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.query.usual.Usual;
@@ -65,7 +66,7 @@ public final class Scorer {
 
   /** The columns that the value depends on. */
   int[] inputs() {
-    return inputs.clone();
+    return Ints.concat(inputs, Ints.toArray(scoring.getUsual().getVarianceColumnsList()));
   }
 
   /** Whether a row has a value: not with an absent input, or a ratio with a zero denominator. */
@@ -154,7 +155,20 @@ public final class Scorer {
     while (sizeClass > 0 && size >= model.getClassMinimums(sizeClass - 1)) {
       sizeClass--;
     }
-    return Usual.of(references, model.getNoise(sizeClass), unit);
+    double sampling =
+        model.getVarianceColumnsCount() == 0
+            ? 0
+            : Math.max(
+                addedEventSize(counts, 0, size),
+                addedEventSize(counts, Sampling.DIGITS, counts[inputs[0]]));
+    return Usual.of(references, model.getNoise(sizeClass), unit + sampling);
+  }
+
+  private double addedEventSize(long[] counts, int firstDigit, long count) {
+    return Sampling.addedEventSize(
+        Sampling.variance(
+            digit -> counts[scoring.getUsual().getVarianceColumns(firstDigit + digit)]),
+        (double) count);
   }
 
   private double reference(long[] counts, int index) {

@@ -48,7 +48,7 @@ public enum QueryForm {
   /** Keys by their first and later active steps. */
   COHORTS("step window last at start end where prefix contains search"),
   /** Keys that were active in several metrics in order. */
-  FUNNEL("steps window last at align start end where prefix contains search"),
+  FUNNEL("steps order window last at align start end where prefix contains search"),
   /** Any query. */
   QUERY(
       "metric key window last at align start end where prefix contains search filter_scope by step include score keys compare k order zeros ties rank_of neighbors page_size page_token offset trending min_count baseline_hours expected anomalies min_score cohorts steps");

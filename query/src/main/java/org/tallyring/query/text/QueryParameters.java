@@ -71,9 +71,15 @@ final class QueryParameters {
     }
     number("k", ErrorReason.ERROR_REASON_BAD_K, "1.." + Limits.RANKED_KEYS)
         .ifPresent(request::setK);
-    choice("order", "asc", "desc")
+    (request.getFunnelCount() > 0 && !List.of("asc", "desc").contains(text("order").orElse(""))
+            ? choice("order", "sequence", "any")
+            : choice("order", "asc", "desc"))
         .ifPresent(
-            order -> request.setAscending(order.equals("asc")).setDescending(order.equals("desc")));
+            order ->
+                request
+                    .setAnyOrder(order.equals("any"))
+                    .setAscending(order.equals("asc"))
+                    .setDescending(order.equals("desc")));
     choice("ties", "equal", "first")
         .ifPresent(ties -> request.setTies(Ties.valueOf(constant("TIES_", ties))));
     number("offset", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0.." + Integer.MAX_VALUE)

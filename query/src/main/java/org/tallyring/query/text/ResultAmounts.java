@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 
@@ -27,6 +28,10 @@ record ResultAmounts(QueryResponse response) {
     }
     List<Integer> scales = response.getLabel().getIncludedScalesList();
     return Decimals.of(row.getIncluded(index), scales.isEmpty() ? 0 : scales.get(index));
+  }
+
+  Number samplingError(QueryRow row) {
+    return Sampling.inMajorUnits(row.getSamplingError(), response.getLabel().getScale());
   }
 
   /** The mean per hour over the baseline of a trend. */

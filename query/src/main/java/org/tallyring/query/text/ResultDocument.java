@@ -66,7 +66,9 @@ public final class ResultDocument {
       case KIND_TIME -> nested(document, response.getTotal(), 0);
       case KIND_COHORT -> document.put("cohorts", list(response.getTotal(), this::cohort));
       case KIND_FUNNEL_STEP -> {
-        document.put("resolution", MetadataFields.bucket(response.getLabel()));
+        document.put(
+            "resolution",
+            request.getAnyOrder() ? null : MetadataFields.bucket(response.getLabel()));
         document.put("steps", list(response.getTotal(), ResultDocument::funnelStep));
       }
       default -> total(document, compared);
@@ -273,6 +275,9 @@ public final class ResultDocument {
   /** Adds a row's measures other than its count. */
   private Map<String, @Nullable Object> measures(
       Map<String, @Nullable Object> fields, QueryRow row) {
+    if (row.hasSamplingError()) {
+      fields.put("sampling_error", amounts.samplingError(row));
+    }
     if (row.hasBaselineCount()) {
       fields.put("baseline_count", amounts.of(row.getBaselineCount()));
       fields.put("baseline_mean", amounts.baselineMean(row));

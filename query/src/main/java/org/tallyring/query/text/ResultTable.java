@@ -149,6 +149,9 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
               request.getInclude(i),
               row -> Objects.requireNonNullElse(amounts.included(row, index), "")));
     }
+    if (response.getLabel().getSampled()) {
+      columns.add(ofRow("sampling_error", amounts::samplingError));
+    }
     if (request.getCountKeys() && ofGroups) {
       columns.add(ofRow("keys", QueryRow::getKeys));
     }

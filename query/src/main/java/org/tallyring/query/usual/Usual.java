@@ -221,6 +221,11 @@ public final class Usual {
     return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
   }
 
+  /** The same for a count whose events have at least this size, because they are sampled. */
+  public Usual withEventSize(double size) {
+    return size > unit ? new Usual(expected, noise, references, size) : this;
+  }
+
   /** The expected count, rounded. */
   public long expected() {
     return Math.round(expected);

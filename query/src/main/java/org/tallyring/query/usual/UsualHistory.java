@@ -2,8 +2,10 @@ package org.tallyring.query.usual;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -79,6 +81,18 @@ public final class UsualHistory {
             .toList(),
         weeks,
         unit);
+  }
+
+  /** As above, for counts with a sampling variance. Only that of the references is read. */
+  public Usual usual(
+      ToLongFunction<Interval> counts, ToDoubleFunction<Interval> variances, double unit) {
+    double variance = 0;
+    double count = 0;
+    for (Interval reference : references()) {
+      variance += variances.applyAsDouble(reference);
+      count += (double) counts.applyAsLong(reference);
+    }
+    return usual(counts, unit + Sampling.addedEventSize(variance, count));
   }
 
   private List<List<Interval>> series() {

@@ -90,6 +90,16 @@ public final class BatchResponses {
                     Code.UNAVAILABLE, ErrorReason.ERROR_REASON_IN_DOUBT, message, HANDOFF_DELAY)));
   }
 
+  /** Every client and shard retries this reason. */
+  static RecordStreamResponse.Builder swapping() {
+    return refused(
+        Errors.retryable(
+            Code.UNAVAILABLE,
+            ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
+            "the namespace is full, and a metric is being swapped to heavy_hitters, which needs ZooKeeper. Retry",
+            HANDOFF_DELAY));
+  }
+
   public static RecordStreamResponse.Builder recovering(int rangeId) {
     return refused(
         Errors.retryable(

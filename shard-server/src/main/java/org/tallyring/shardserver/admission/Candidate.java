@@ -1,12 +1,15 @@
 package org.tallyring.shardserver.admission;
 
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.quota.Quotas;
 
 /** A batch that is being checked, or is admitted and in flight. */
 final class Candidate {
@@ -70,5 +73,20 @@ final class Candidate {
 
   Verdict reject(BatchViolation violation) {
     return respond(BatchResponses.invalid(violation));
+  }
+
+  /**
+   * Requests the {@code when_full} swaps of the batch's metrics, and returns whether there are any.
+   */
+  boolean requestSwaps(Quotas quotas) {
+    boolean any = false;
+    for (MetricDefinition metric : inEffect.getMetricsList()) {
+      if (Namespaces.swapsWhenFull(metric)
+          && submission.batch().metrics().contains(metric.getName())) {
+        quotas.requestSwap(inEffect, metric.getName());
+        any = true;
+      }
+    }
+    return any;
   }
 }

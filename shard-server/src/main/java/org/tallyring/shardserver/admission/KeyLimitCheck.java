@@ -21,6 +21,9 @@ final class KeyLimitCheck implements Check {
   /** The new keys of an in-flight batch. */
   private record Arrival(Candidate batch, long namespaceUid, Set<ByteString> keys) {}
 
+  /** The share of the limit that a metric with {@code when_full} leaves to the other metrics. */
+  private static final double SPARE_SHARE = 0.1;
+
   private final RangeEngine engine;
   private final Quotas quotas;
 
@@ -63,6 +66,11 @@ final class KeyLimitCheck implements Check {
                 engine,
                 engine.stats().keys(uid) + known.size(),
                 newKeys.size());
+    if ((double) (room - newKeys.size()) < SPARE_SHARE * namespace.getLimits().getMaxKeys()
+        && batch.requestSwaps(quotas)) {
+      reportKeys(namespace);
+      return batch.respond(BatchResponses.swapping());
+    }
     if (room >= newKeys.size()) {
       arrivals.add(new Arrival(batch, uid, newKeys));
       arriving.computeIfAbsent(uid, none -> new HashSet<>()).addAll(newKeys);

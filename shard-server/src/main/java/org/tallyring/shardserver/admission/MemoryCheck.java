@@ -77,6 +77,9 @@ final class MemoryCheck implements Check {
         return new Verdict.AwaitIdle();
       }
     }
+    if (isAlmostFull(batch) && batch.requestSwaps(quotas)) {
+      return batch.respond(BatchResponses.swapping());
+    }
     Restriction ofQuota = quotaRestriction(batch, MemoryCheck::growsOnlyForQuotas);
     Restriction restriction = Comparators.max(ofQuota, memory.restriction(uid));
     mayAddKeys = true;
@@ -105,6 +108,17 @@ final class MemoryCheck implements Check {
             && dryRun.reusesSlots(batch.inEffect, batch.columns, rows)
         ? null
         : rejections.rejectRows(batch, rows, byQuota);
+  }
+
+  /** Whether more exact counts would leave too little memory for sketches. */
+  private boolean isAlmostFull(Candidate batch) {
+    long limit = batch.inEffect.getLimits().getMaxMemory();
+    return memory.isFilling(batch.namespace.getUid())
+        || (limit > 0
+            && quotas.of(batch.namespace).memory()
+                    + batch.submission().bytes()
+                    + (long) batch.columns.rows() * COUNT_ROW_BYTES
+                > limit / 2);
   }
 
   private boolean hasKeysInFlight(long uid) {

@@ -16,6 +16,7 @@ import org.tallyring.proto.internal.v1.QueryCountsResponse;
 import org.tallyring.proto.internal.v1.RangeRevision;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -106,6 +107,7 @@ final class CountsReader {
                         .setAsOfTime(ProtoTimes.timestamp(now))
                         .setRangesTotal(keys.size())
                         .setValues(Values.areKeptBy(namespace, request.getMetric()))
+                        .setSampled(Namespaces.isSampled(namespace, request.getMetric()))
                         .setScale(Namespaces.scale(namespace, request.getMetric()));
                 return CompletableFuture.completedFuture(response(request, label, found));
               }
@@ -161,6 +163,7 @@ final class CountsReader {
       Map<Integer, List<ByteString>> keys) {
     long uid = namespace.getUid();
     boolean values = Values.areKeptBy(namespace, metric);
+    boolean sampled = Namespaces.isSampled(namespace, metric);
     return (rangeId, engine) -> {
       QueryCountsResponse.Builder part = QueryCountsResponse.newBuilder();
       KeptBuckets kept = engine.reads().kept(uid, metric, interval);
@@ -173,7 +176,22 @@ final class CountsReader {
                 .reads()
                 .count(uid, metric, interval, key.toByteArray(), values ? Values.ABSENT : 0);
         boolean absent = values && count == Values.ABSENT;
-        part.addCountsBuilder().setKey(key).setCount(absent ? 0 : count).setAbsent(absent);
+        KeyCount.Builder found =
+            part.addCountsBuilder().setKey(key).setCount(absent ? 0 : count).setAbsent(absent);
+        if (sampled) {
+          found.setSamplingError(
+              Math.sqrt(
+                  Sampling.variance(
+                      digit ->
+                          engine
+                              .reads()
+                              .count(
+                                  uid,
+                                  Sampling.digitMetric(metric, digit),
+                                  interval,
+                                  key.toByteArray(),
+                                  0))));
+        }
       }
       RangeRevision.Builder range = part.addRangesBuilder().setRangeId(rangeId);
       range.setRevision(engine.reads().revision(uid, metric, interval));

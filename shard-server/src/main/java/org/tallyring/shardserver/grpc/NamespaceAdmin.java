@@ -21,6 +21,7 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.correction.Corrections;
 import org.tallyring.shardserver.grpc.namespace.DefinitionEdits;
 import org.tallyring.shardserver.grpc.namespace.FormatGate;
+import org.tallyring.shardserver.grpc.namespace.FullMetricSwaps;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 import org.tallyring.shardserver.grpc.namespace.NamespaceListing;
@@ -52,6 +53,15 @@ final class NamespaceAdmin {
             formats,
             () -> routing.watch.view().namespaces().size());
 
+    routing
+        .ranges
+        .quotas()
+        .onSwapRequest(
+            new FullMetricSwaps(
+                    editor,
+                    routing.shard.table().rangeCount(),
+                    routing.shard.environment().memory().limitBytes())
+                ::request);
     corrections =
         new Corrections(routing.shard.table(), routing.namespaces, owners, formats, blocking);
   }

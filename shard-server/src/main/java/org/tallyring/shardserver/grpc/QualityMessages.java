@@ -34,7 +34,8 @@ final class QualityMessages {
         since = Math.max(since, quality.getSinceMillis());
       }
     }
-    label.setExact(label.getMaxError() == 0 && label.getStandardError() == 0);
+    label.setExact(
+        label.getMaxError() == 0 && label.getStandardError() == 0 && !label.getSampled());
     if (since != CountQuality.NOTHING_MISSING) {
       label.setSinceTime(ProtoTimes.timestamp(since));
     }

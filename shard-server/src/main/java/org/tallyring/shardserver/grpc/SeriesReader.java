@@ -191,6 +191,7 @@ final class SeriesReader {
             .setRangesTotal(1)
             .setRangesIncluded(1)
             .setValues(Values.areKeptBy(namespace, metric))
+            .setSampled(Namespaces.isSampled(namespace, metric))
             .setScale(Namespaces.scale(namespace, metric));
     QualityMessages.label(label, List.of(found.getQuality()));
     GetSeriesResponse.Builder response = GetSeriesResponse.newBuilder().setLabel(label);

@@ -226,6 +226,15 @@ public final class StateMemory {
     return usedBytes >= limitBytes / 100 * PRESSURE_PERCENT;
   }
 
+  /**
+   * Whether a namespace's new keys are rejected, or would be the first once the warning comes true.
+   */
+  public boolean isFilling(long namespaceUid) {
+    return usedBytes >= limitBytes / 100 * WARNING_PERCENT
+        && (2 * namespaces.bytes(namespaceUid) >= namespaces.largest().bytes()
+            || restriction(namespaceUid) != Restriction.NONE);
+  }
+
   /** The writes of a namespace for which the process has no memory. */
   public Restriction restriction(long namespaceUid) {
     if (!full) {

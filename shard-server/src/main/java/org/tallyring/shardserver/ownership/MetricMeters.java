@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.state.MetricCounters;
 import org.tallyring.shardserver.engine.state.MetricSummary;
@@ -122,6 +123,9 @@ final class MetricMeters implements MultiCollector {
    * @param before the previously reported tally; null if there is none
    */
   void grew(@Nullable MetricCounters before, MetricCounters now) {
+    if (Sampling.isDigitMetric(now.metric())) {
+      return;
+    }
     AtomicLongArray counters =
         counted.computeIfAbsent(
             new MetricId(exported.label(now.namespace()), now.metric()),
@@ -182,6 +186,9 @@ final class MetricMeters implements MultiCollector {
       scrape.max(WATERMARK, scrape.labels("namespace", name), report.watermarkMillis() / 1e3);
     }
     for (MetricSummary summary : report.summaries()) {
+      if (Sampling.isDigitMetric(summary.metric())) {
+        continue;
+      }
       Labels labels = new MetricId(name, summary.metric()).labels(scrape);
       GAUGES.forEach(gauge -> scrape.add(gauge.family, labels, gauge.of.applyAsLong(summary)));
       if (!name.equals(OTHER)) {

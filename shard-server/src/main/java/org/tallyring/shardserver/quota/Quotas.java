@@ -7,6 +7,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.internal.v1.TellUseRequest;
@@ -23,6 +24,7 @@ public final class Quotas {
   private final Map<Long, Quota> quotas = new ConcurrentHashMap<>();
   private final Set<Long> changed = ConcurrentHashMap.newKeySet();
   private final long process;
+  private volatile BiConsumer<NamespaceDefinition, String> swaps = (namespace, metric) -> {};
 
   /** The latest report of each namespace, by uid and by number. Guarded by this. */
   private final Map<Long, Report> reports = new HashMap<>();
@@ -35,6 +37,16 @@ public final class Quotas {
   public Quotas(LongSupplier nanoTime, long process) {
     this.process = process;
     this.nanoTime = nanoTime;
+  }
+
+  /** Sets the receiver of {@link #requestSwap}. It must not block. */
+  public void onSwapRequest(BiConsumer<NamespaceDefinition, String> listener) {
+    swaps = listener;
+  }
+
+  /** Requests the {@code when_full} swap of a metric. */
+  public void requestSwap(NamespaceDefinition namespace, String metric) {
+    swaps.accept(namespace, metric);
   }
 
   public long process() {

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.rule;
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Table;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -29,11 +31,13 @@ import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.query.plan.Extent;
 import org.tallyring.query.plan.Slices;
+import org.tallyring.query.plan.Variances;
 import org.tallyring.query.usual.Usual;
 import org.tallyring.query.usual.UsualHistory;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
@@ -168,20 +172,60 @@ final class RuleCounts {
     for (List<ByteString> part : Lists.partition(List.copyOf(keys), KEYS_PER_SCAN)) {
       Table<ByteString, Interval, Long> found =
           rule.getTotal() ? HashBasedTable.create() : counts(rangeId, part, intervals);
+      Table<ByteString, Interval, Double> variances =
+          history.isPresent() && Namespaces.isSampled(namespace, rule.getMetric())
+              ? variances(
+                  rangeId,
+                  part,
+                  Stream.concat(Stream.of(window), history.get().references().stream()).toList())
+              : HashBasedTable.create();
       for (ByteString key : part) {
         ToLongFunction<Interval> counts =
             rule.getTotal()
                 ? totals(intervals)
                 : interval -> found.row(key).getOrDefault(interval, 0L);
+        ToDoubleFunction<Interval> variance =
+            interval -> variances.row(key).getOrDefault(interval, 0.0);
+        double eventSize =
+            unit
+                + Sampling.addedEventSize(
+                    variance.applyAsDouble(window), (double) counts.applyAsLong(window));
         readings.add(
             new Reading(
                 key,
                 window,
                 counts.applyAsLong(window),
-                history.map(past -> past.usual(counts, unit)).orElse(null)));
+                history
+                    .map(past -> past.usual(counts, variance, unit).withEventSize(eventSize))
+                    .orElse(null)));
       }
     }
     return readings;
+  }
+
+  /** The sampling variances of some keys, or of the total under the empty key. */
+  private Table<ByteString, Interval, Double> variances(
+      int rangeId, List<ByteString> keys, List<Interval> intervals) {
+    ScanPlan.Builder plan =
+        Slices.scan(column(), periods(intervals))
+            .addAllColumns(Variances.columns(column()))
+            .setOutputs(1 + Sampling.DIGITS);
+    Table<ByteString, Interval, Double> variances = HashBasedTable.create();
+    for (ScanGroup group :
+        (rule.getTotal() ? scanCluster(plan.build()) : rank(rangeId, plan.addAllKeys(keys)))
+            .getGroupsList()) {
+      if (group.getId().hasSlice()) {
+        Interval interval = intervals.get(group.getId().getSlice());
+        variances.put(ByteString.EMPTY, interval, Variances.of(group));
+        group
+            .getRowsList()
+            .forEach(
+                row ->
+                    variances.put(
+                        row.getKey(), interval, Variances.of(Longs.toArray(row.getCountsList()))));
+      }
+    }
+    return variances;
   }
 
   private Table<ByteString, Interval, Long> counts(

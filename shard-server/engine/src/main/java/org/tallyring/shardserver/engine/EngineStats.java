@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
@@ -89,7 +90,12 @@ public final class EngineStats {
           new StateUsage(
               "", StateKind.EVENT_IDS, 0, Math.max(0, held.report().eventIdDiskBytes())));
       for (MetricSummary metric : held.report().summaries()) {
-        usage.add(new StateUsage(metric.metric(), StateKind.COUNTS, 0, metric.stats().diskBytes()));
+        usage.add(
+            new StateUsage(
+                Sampling.ownerOf(metric.metric()),
+                StateKind.COUNTS,
+                0,
+                metric.stats().diskBytes()));
       }
     }
     usage.removeIf(each -> each.heapBytes() == 0 && each.diskBytes() == 0);
@@ -110,12 +116,14 @@ public final class EngineStats {
         usage.add(new StateUsage(metric.name(), StateKind.HITS, hits.bytes(), 0));
         bytes -= hits.bytes();
       }
-      usage.add(new StateUsage(metric.name(), kindOf(metric), bytes, metric.diskBytes()));
+      usage.add(
+          new StateUsage(
+              Sampling.ownerOf(metric.name()), kindOf(metric), bytes, metric.diskBytes()));
       LabelledCounts labelled = namespace.labelled(metric.name());
       if (labelled != null) {
         usage.add(
             new StateUsage(
-                metric.name(),
+                Sampling.ownerOf(metric.name()),
                 StateKind.LABELS,
                 labelled.size().bytes(),
                 labelled.counts().diskBytes()));

@@ -62,7 +62,7 @@ public final class DefinitionEdits {
     }
     NamespaceDefinition.Builder next = stored.toBuilder();
     next.getMetricsBuilder(index).addLabels(label);
-    LabelChecks.check(next.getMetricsList());
+    MetricChecks.check(next.getMetricsList());
     return next.build();
   }
 

@@ -45,6 +45,9 @@ public final class FormatGate {
     require(definition.getLimits());
     definition.getRulesList().forEach(this::require);
     for (MetricDefinition metric : definition.getMetricsList()) {
+      if (metric.getSampled() || metric.getWhenFullValue() != 0) {
+        require(StorageFormat.V6, "metric " + metric.getName());
+      }
       if (metric.getFixedWindow().hasHorizonMillis()) {
         require(StorageFormat.V5, "the horizon of metric " + metric.getName());
       }

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -24,6 +25,7 @@ final class MetricChecks {
       NameChecks.check("metrics.name", metric.getName());
       checkStrategy(metric);
       AmountChecks.check(metric);
+      ApproximationChecks.check(metric);
       if (!names.add(metric.getName())) {
         throw Errors.invalid(
             ErrorReason.ERROR_REASON_BAD_NAME,
@@ -64,7 +66,9 @@ final class MetricChecks {
   static void checkSame(MetricDefinition stored, MetricDefinition wanted) {
     boolean strategyOmitted =
         wanted.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET;
-    if (!strategyOmitted && !Strategy.of(stored).equals(Strategy.of(wanted))) {
+    // A service that creates its metric at every start must still start after the swap.
+    boolean swapped = Namespaces.swapsWhenFull(wanted) && stored.hasHeavyHitters();
+    if (!strategyOmitted && !swapped && !Strategy.of(stored).equals(Strategy.of(wanted))) {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
@@ -75,6 +79,7 @@ final class MetricChecks {
     }
     LabelChecks.checkSame(stored, wanted);
     AmountChecks.checkSame(stored, wanted);
+    ApproximationChecks.checkSame(stored, wanted);
   }
 
   /** Rejects a swap from or to values, because neither sums nor other values can be derived. */

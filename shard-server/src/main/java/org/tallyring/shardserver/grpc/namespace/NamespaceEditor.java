@@ -276,11 +276,13 @@ public final class NamespaceEditor {
           MetricChecks.checkSwap(stored.getMetrics(index), metric);
           MetricDefinition swapped =
               AmountChecks.carryOver(stored.getMetrics(index), metric).toBuilder()
+                  .setSampled(stored.getMetrics(index).getSampled())
+                  .clearWhenFull()
                   .clearLabels()
                   .addAllLabels(stored.getMetrics(index).getLabelsList())
                   .build();
           NamespaceDefinition changed = stored.toBuilder().setMetrics(index, swapped).build();
-          LabelChecks.check(changed.getMetricsList());
+          MetricChecks.check(changed.getMetricsList());
           LabelChecks.checkSwap(stored.getMetrics(index), swapped);
           formats.require(changed);
           RuleChecks.check(changed);

@@ -65,6 +65,12 @@ final class RuleChecks {
           metric.getName(),
           "a strategy other than heavy_hitters, which does not count every key");
     }
+    if (Namespaces.swapsWhenFull(metric)) {
+      throw bad(
+          "metric",
+          metric.getName(),
+          "a metric without when_full, because heavy_hitters does not count every key");
+    }
     if (metric.hasMin()) {
       throw bad(
           "metric",

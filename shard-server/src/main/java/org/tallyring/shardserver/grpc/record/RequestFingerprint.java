@@ -30,6 +30,9 @@ final class RequestFingerprint {
       if (!increment.getDecimalDelta().isEmpty()) {
         hash.putString(increment.getDecimalDelta());
       }
+      if (increment.hasSampleWeight()) {
+        hash.putDouble(increment.getSampleWeight());
+      }
       if (increment.hasLimited() || increment.hasValue()) {
         hash.putByteArray(increment.getLimited().toByteArray())
             .putByteArray(increment.getValue().toByteArray());

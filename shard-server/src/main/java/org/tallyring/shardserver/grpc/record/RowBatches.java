@@ -216,6 +216,10 @@ final class RowBatches {
       batch.addMetricIndexes(
           metrics.computeIfAbsent(increment.getMetric(), metric -> metrics.size()));
       addAmount(increment);
+      if (increment.hasSampleWeight()) {
+        padSampleWeights(rows.size() - 1);
+        batch.addSampleWeights(increment.getSampleWeight());
+      }
       if (increment.hasEventTimeMillis()) {
         batch.addTimeOffsetsMillis(increment.getEventTimeMillis() - nowMillis);
       }
@@ -224,6 +228,12 @@ final class RowBatches {
           increment.getLabelsCount() == 0
               ? 0
               : labelSets.computeIfAbsent(increment.getLabelsMap(), labels -> labelSets.size()));
+    }
+
+    private void padSampleWeights(int size) {
+      while (batch.getSampleWeightsCount() < size) {
+        batch.addSampleWeights(1);
+      }
     }
 
     private void addAmount(Increment increment) {
@@ -262,6 +272,9 @@ final class RowBatches {
       batch.addAllQuotas(quotas.keySet());
       if (quotas.isEmpty()) {
         batch.clearQuotaIndexes();
+      }
+      if (batch.getSampleWeightsCount() > 0) {
+        padSampleWeights(rows.size());
       }
       if (!hasValues) {
         batch.clearValues();

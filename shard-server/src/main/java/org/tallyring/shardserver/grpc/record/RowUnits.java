@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.MetricErrors;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.time.EpochUnits;
@@ -63,8 +64,12 @@ final class RowUnits {
       Increment.Builder changed;
       try {
         changed = units.convert(row, given);
+        if (given.hasSampleWeight()) {
+          changed = weigh(row, changed == null ? given.toBuilder() : changed);
+        }
       } catch (InvalidIncrement invalid) {
         failures.put(row, invalid.status);
+        units.empty.remove(row);
         changed = units.invalid(given);
       }
       if (changed != null) {
@@ -74,6 +79,34 @@ final class RowUnits {
     }
     return new Conversion(
         namespace, request, converted == null ? request : converted.build(), failures, units.empty);
+  }
+
+  /** Multiplies the converted numbers of an increment by its sample weight. */
+  private static Increment.Builder weigh(int row, Increment.Builder increment)
+      throws InvalidIncrement {
+    double weight = increment.getSampleWeight();
+    for (Map.Entry<String, Amount> amount : Map.copyOf(increment.getAmountsMap()).entrySet()) {
+      increment.putAmounts(
+          amount.getKey(), integer(weighted(row, amount.getValue().getInteger(), weight)));
+    }
+    return increment.setDelta(
+        weighted(
+            row,
+            increment.hasDelta() ? increment.getDelta() : increment.getAmountsCount() == 0 ? 1 : 0,
+            weight));
+  }
+
+  private static long weighted(int row, long delta, double weight) throws InvalidIncrement {
+    boolean valid = Sampling.isWeight(weight);
+    return (valid ? Sampling.weighted(delta, weight) : OptionalLong.empty())
+        .orElseThrow(
+            () ->
+                invalid(
+                    ErrorReason.ERROR_REASON_BAD_DELTA,
+                    row,
+                    "sample_weight",
+                    Double.toString(weight),
+                    valid ? Sampling.PRODUCT_RULE : Sampling.WEIGHT_RULE));
   }
 
   private Increment.Builder invalid(Increment increment) {

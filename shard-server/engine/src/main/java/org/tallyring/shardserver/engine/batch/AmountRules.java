@@ -5,6 +5,7 @@ import com.google.common.primitives.Longs;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.recording.QuotaResults;
 import org.tallyring.proto.recording.QuotaText;
@@ -30,6 +31,16 @@ final class AmountRules {
 
   static @Nullable RowViolation violation(
       BatchColumns columns, int row, MetricDefinition metric, NamespaceDefinition namespace) {
+    double weight = columns.sampleWeight(row);
+    if (weight != 1 && !(metric.getSampled() && Sampling.isWeight(weight))) {
+      return badAmount(
+          row,
+          "sample_weight",
+          weight,
+          metric.getSampled()
+              ? Sampling.WEIGHT_RULE
+              : "none, because " + metric.getName() + " was not created as a sampled metric");
+    }
     if (Values.areKeptBy(metric)) {
       return valueViolation(columns, row, metric);
     }
@@ -73,7 +84,12 @@ final class AmountRules {
     long delta = columns.delta(row);
     if (delta < 0 && !sumsExactly(metric)) {
       return badAmount(
-          row, "delta", delta, "positive; this metric's strategy does not support decrements");
+          row,
+          "delta",
+          delta,
+          Namespaces.swapsWhenFull(metric)
+              ? "positive; a metric with when_full does not support decrements"
+              : "positive; this metric's strategy does not support decrements");
     }
     // Long.MIN_VALUE has no absolute value.
     boolean fits =
@@ -89,7 +105,7 @@ final class AmountRules {
 
   private static boolean sumsExactly(MetricDefinition metric) {
     return switch (metric.getStrategyCase()) {
-      case FIXED_WINDOW, SLIDING_WINDOW, STRATEGY_NOT_SET -> true;
+      case FIXED_WINDOW, SLIDING_WINDOW, STRATEGY_NOT_SET -> !Namespaces.swapsWhenFull(metric);
       case MORRIS, HEAVY_HITTERS, DISTINCT, MAX, MIN, LAST -> false;
     };
   }
@@ -108,6 +124,13 @@ final class AmountRules {
           columns.isFromValues(row)
               ? "positive, with a maximum"
               : "0, with the delta of a quota in values");
+    }
+    if (metric.getSampled() || Namespaces.swapsWhenFull(metric)) {
+      return badQuota(
+          row,
+          "metric",
+          metric.getName(),
+          "a metric without sampled or when_full, because a maximum needs exact counts");
     }
     if (!sumsExactly(metric)) {
       return badQuota(

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.SourcePart;
@@ -68,6 +69,9 @@ public final class BatchColumns {
 
   final IntColumn positionOrdinals = new IntColumn();
   final LongColumn values = new LongColumn();
+
+  /** The bits of each row's sample weight. */
+  final LongColumn sampleWeights = new LongColumn();
 
   /** For each row, a 1-based index into {@link #quotas}, or 0 for none. */
   final IntColumn quotaIndexes = new IntColumn();
@@ -217,6 +221,7 @@ public final class BatchColumns {
     positionOffsets.clear();
     positionOrdinals.clear();
     values.clear();
+    sampleWeights.clear();
     quotaIndexes.clear();
     quotas.clear();
     fromValues.clear();
@@ -314,8 +319,19 @@ public final class BatchColumns {
       case RecordBatch.POSITION_ORDINALS_FIELD_NUMBER << 3 | BYTES,
           RecordBatch.POSITION_ORDINALS_FIELD_NUMBER << 3 | VARINT ->
           positionOrdinals.read(input, tag, bytes);
+      case RecordBatch.SAMPLE_WEIGHTS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
+          sampleWeights.add(input.readFixed64());
+      case RecordBatch.SAMPLE_WEIGHTS_FIELD_NUMBER << 3 | BYTES -> readSampleWeights(input);
       default -> skipField(input, tag);
     }
+  }
+
+  private void readSampleWeights(CodedInputStream input) throws IOException {
+    int limit = input.pushLimit(input.readRawVarint32());
+    while (input.getBytesUntilLimit() > 0) {
+      sampleWeights.add(input.readFixed64());
+    }
+    input.popLimit(limit);
   }
 
   private void readLabelSet(CodedInputStream input) throws IOException {
@@ -418,6 +434,20 @@ public final class BatchColumns {
   /** A row's delta multiplied by its repeats. */
   public long amount(int row) {
     return delta(row) * repeats.get(row, 1);
+  }
+
+  public boolean hasSampleWeights() {
+    return !sampleWeights.isEmpty();
+  }
+
+  double sampleWeight(int row) {
+    return hasSampleWeights() ? Double.longBitsToDouble(sampleWeights.get(row, 0)) : 1;
+  }
+
+  /** The variance that a row adds to its count; negative if it undoes a row. */
+  public double variance(int row) {
+    double variance = Sampling.varianceOf(delta(row), sampleWeight(row));
+    return PositionColumn.isUndo(this, row) ? -variance : variance;
   }
 
   /** Whether a row has a value instead of a delta. */

@@ -30,7 +30,8 @@ final class ColumnShapes {
           "label_set_indexes",
           "values",
           "quota_indexes",
-          "position_ordinals");
+          "position_ordinals",
+          "sample_weights");
 
   private ColumnShapes() {}
 
@@ -56,10 +57,19 @@ final class ColumnShapes {
               + ", with counts or quotas)");
     }
     int[] sizes = {
-      columns.metricIndexes.size(), columns.deltas.size(), columns.timeOffsetsMillis.size(),
-      columns.userLengths.size(), columns.eventIdLengths.size(), columns.repeats.size(),
-      columns.sourceIndexes.size(), columns.positionOffsets.size(), columns.labelSetIndexes.size(),
-      columns.values.size(), columns.quotaIndexes.size(), columns.positionOrdinals.size()
+      columns.metricIndexes.size(),
+      columns.deltas.size(),
+      columns.timeOffsetsMillis.size(),
+      columns.userLengths.size(),
+      columns.eventIdLengths.size(),
+      columns.repeats.size(),
+      columns.sourceIndexes.size(),
+      columns.positionOffsets.size(),
+      columns.labelSetIndexes.size(),
+      columns.values.size(),
+      columns.quotaIndexes.size(),
+      columns.positionOrdinals.size(),
+      columns.sampleWeights.size()
     };
     for (int i = 0; i < sizes.length; i++) {
       if (sizes[i] != 0 && sizes[i] != rows) {
@@ -140,6 +150,7 @@ final class ColumnShapes {
           hasPositions
               || columns.eventIdLength(row) > 0
               || columns.isFromValues(row)
+              || columns.sampleWeight(row) != 1
               || columns.isJoined(row + 1);
       int maxRepeats = singleIncrement ? 1 : BatchColumns.MAX_REPEATS;
       if (repeats < 1 || repeats > maxRepeats) {
@@ -148,7 +159,7 @@ final class ColumnShapes {
             Integer.toUnsignedString(repeats),
             "1.."
                 + BatchColumns.MAX_REPEATS
-                + ", and 1 with an event id, a position, a value or a quota");
+                + ", and 1 with an event id, a position, a value, a sample weight or a quota");
       }
     }
     return hasPositions ? positionViolation(columns) : null;

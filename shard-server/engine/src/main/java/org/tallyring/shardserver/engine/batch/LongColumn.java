@@ -49,7 +49,7 @@ final class LongColumn {
     input.popLimit(outer);
   }
 
-  private void add(long value) {
+  void add(long value) {
     if (size == values.length) {
       values = Arrays.copyOf(values, Math.max(BatchColumns.INITIAL_ROWS, 2 * size));
     }

@@ -62,6 +62,7 @@ public final class RowBlock {
   private final int[] repeats = new int[CAPACITY];
 
   private boolean isRepeated;
+  private int firstRow;
   public final long[] timesMillis = new long[CAPACITY];
 
   /** Set by {@link #resolve}, which uses {@link #hashes} as scratch space. */
@@ -79,6 +80,7 @@ public final class RowBlock {
       BatchColumns columns, long baseTimeMillis, int firstRow, int userOffset, int maxRows) {
     size = Math.min(maxRows, columns.rows() - firstRow);
     loaded = size;
+    this.firstRow = firstRow;
     keys.load(columns, firstRow, size);
     loadUsers(columns, firstRow, userOffset);
     isRepeated = !columns.repeats.isEmpty();
@@ -131,6 +133,19 @@ public final class RowBlock {
     deltas[size] = from.deltas[row];
     timesMillis[size] = from.timesMillis[row];
     size++;
+  }
+
+  /** Appends a row of another block, with its slot and labels but another delta. */
+  public void appendWithDelta(RowBlock from, int row, long delta) {
+    isLabelled = from.isLabelled;
+    labels[size] = from.labels[row];
+    append(from, row, from.slots[row]);
+    deltas[size - 1] = delta;
+  }
+
+  /** A loaded row's index in its batch. */
+  public int indexInBatch(int row) {
+    return firstRow + origins[row];
   }
 
   /** The number of increments in the rows {@code [from, to)}. */

@@ -20,6 +20,7 @@ import org.tallyring.proto.internal.v1.RuleAlert;
 import org.tallyring.proto.internal.v1.SnapshotCompleted;
 import org.tallyring.proto.internal.v1.SnapshotEvents;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.MetricsUpdated;
@@ -120,6 +121,9 @@ public final class EventLog {
   }
 
   public void strategySwapped(String namespace, String metric, String from, String to) {
+    if (Sampling.isDigitMetric(metric)) {
+      return;
+    }
     add(
         () ->
             event(EventKind.EVENT_KIND_STRATEGY_SWAPPED, namespace)
@@ -138,6 +142,9 @@ public final class EventLog {
 
   /** Logs that a window with counts became final. */
   public void windowSealed(String namespace, String metric, Interval window) {
+    if (Sampling.isDigitMetric(metric)) {
+      return;
+    }
     add(
         () ->
             event(EventKind.EVENT_KIND_WINDOW_SEALED, namespace)
@@ -151,6 +158,9 @@ public final class EventLog {
 
   /** Logs that a late batch changed a final window. */
   public void windowCorrected(String namespace, String metric, Interval window, long revision) {
+    if (Sampling.isDigitMetric(metric)) {
+      return;
+    }
     add(
         () ->
             event(EventKind.EVENT_KIND_WINDOW_CORRECTED, namespace)

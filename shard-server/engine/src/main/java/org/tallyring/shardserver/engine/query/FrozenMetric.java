@@ -37,6 +37,7 @@ import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.window.Interval;
 
@@ -171,17 +172,22 @@ final class FrozenMetric implements MetricCells {
           .forEach(bucket -> visitValues(source, bucket.exact(), visitor));
       return;
     }
-    LayeredCounts layered = LayeredCounts.of(source.counts.reads().parts(interval));
+    visitSums(source, source.counts.reads().parts(interval), grain, visitor::count);
+  }
+
+  private void visitSums(
+      Source source, List<SlotCounts> parts, Grain grain, Layer.CellConsumer visitor) {
+    LayeredCounts layered = LayeredCounts.of(parts);
     if (named == null && grain == Grain.LABELS) {
-      SlotCounts.Consumer cells = (set, count) -> visitor.count(0, source.combination(set), count);
+      SlotCounts.Consumer cells = (set, count) -> visitor.accept(0, source.combination(set), count);
       layered.heads().forEach(head -> head.forEach(Long.MIN_VALUE, cells));
-      layered.layers().forEachSubtotal(visitor::count);
+      layered.layers().forEachSubtotal(visitor);
       return;
     }
     layered.heads().forEach(head -> visitHead(source, head, visitor));
     Map<Integer, Integer> indexes = named;
     if (indexes == null) {
-      layered.layers().forEach(visitor::count);
+      layered.layers().forEach(visitor);
     } else if (indexes.size() <= LOOKUPS_PER_SCAN) {
       indexes.forEach(
           (slot, index) ->
@@ -189,14 +195,14 @@ final class FrozenMetric implements MetricCells {
                   .layers()
                   .forEachOf(
                       slot,
-                      (same, combination, count) -> visitor.count(index, combination, count)));
+                      (same, combination, count) -> visitor.accept(index, combination, count)));
     } else {
       layered
           .layers()
           .forEach(
               (slot, combination, count) -> {
                 if (indexes.containsKey(slot)) {
-                  visitor.count(index(slot), combination, count);
+                  visitor.accept(index(slot), combination, count);
                 }
               });
     }
@@ -223,10 +229,10 @@ final class FrozenMetric implements MetricCells {
     }
   }
 
-  private void visitHead(Source source, SlotCounts head, Visitor visitor) {
+  private void visitHead(Source source, SlotCounts head, Layer.CellConsumer visitor) {
     SlotCounts.Consumer cells =
         (slot, count) ->
-            visitor.count(index(source.keySlot(slot)), source.combination(slot), count);
+            visitor.accept(index(source.keySlot(slot)), source.combination(slot), count);
     if (source.selectedSlots == null) {
       head.forEach(Long.MIN_VALUE, cells);
       return;
@@ -285,6 +291,15 @@ final class FrozenMetric implements MetricCells {
     return named == null ? keySlot : Objects.requireNonNull(named.get(keySlot));
   }
 
+  /** Whether heavy hitters have buckets from before their swap. */
+  boolean hasExactCounts(Interval interval) {
+    return !exactParts(interval).isEmpty();
+  }
+
+  private List<SlotCounts> exactParts(Interval interval) {
+    return HeavyHittersStrategy.exactParts(plain.counts.buckets().covering(interval));
+  }
+
   FrequentKeys frequent(Interval interval) {
 
     return frequent.computeIfAbsent(interval, plain.counts.reads()::frequent);
@@ -295,8 +310,18 @@ final class FrozenMetric implements MetricCells {
     FrequentKeys held =
         named == null ? frequent(interval) : plain.counts.reads().frequent(interval);
     RangeKeys bySlot = keys.get();
+    long[] exact = new long[hasExactCounts(interval) ? bySlot.size() : 0];
+    if (exact.length > 0) {
+      visitSums(
+          plain,
+          LayeredCounts.combine(exactParts(interval)),
+          Grain.KEYS,
+          (slot, combination, count) -> exact[slot] += count);
+    }
     IntToLongFunction lookup =
-        slot -> held.count(UnsafeByteOperations.unsafeWrap(bySlot.get(slot)));
+        slot ->
+            (exact.length == 0 ? 0 : exact[slot])
+                + held.count(UnsafeByteOperations.unsafeWrap(bySlot.get(slot)));
     if (named == null) {
       return lookup;
     }

@@ -1,10 +1,14 @@
 package org.tallyring.shardserver.engine.query;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.AbstractList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.RangeCounts;
@@ -16,7 +20,6 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.key.Tombstone;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 
 /** A point-in-time view of the counts that a scan reads, created on the range's writer. */
 final class FrozenRange implements RangeCounts {
@@ -66,16 +69,35 @@ final class FrozenRange implements RangeCounts {
       return RangeKeys.of(scan.plan().getKeysList(), Set.copyOf(indexes.values())::contains);
     }
     FrozenMetric ranked = metrics.get(scan.plan().getColumns(0).getMetric());
+    if (ranked == null || ranked.kind() != MetricCells.Kind.HEAVY_HITTERS) {
+      return stored;
+    }
     // The keys of heavy hitters have no slots in the namespace.
-    return ranked == null || ranked.kind() != MetricCells.Kind.HEAVY_HITTERS
-        ? stored
-        : RangeKeys.of(
-            scan.intervals().stream()
-                .flatMap(interval -> ranked.frequent(interval).entries().stream())
-                .map(FrequentKeys.Entry::key)
-                .distinct()
-                .toList(),
-            slot -> true);
+    Set<ByteString> sketched = new LinkedHashSet<>();
+    scan.intervals()
+        .forEach(
+            interval ->
+                ranked.frequent(interval).entries().forEach(entry -> sketched.add(entry.key())));
+    int slots = scan.intervals().stream().anyMatch(ranked::hasExactCounts) ? stored.size() : 0;
+    IntStream.range(0, slots).forEach(slot -> sketched.remove(storedKey(slot)));
+    List<ByteString> others = List.copyOf(sketched);
+    return RangeKeys.of(
+        new AbstractList<>() {
+          @Override
+          public ByteString get(int slot) {
+            return slot < slots ? storedKey(slot) : others.get(slot - slots);
+          }
+
+          @Override
+          public int size() {
+            return slots + others.size();
+          }
+        },
+        slot -> slot >= slots || stored.exists(slot));
+  }
+
+  private ByteString storedKey(int slot) {
+    return UnsafeByteOperations.unsafeWrap(stored.get(slot));
   }
 
   @Override

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.Ranking;
@@ -140,7 +141,7 @@ public final class RankingPublisher {
     for (NamespaceCounts namespace : namespaces) {
       for (MetricCounts metric : namespace.metrics()) {
         for (WindowLevel level : WindowLevel.values()) {
-          if (level.isWindow()) {
+          if (level.isWindow() && !Sampling.isDigitMetric(metric.name())) {
             keys.add(new RankingKey(namespace.uid(), metric.name(), level));
           }
         }

@@ -190,7 +190,7 @@ public final class NamespaceMerge {
           piece.getCountsList(),
           piece.getTimeOffsetsMillisList(),
           piece.getOrdersList())) {
-        metric.strategy().mergeExact(bucket, slots, counts);
+        metric.strategy().mergeExact(bucket, namespace.keys(), slots, counts);
       }
     }
   }

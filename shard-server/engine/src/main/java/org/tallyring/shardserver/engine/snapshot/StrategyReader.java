@@ -13,6 +13,7 @@ import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -133,6 +134,9 @@ final class StrategyReader implements Strategy.Restore {
     bucket.inherit(
         new CountQuality(
             state.getMaxError(), state.getStandardError(), CountQuality.NOTHING_MISSING));
+    if (merging && Strategy.of(state) instanceof HeavyHittersStrategy hitters) {
+      hitters.convertExact(bucket, namespace.keys());
+    }
     Strategy.of(state).restore(state, bucket, this);
   }
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Incident;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.query.plan.Extent;
 import org.tallyring.query.usual.Usual;
@@ -62,8 +63,17 @@ final class BaselineEvaluator extends WindowEvaluator {
   /** The start of the first hour with counts in this range, while {@link #version} is set. */
   private long firstMillis;
 
+  /** The readers of a sampled metric's variance, by hidden metric, if the rule has filters. */
+  private final Map<String, FilteredCounts> filteredDigits = new HashMap<>();
+
+  private final boolean sampled;
+
+  /** The {@link #eventSize} before the current increment. */
+  private double eventSizeBefore;
+
   BaselineEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
     super(rule, namespace);
+    sampled = Namespaces.isSampled(namespace.definition(), rule.getMetric());
     weeks = rule.hasWeeks() ? rule.getWeeks() : UsualHistory.DEFAULT_WEEKS;
     unit = (double) Decimals.unit(Namespaces.scale(namespace.definition(), rule.getMetric()));
   }
@@ -78,6 +88,40 @@ final class BaselineEvaluator extends WindowEvaluator {
         window.bySlot.remove(keySlot);
       }
     }
+  }
+
+  @Override
+  @Nullable Interval time(MetricCounts metric, int keySlot, long delta, long eventTimeMillis) {
+    Interval time = super.time(metric, keySlot, delta, eventTimeMillis);
+    eventSizeBefore = time == null ? unit : eventSize(metric, time, keySlot);
+    return time;
+  }
+
+  private double eventSize(MetricCounts metric, Interval time, int keySlot) {
+    return sampled
+        ? unit
+            + Sampling.addedEventSize(
+                variance(time, keySlot), (double) count(metric, time, keySlot))
+        : unit;
+  }
+
+  private double variance(Interval time, int keySlot) {
+    return Sampling.variance(
+        digit -> {
+          MetricCounts counts = namespace().metric(Sampling.digitMetric(rule().getMetric(), digit));
+          if (counts == null) {
+            return 0;
+          }
+          return rule().getWhereCount() == 0
+              ? counts.reads().count(time, keySlot)
+              : filteredDigits
+                  .computeIfAbsent(
+                      counts.name(),
+                      name ->
+                          new FilteredCounts(
+                              namespace(), rule().toBuilder().setMetric(name).build()))
+                  .count(time, keySlot);
+        });
   }
 
   @Override
@@ -100,7 +144,7 @@ final class BaselineEvaluator extends WindowEvaluator {
       states.add(namespace().name(), rule(), undecided(time, keySlot));
     }
     if (!isUnusual(metric, time, keySlot, after, states)
-        || isUnusual(metric, time, keySlot, before, states)) {
+        || isUnusual(metric, time, keySlot, before, eventSizeBefore, states)) {
       return false;
     }
     states.remove(namespace().name(), rule(), undecided(time, keySlot));
@@ -119,6 +163,16 @@ final class BaselineEvaluator extends WindowEvaluator {
   /** Whether a count of a key meets the rule's condition. */
   boolean isUnusual(
       MetricCounts metric, Interval time, int keySlot, long count, RuleStates states) {
+    return isUnusual(metric, time, keySlot, count, eventSize(metric, time, keySlot), states);
+  }
+
+  private boolean isUnusual(
+      MetricCounts metric,
+      Interval time,
+      int keySlot,
+      long count,
+      double eventSize,
+      RuleStates states) {
     Learned window = learned(metric, time, states);
     if (count < limit() || window.references.isEmpty()) {
       return false;
@@ -135,12 +189,16 @@ final class BaselineEvaluator extends WindowEvaluator {
             Arrays.stream(lowest).min().orElseThrow(),
             lowest[0] - (lowest[lowest.length - 1] - lowest[0]) / lowest.length));
     return Usual.of(lowest, Usual.MIN_NOISE, unit).score((double) count) >= rule().getAboveUsual()
-        && usual(metric, window, keySlot).score((double) count) >= rule().getAboveUsual();
+        && usual(metric, window, keySlot).withEventSize(eventSize).score((double) count)
+            >= rule().getAboveUsual();
   }
 
   private Usual usual(MetricCounts metric, Learned window, int keySlot) {
     return window.bySlot.computeIfAbsent(
-        keySlot, slot -> window.history.usual(earlier -> count(metric, earlier, slot), unit));
+        keySlot,
+        slot ->
+            window.history.usual(
+                earlier -> count(metric, earlier, slot), earlier -> variance(earlier, slot), unit));
   }
 
   private Learned learned(MetricCounts metric, Interval time, RuleStates states) {

@@ -25,6 +25,9 @@ public final class BatchApplier {
   private final RowBlock rows = new RowBlock();
   private final RowBlock labelledRows = new RowBlock();
 
+  /** Null until a row has a sample weight. */
+  private @Nullable VarianceApplier variances;
+
   /** Whether the watermark advances row by row in the current batch. */
   private boolean stepwise;
 
@@ -211,6 +214,11 @@ public final class BatchApplier {
       LabelledMetrics labelled = namespace.labelledMetrics();
       if (labelled != null) {
         labelled.add(metric, number, acceptedAtMillis, columns, rows, from, to, labelledRows);
+      }
+      if (columns.hasSampleWeights()
+          && Namespaces.isSampled(namespace.definition(), metric.name())) {
+        variances = variances == null ? new VarianceApplier() : variances;
+        variances.add(namespace, metric.name(), number, columns, rows, from, to);
       }
       if (hasRules) {
         thresholds.check(metric, rows, from, state.events);

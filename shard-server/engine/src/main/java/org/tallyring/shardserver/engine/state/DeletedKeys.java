@@ -9,6 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
 import org.tallyring.proto.internal.v1.DeletedNames;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.key.SlotInts;
 import org.tallyring.shardserver.engine.layer.Deletions;
@@ -94,7 +95,7 @@ public final class DeletedKeys {
 
   /** The deletions that the layers of a metric must hide. */
   public Deletions of(String metric) {
-    OfMetric deleted = byMetric.get(metric);
+    OfMetric deleted = byMetric.get(Sampling.ownerOf(metric));
     return new Deletions(
         count,
         numbers.frozen(),

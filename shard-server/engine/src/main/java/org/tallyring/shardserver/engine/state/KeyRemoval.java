@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.Deletions;
@@ -69,7 +70,7 @@ public final class KeyRemoval {
    * @param only the metric that loses them; empty to remove them from the namespace
    */
   public void delete(NamespaceCounts namespace, KeySelection keys, String only) {
-    Predicate<String> affected = metric -> only.isEmpty() || only.equals(metric);
+    Predicate<String> affected = metric -> only.isEmpty() || only.equals(Sampling.ownerOf(metric));
     BitSet slots = keys.slots();
     // Only a file could show whether heavy hitters hold a key, so the deletion assumes that they
     // do.

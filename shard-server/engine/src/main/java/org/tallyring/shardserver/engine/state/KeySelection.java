@@ -62,7 +62,8 @@ public record KeySelection(
     Set<ByteString> frequent = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
     for (MetricCounts metric : namespace.metrics()) {
       if (metric.strategy() instanceof HeavyHittersStrategy hitters) {
-        List<BucketCounts> buckets = metric.buckets().sorted();
+        List<BucketCounts> buckets =
+            metric.buckets().sorted().stream().filter(bucket -> bucket.summary() != null).toList();
         buckets.forEach(bucket -> hitters.head(bucket).forEachKey(matches, frequent::add));
         List<Layer> layers =
             buckets.stream().flatMap(bucket -> bucket.exact().layers().stream()).toList();

@@ -39,7 +39,7 @@ public final class LabelledCounts {
   /**
    * A lateness that keeps windows from becoming final here: only the metric reports corrections.
    */
-  private static final long NEVER_FINAL_MILLIS = Long.MAX_VALUE / 2;
+  static final long NEVER_FINAL_MILLIS = Long.MAX_VALUE / 2;
 
   private record ByCombination(LayerSum layers, int keySlot) {}
 

@@ -11,6 +11,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.BucketPages;
@@ -27,6 +28,7 @@ import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.RunningTotal;
 import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.shardserver.engine.strategy.FixedWindowStrategy;
+import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.engine.strategy.StrategySwap;
@@ -447,7 +449,9 @@ public final class MetricCounts {
         } else if (exact) {
           bucket.add(rows.slots, rows.deltas, from, to);
         } else {
-          if (strategy.usesSlots()) {
+          if (strategy instanceof HeavyHittersStrategy hitters) {
+            hitters.convertExact(bucket, keys);
+          } else {
             bucket.resume(rows.slots, from, to, cellOf);
           }
           pruned += strategy.add(bucket, rows, from, to);
@@ -468,7 +472,7 @@ public final class MetricCounts {
     if (corrects) {
       noteCorrection(batch);
     }
-    if (!complete) {
+    if (!complete && !Sampling.isDigitMetric(name)) {
       beyondRetention += increments;
     }
     WindowLevel hour = WindowLevel.HOUR;
@@ -536,6 +540,14 @@ public final class MetricCounts {
     BucketCounts total = buckets.find(WindowLevel.ALL, 0);
     return new MetricStats(
         hits, total == null ? 0 : total.size(), entries, prunedEver(), bytes, diskBytes());
+  }
+
+  /** Switches from exact counts to heavy hitters, and leaves the buckets as they are. */
+  void swapWhenFull(HeavyHittersStrategy to, EventLog events) {
+    events.strategySwapped(namespace, name, strategy.name(), to.name());
+    setStrategy(to);
+    openWindows = new OpenWindows();
+    cursor.drop();
   }
 
   /**

@@ -40,10 +40,17 @@ public final class MetricReads {
 
   /** A key's count, or its value, which may be {@link Values#ABSENT}. */
   public long count(Interval interval, byte[] key) {
-    if (metric.strategy() instanceof HeavyHittersStrategy hitters) {
-      return hitters.count(buckets.covering(interval), ByteString.copyFrom(key));
-    }
     int slot = keys.slotOf(key);
+    if (metric.strategy() instanceof HeavyHittersStrategy hitters) {
+      List<BucketCounts> covering = buckets.covering(interval);
+      long exact =
+          slot == KeyTable.NO_SLOT
+              ? 0
+              : HeavyHittersStrategy.exactParts(covering).stream()
+                  .mapToLong(part -> part.get(slot))
+                  .sum();
+      return exact + hitters.count(covering, ByteString.copyFrom(key));
+    }
     if (slot == KeyTable.NO_SLOT) {
       return metric.keepsValues() ? Values.ABSENT : 0;
     }

@@ -4,12 +4,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
+import org.tallyring.proto.v1.WhenFull;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.StateSize;
@@ -22,6 +25,7 @@ import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
@@ -176,6 +180,11 @@ public final class NamespaceCounts {
         // it.
         metric.invalidateResults();
       }
+      if (strategy instanceof HeavyHittersStrategy hitters
+          && metric.isExact()
+          && definitionOf(metric.name()).getWhenFull() == WhenFull.WHEN_FULL_HEAVY_HITTERS) {
+        metric.swapWhenFull(hitters, events);
+      }
       metric.swap(strategy, watermarkMillis, history.isAtLeast(StorageFormat.V5), events);
       if (labelled != null) {
         labelled.swap(metric.name(), strategy, watermarkMillis);
@@ -198,6 +207,8 @@ public final class NamespaceCounts {
             (metric, times) -> {
               if (times != definition().getDeletedMetricsOrDefault(metric, 0)) {
                 dropMetric(metric);
+                IntStream.range(0, Sampling.DIGITS)
+                    .forEach(digit -> dropMetric(Sampling.digitMetric(metric, digit)));
               }
             });
   }
@@ -248,8 +259,9 @@ public final class NamespaceCounts {
   }
 
   private MetricDefinition definitionOf(String metric) {
+    String owner = Sampling.ownerOf(metric);
     for (MetricDefinition each : definition().getMetricsList()) {
-      if (each.getName().equals(metric)) {
+      if (each.getName().equals(owner)) {
         return each;
       }
     }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotStrategy;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
@@ -28,7 +29,10 @@ import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.SketchCell;
 
-/** The keys with the highest counts only, in buckets. See {@link FrequentKeys}. */
+/**
+ * The keys with the highest counts only, in buckets. See {@link FrequentKeys}. After the swap of
+ * {@code when_full}, a bucket keeps its exact counts until its next addition.
+ */
 public record HeavyHittersStrategy(int mapSize) implements Strategy {
 
   static HeavyHittersStrategy of(HeavyHitters hitters) {
@@ -101,7 +105,7 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
    */
   private static List<FrequentKeys.Entry> stored(
       BucketCounts bucket, Object subject, Predicate<ByteString> matches) {
-    List<Layer> layers = bucket.exact().layers();
+    List<Layer> layers = bucket.summary() == null ? List.of() : bucket.exact().layers();
     Supplier<List<FrequentKeys.Entry>> scan =
         () -> {
           List<FrequentKeys.Entry> found = new ArrayList<>();
@@ -117,7 +121,10 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
         : bucket.exact().reads().get(new Lookup(layers, subject), scan, List.of());
   }
 
-  /** The heavy hitters of consecutive buckets. The caller must not modify them. */
+  /**
+   * The heavy hitters of consecutive buckets, without any exact counts. The caller must not modify
+   * them.
+   */
   public FrequentKeys merged(List<BucketCounts> buckets) {
     return merged(buckets, this, key -> true);
   }
@@ -139,6 +146,40 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     return (buckets.size() == 1 ? merged(buckets, key, key::equals) : merged(buckets)).count(key);
   }
 
+  /**
+   * Replaces the exact counts of a bucket, if it has any, with a sketch. Blocks if they are in
+   * layers.
+   */
+  public void convertExact(BucketCounts bucket, KeyTable keys) {
+    if (bucket.summary() == null) {
+      FrequentKeys sketch = new FrequentKeys(mapSize);
+      bucket
+          .counts()
+          .forEachRising((slot, count) -> sketch.add(ByteString.copyFrom(keys.key(slot)), count));
+      bucket.replaceWith(new Sketch(sketch));
+    }
+  }
+
+  @Override
+  public void mergeExact(BucketCounts bucket, KeyTable keys, int[] slots, long[] counts) {
+    if (bucket.summary() == null) {
+      Strategy.super.mergeExact(bucket, keys, slots, counts);
+      return;
+    }
+    FrequentKeys sketch = sketch(bucket, slots.length);
+    for (int i = 0; i < slots.length; i++) {
+      sketch.add(ByteString.copyFrom(keys.key(slots[i])), counts[i]);
+    }
+  }
+
+  /** The counts of those buckets that are still exact. */
+  public static List<SlotCounts> exactParts(List<BucketCounts> buckets) {
+    return buckets.stream()
+        .filter(bucket -> bucket.summary() == null)
+        .map(BucketCounts::counts)
+        .toList();
+  }
+
   @Override
   public int add(BucketCounts bucket, RowBlock rows, int from, int to) {
     FrequentKeys sketch = sketch(bucket, to - from);
@@ -151,7 +192,9 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
 
   @Override
   public List<SlotCounts> parts(String metric, KeyTable keys, List<BucketCounts> buckets) {
-    return List.of(new BySlot(metric, keys, merged(buckets)));
+    return Stream.concat(
+            Stream.of(new BySlot(metric, keys, merged(buckets))), exactParts(buckets).stream())
+        .toList();
   }
 
   @Override

@@ -17,6 +17,7 @@ import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.counts.Summary;
 import org.tallyring.shardserver.engine.key.FreezableTree;
+import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.SketchCell;
 
@@ -85,11 +86,11 @@ record MorrisStrategy(double base) implements Strategy {
   }
 
   @Override
-  public void mergeExact(BucketCounts bucket, int[] slots, long[] counts) {
+  public void mergeExact(BucketCounts bucket, KeyTable keys, int[] slots, long[] counts) {
     if (bucket.summary() instanceof Counters) {
       mergeConverted(bucket, slots, counts);
     } else {
-      Strategy.super.mergeExact(bucket, slots, counts);
+      Strategy.super.mergeExact(bucket, keys, slots, counts);
     }
   }
 

@@ -150,7 +150,7 @@ public interface Strategy {
   }
 
   /** Adds exact counts of other keys from a snapshot. */
-  default void mergeExact(BucketCounts bucket, int[] slots, long[] counts) {
+  default void mergeExact(BucketCounts bucket, KeyTable keys, int[] slots, long[] counts) {
     bucket.add(slots, counts, 0, slots.length);
   }
 
