@@ -30,9 +30,11 @@ public final class MovingRangeRetries {
   private final BiConsumer<Runnable, Duration> schedule;
   private final LongSupplier ticker;
 
-  /** Creates a retry policy on the system clock. */
+  /**
+   * Creates a policy without a time limit, for reads whose retries cover only the missing ranges.
+   */
   public MovingRangeRetries(BiConsumer<Runnable, Duration> schedule) {
-    this(schedule, System::nanoTime);
+    this(schedule, () -> 0);
   }
 
   /**
