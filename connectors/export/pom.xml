@@ -17,6 +17,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-connection</artifactId>
     </dependency>

@@ -645,6 +645,22 @@ tests:
               summary: "The last successful backup of c is more than 36 hours old."
               runbook: docs/guides/runbooks.md#tallyringbackupisold
 
+  - name: TallyringArchiveLags
+    interval: 15s
+    input_series:
+      - series: 'tallyring_archive_retention_used_ratio{cluster="c"}'
+        values: '0.6x100'
+      - series: 'tallyring_archive_retention_used_ratio{cluster="daily"}'
+        values: '0.34x100'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TallyringArchiveLags
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "An event archive of c has used half of its journal retention."
+              runbook: docs/guides/runbooks.md#tallyringarchivelags
+
   - name: TallyringVerificationIsOld
     interval: 15s
     input_series:

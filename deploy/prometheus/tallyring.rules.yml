@@ -304,6 +304,14 @@ groups:
           summary: "The last successful backup of {{ $labels.cluster }} is more than 36 hours old."
           runbook: docs/guides/runbooks.md#tallyringbackupisold
 
+      - alert: TallyringArchiveLags
+        expr: max by (cluster) (tallyring_archive_retention_used_ratio) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An event archive of {{ $labels.cluster }} has used half of its journal retention."
+          runbook: docs/guides/runbooks.md#tallyringarchivelags
+
       - alert: TallyringVerificationIsOld
         expr: min by (cluster) (tallyring_task_success_age_seconds{task="verify"}) > 8 * 86400
         for: 10m

@@ -5,7 +5,7 @@ import type { Attempt } from "./transport.js";
 
 /** The longest time between two increments of a batch, and so the error of its one `age_ms`. */
 export const MAX_SPAN = 100;
-/** Batches with values are sent one at a time, so each must cover a round trip. */
+/** Barriers and batches with values are sent one at a time, so each must cover a round trip. */
 const MAX_VALUE_SPAN = 1_000;
 const MAX_INCREMENTS = 5_000;
 /** With one more event, a body stays below nginx's default limit of 1 MiB. */
@@ -46,11 +46,15 @@ export class Batch {
   cluster: string | undefined;
   attempts = 0;
   hasValues = false;
+  barrier = false;
   /** The time from which its age is measured. */
   origin: number;
   firstAge: number | undefined;
   /** The shortest timeout of its callers. */
   timeout = Infinity;
+  /** Whether the last increment of each key has a time, and whether an earlier one differs. */
+  readonly #timed = new Map<string, boolean>();
+  #mixed = false;
   #bytes = 0;
   #maxSent = MAX_INCREMENTS;
 
@@ -70,13 +74,24 @@ export class Batch {
   isSealed(now: number): boolean {
     return (
       this.attempts > 0 ||
-      now >= this.created + (this.hasValues ? MAX_VALUE_SPAN : MAX_SPAN) ||
+      now >= this.created + (this.hasValues || this.barrier ? MAX_VALUE_SPAN : MAX_SPAN) ||
       this.pending.size >= MAX_INCREMENTS ||
       this.#bytes >= MAX_BYTES
     );
   }
 
+  /** A server counts the events of a request that have a time apart from the others. */
+  reorders(increment: Increment, barrier: boolean): boolean {
+    return (barrier || this.barrier) && this.#mixes(increment);
+  }
+
+  #mixes({ key, time }: Increment): boolean {
+    return this.#mixed || this.#timed.get(key) === (time === undefined);
+  }
+
   add(entry: Entry): void {
+    this.#mixed = this.#mixes(entry.increment);
+    this.#timed.set(entry.increment.key, entry.increment.time !== undefined);
     this.pending.add(entry);
     this.#bytes += Buffer.byteLength(entry.json);
   }

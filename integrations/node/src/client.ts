@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Entry, MAX_SPAN } from "./batch.js";
+import { type Batch, type Entry, MAX_SPAN } from "./batch.js";
 import { Decider } from "./decider.js";
 import type { MetricOptions, NamespaceOptions } from "./definitions.js";
 import { closedError, invalid, TallyringError } from "./error.js";
@@ -46,6 +46,7 @@ export class Client {
       deadline: inRange("deadline", deadline, 1, MAX_DEADLINE),
       maxBuffered: inRange("maxBuffered", maxBuffered, 1, Number.MAX_SAFE_INTEGER),
       linger: inRange("linger", linger, 0, MAX_SPAN),
+      ordered: options.ordered ?? false,
       exitTimeout: inRange("exitTimeout", exitTimeout, 0, MAX_TIMER),
     };
     this.#transport = new Transport(options);
@@ -109,9 +110,10 @@ export class Client {
       throw new TallyringError("BAD_PARAMETER", "amounts: several (expected: one, to return a count)");
     }
     let remaining = timeout;
-    if (this.#recorder.needsOrder({ ...fields, metric, key })) {
+    const earlier = this.#recorder.earlier({ ...fields, metric, key });
+    if (earlier.size > 0) {
       const start = performance.now();
-      await this.#awaitValues({ signal, timeout });
+      await this.#awaitEarlier(earlier, { signal, timeout });
       remaining = Math.max(0, timeout - Math.floor(performance.now() - start));
     }
     await this.#decider.decide(entry, remaining, signal);
@@ -248,9 +250,9 @@ export class Client {
     }
   }
 
-  #awaitValues(call: CallOptions): Promise<void> {
-    const late = (): TallyringError => new TallyringError("DEADLINE", "earlier values were not acknowledged in time");
-    return wait(call, (resolve) => this.#recorder.flush(resolve, true), late);
+  #awaitEarlier(batches: Set<Batch>, call: CallOptions): Promise<void> {
+    const late = (): TallyringError => new TallyringError("DEADLINE", "earlier increments were not acknowledged in time");
+    return wait(call, (resolve) => this.#recorder.flush(resolve, batches), late);
   }
 
   /** For a ranking, `general` has the parameters that make the general query equivalent to its route. */

@@ -10,6 +10,8 @@ export interface MetricOptions {
   /** Rounds amounts with more decimal places, instead of rejecting them. */
   round?: "half_even";
   minimum?: Amount;
+  sampled?: boolean;
+  when_full?: "heavy_hitters";
   bucket?: string;
   horizon?: string;
   base?: number;

@@ -14,6 +14,8 @@ export interface IncrementOptions {
   time?: Date | string | number | undefined;
   /** Deduplicates the increment across processes and restarts. */
   eventId?: string | undefined;
+  /** The number of events that this one stands for, in a sampled metric. Default: 1. */
+  sampleWeight?: number | undefined;
   /** The user, for a `distinct` metric. */
   user?: string | undefined;
   labels?: Readonly<Record<string, string | number | boolean | undefined>> | undefined;
@@ -38,10 +40,11 @@ export function serialize(metric: unknown, key: unknown, options: unknown, quota
   if (typeof options !== "object" || options === null) {
     throw invalid("BAD_PARAMETER", "options", options, "an object such as { delta: 3 }");
   }
-  const { delta, value, amounts, time, eventId, user, labels, ...others } = options as Record<string, unknown>;
+  const fields = options as Record<string, unknown>;
+  const { delta, value, amounts, sampleWeight, time, eventId, user, labels, ...others } = fields;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) {
-    throw invalid("BAD_PARAMETER", "option", unknown, "delta, value, amounts, time, eventId, user or labels");
+    throw invalid("BAD_PARAMETER", "option", unknown, "delta, value, amounts, sampleWeight, time, eventId, user or labels");
   }
   if (typeof metric !== "string" && !(metric === null && amounts !== undefined)) {
     throw invalid("BAD_NAME", "metric", metric, "a string");
@@ -55,6 +58,7 @@ export function serialize(metric: unknown, key: unknown, options: unknown, quota
     delta: amountField("delta", delta),
     value: amountField("value", value),
     amounts: amountsField(amounts),
+    sample_weight: amountField("sampleWeight", sampleWeight),
     time: timeField(time),
     event_id: stringField("BAD_EVENT_ID", "eventId", eventId),
     user: stringField("BAD_USER", "user", user),

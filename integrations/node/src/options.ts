@@ -26,6 +26,8 @@ export interface ClientOptions {
   maxBuffered?: number | undefined;
   /** How long `record` lets a batch fill, up to 100. Default: 5. */
   linger?: number | undefined;
+  /** Count all increments of a key in order, even those whose order changes no count. Default: false. */
+  ordered?: boolean | undefined;
   /** How long the client flushes at exit and in `close`. Default: 5,000. */
   exitTimeout?: number | undefined;
   /** Default: write to standard error, rate-limited. */

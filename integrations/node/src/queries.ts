@@ -28,7 +28,7 @@ export interface QueryParameters {
   keys?: boolean;
   compare?: "period" | "week" | "year" | "previous";
   k?: number;
-  order?: "asc" | "desc";
+  order?: "asc" | "desc" | "sequence" | "any";
   zeros?: boolean;
   ties?: "equal" | "first";
   offset?: number;
@@ -74,6 +74,8 @@ export interface Row {
   compared_count?: Count;
   baseline_count?: Count;
   baseline_mean?: number;
+  /** For a sampled metric, the standard error of the count. */
+  sampling_error?: Count;
   /** The usual count; null if there is too little history. */
   expected?: Count | null;
   low?: Count | null;

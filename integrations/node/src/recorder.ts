@@ -20,6 +20,7 @@ export interface RecorderSettings {
   maxBuffered: number;
   linger: number;
   exitTimeout: number;
+  ordered: boolean;
   /** Whether its callers wait for decisions. Their timeouts then limit the batches in flight. */
   decides?: boolean;
 }
@@ -33,6 +34,8 @@ export interface RecorderSettings {
  *
  * Batches with gauges are sent one at a time. A batch counts at its arrival minus its age, which is
  * late by its time in transit, so the next one measures its age from no earlier than that.
+ *
+ * Additions commute. A batch with a subtraction is a barrier: it is the only one in flight.
  */
 export class Recorder implements ExitHook {
   /** Shared, because a stack trace for each dropped increment would slow the caller in an outage. */
@@ -79,13 +82,15 @@ export class Recorder implements ExitHook {
   add(entry: Entry, timeout = Infinity): Batch {
     const now = performance.now();
     let batch = this.#newest;
-    if (batch === undefined || batch.isSealed(now)) {
+    const barrier = this.#isBarrier(entry.increment);
+    if (batch === undefined || batch.isSealed(now) || batch.reorders(entry.increment, barrier)) {
       batch = this.#newest = new Batch(now, now + this.#settings.linger);
       this.#batches.add(batch);
       setExitHook(this, true);
     }
     batch.add(entry);
-    if (this.needsOrder(entry.increment)) {
+    batch.barrier ||= barrier;
+    if (this.#needsOrder(entry.increment)) {
       batch.hasValues = true;
       batch.origin = now;
     }
@@ -114,8 +119,7 @@ export class Recorder implements ExitHook {
   }
 
   /** Calls `done` when the results of all earlier increments are delivered. Returns a cancel function. */
-  flush(done: () => void, onlyValues = false): () => void {
-    const batches = new Set([...this.#batches].filter((batch) => batch.hasValues || !onlyValues));
+  flush(done: () => void, batches = new Set(this.#batches)): () => void {
     if (batches.size === 0) {
       done();
     } else {
@@ -125,8 +129,19 @@ export class Recorder implements ExitHook {
     return () => this.#flushes.delete(done);
   }
 
+  /** The batches that must count before an increment that is sent at once. */
+  earlier(increment: Increment): Set<Batch> {
+    const [barrier, gauge] = [this.#isBarrier(increment), this.#needsOrder(increment)];
+    return new Set([...this.#batches].filter((batch) => barrier || batch.barrier || (gauge && batch.hasValues)));
+  }
+
+  #isBarrier({ delta = 1, amounts }: Increment): boolean {
+    const subtracts = amounts ? Object.values(amounts).some((amount) => Number(amount) < 0) : Number(delta) < 0;
+    return !this.#settings.decides && (this.#settings.ordered || subtracts);
+  }
+
   /** Whether an increment may set a `last` metric, as far as responses have shown. */
-  needsOrder({ metric, value, amounts }: Increment): boolean {
+  #needsOrder({ metric, value, amounts }: Increment): boolean {
     return amounts
       ? Object.keys(amounts).some((name) => this.#isGauge.get(name) ?? true)
       : value !== undefined && (this.#isGauge.get(metric) ?? true);
@@ -184,6 +199,8 @@ export class Recorder implements ExitHook {
     const { deadline, decides } = this.#settings;
     let next = Infinity;
     let earlierValues = false;
+    let earlierBatches = 0;
+    let barrier = false;
     for (const batch of [...this.#batches]) {
       const now = performance.now();
       if (now >= batch.created + deadline) {
@@ -191,7 +208,9 @@ export class Recorder implements ExitHook {
         continue;
       }
       next = Math.min(next, batch.created + deadline);
-      const waits = batch.hasValues && earlierValues;
+      barrier ||= batch.barrier;
+      const waits = (batch.hasValues && earlierValues) || (barrier && earlierBatches > 0);
+      earlierBatches++;
       earlierValues ||= batch.hasValues;
       if (waits || batch.inFlight || (!decides && this.#isSaturated())) {
         continue;

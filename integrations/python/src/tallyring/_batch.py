@@ -13,7 +13,7 @@ from ._transport import Response
 
 # All events of a request share one age, which is accurate to this many seconds.
 MAX_SPAN = 0.1
-# Batches with values are sent one at a time, so each must cover a round trip.
+# Barriers and batches with values are sent one at a time, so each must cover a round trip.
 _MAX_VALUE_SPAN = 1.0
 _MAX_EVENTS = 5_000
 # With one more event, a body stays below nginx's default limit of 1 MiB.
@@ -72,6 +72,10 @@ class Batch:
         self.origin = created
         self.first_age: int | None = None
         self.has_values = False
+        self.barrier = False
+        # Whether the first increment of each key has a time, and whether a later one differs.
+        self._timed: dict[str, bool] = {}
+        self._mixed = False
         self.failures = 0
         self.claimed = False
         self.in_flight = False
@@ -96,10 +100,18 @@ class Batch:
         return min(1.0, max(len(self.events) / _MAX_EVENTS, self._bytes / _MAX_BYTES))
 
     def accepts(self, called: float) -> bool:
+        span = _MAX_VALUE_SPAN if self.has_values or self.barrier else MAX_SPAN
         return (
-            abs(called - self.created) <= (_MAX_VALUE_SPAN if self.has_values else MAX_SPAN)
+            abs(called - self.created) <= span
             and len(self.events) < _MAX_EVENTS
             and self._bytes < _MAX_BYTES
+        )
+
+    def reorders(self, increment: Increment, barrier: bool) -> bool:
+        """A server counts the events of a request that have a time apart from the others."""
+        timed = increment.time is not None
+        return (barrier or self.barrier) and (
+            self._mixed or self._timed.get(increment.key, timed) != timed
         )
 
     def note_value(self, called: float) -> None:
@@ -110,6 +122,8 @@ class Batch:
         self._unsettled[len(self.events)] = increment, future
         self.events.append(event)
         self._bytes += len(event)
+        timed = increment.time is not None
+        self._mixed |= self._timed.setdefault(increment.key, timed) != timed
 
     def start_attempt(self, ids: RequestIds) -> tuple[RequestId, list[bytes]]:
         self.in_flight = True

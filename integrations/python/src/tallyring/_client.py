@@ -53,6 +53,7 @@ class Client(Queries[Result, dict[str, Any]]):
         max_block: How long `record` waits for room in a full buffer.
         max_buffered: The number of unacknowledged increments that the buffer holds.
         linger: How long a batch waits for more increments.
+        ordered: Count all increments of a key in order, even those whose order changes no count.
         exit_timeout: How long `close` and the interpreter's exit wait for the buffer.
         on_failure: Receives each failed increment that has no future. Default: log it.
     """
@@ -70,6 +71,7 @@ class Client(Queries[Result, dict[str, Any]]):
         max_block: float = 1.0,
         max_buffered: int = 100_000,
         linger: float = 0.005,
+        ordered: bool = False,
         exit_timeout: float = 5.0,
         on_failure: FailureHandler | None = None,
     ) -> None:
@@ -96,7 +98,7 @@ class Client(Queries[Result, dict[str, Any]]):
         self._servers = [Server.parse(address.strip(), tls) for address in addresses]
         self._max_block = max_block
         self._settings = Settings(
-            self._path, deadline, max_buffered, linger, exit_timeout, on_failure
+            self._path, deadline, max_buffered, linger, exit_timeout, on_failure, ordered
         )
         _clients.add(self)
 
@@ -126,13 +128,16 @@ class Client(Queries[Result, dict[str, Any]]):
         labels: Mapping[str, str] | None = None,
         value: int | Decimal | float | None = None,
         amounts: Mapping[str, int | Decimal | float] | None = None,
+        sample_weight: int | Decimal | float | None = None,
     ) -> None:
         """Buffers an increment. A failure goes to `on_failure` or the log, and is never raised.
 
         It never waits for the network, and waits for a full buffer for at most `max_block`.
         A `max`, `min` or `last` metric takes a `value`. With `amounts`, the metric is `None`.
         """
-        increment = Increment(metric, key, delta, time, event_id, user, labels, value, amounts)
+        increment = Increment(
+            metric, key, delta, time, event_id, user, labels, value, amounts, sample_weight
+        )
         self._runtime.recorder.put(increment, None, monotonic(), self._max_block)
 
     def try_record(
@@ -146,9 +151,12 @@ class Client(Queries[Result, dict[str, Any]]):
         labels: Mapping[str, str] | None = None,
         value: int | Decimal | float | None = None,
         amounts: Mapping[str, int | Decimal | float] | None = None,
+        sample_weight: int | Decimal | float | None = None,
     ) -> bool:
         """Like `record`, but returns false at once, without a report, if the buffer is full."""
-        increment = Increment(metric, key, delta, time, event_id, user, labels, value, amounts)
+        increment = Increment(
+            metric, key, delta, time, event_id, user, labels, value, amounts, sample_weight
+        )
         return self._runtime.recorder.offer(increment, None, monotonic(), 0)
 
     def record_async(
@@ -162,9 +170,12 @@ class Client(Queries[Result, dict[str, Any]]):
         labels: Mapping[str, str] | None = None,
         value: int | Decimal | float | None = None,
         amounts: Mapping[str, int | Decimal | float] | None = None,
+        sample_weight: int | Decimal | float | None = None,
     ) -> Future[Outcome]:
         """Like `record`, but only the returned future receives the outcome or the error."""
-        increment = Increment(metric, key, delta, time, event_id, user, labels, value, amounts)
+        increment = Increment(
+            metric, key, delta, time, event_id, user, labels, value, amounts, sample_weight
+        )
         future = OutcomeFuture(self._runtime.recorder.callbacks)
         self._runtime.recorder.put(increment, future, monotonic(), self._max_block)
         return future
@@ -183,8 +194,8 @@ class Client(Queries[Result, dict[str, Any]]):
         `fields` are the other arguments of `record`. Raises a `TallyringError`.
         """
         increment = Increment(metric, key, delta, **fields)
-        if self._runtime.recorder.needs_order(increment):
-            timeout = self._runtime.recorder.await_values(timeout)
+        if self._runtime.recorder.precedes(increment):
+            timeout = self._runtime.recorder.await_earlier(increment, timeout)
         return cast("Number", self._runtime.decider.decide(increment, b"", timeout)[1])
 
     def try_acquire(
@@ -275,12 +286,15 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
         labels: Mapping[str, str] | None = None,
         value: int | Decimal | float | None = None,
         amounts: Mapping[str, int | Decimal | float] | None = None,
+        sample_weight: int | Decimal | float | None = None,
     ) -> Outcome:
         """Records an increment, and returns its outcome or raises a `TallyringError`.
 
         Cancellation does not withdraw the increment. A failure then goes to `on_failure`.
         """
-        increment = Increment(metric, key, delta, time, event_id, user, labels, value, amounts)
+        increment = Increment(
+            metric, key, delta, time, event_id, user, labels, value, amounts, sample_weight
+        )
         recorder = self._client._runtime.recorder
         future = OutcomeFuture(recorder.callbacks)
         done = asyncio.Event()
@@ -310,8 +324,8 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
         """See `Client.record_and_count`."""
         increment = Increment(metric, key, delta, **fields)
         recorder = self._client._runtime.recorder
-        if recorder.needs_order(increment):
-            timeout = await asyncio.to_thread(recorder.await_values, timeout)
+        if recorder.precedes(increment):
+            timeout = await asyncio.to_thread(recorder.await_earlier, increment, timeout)
         _, count = await self._client._runtime.decider.decide_async(increment, b"", timeout)
         return cast("Number", count)
 

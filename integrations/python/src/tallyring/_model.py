@@ -44,11 +44,12 @@ class Increment(NamedTuple):
     labels: Mapping[str, str] | None = None
     value: int | Decimal | float | None = None
     amounts: Mapping[str, int | Decimal | float] | None = None
+    sample_weight: int | Decimal | float | None = None
 
 
 def encode_increment(increment: Increment, quota: bytes = b"") -> bytes:
     """Encodes an event. Rejects values that could make the server reject the whole request."""
-    metric, key, delta, time, event_id, user, labels, value, amounts = increment
+    metric, key, delta, time, event_id, user, labels, value, amounts, sample_weight = increment
     parts = [b'{"key":', _string("key", key, "BAD_KEY")]
     if metric is not None or amounts is None:
         parts += b',"metric":', _string("metric", metric, "BAD_NAME")
@@ -58,6 +59,8 @@ def encode_increment(increment: Increment, quota: bytes = b"") -> bytes:
         parts += b',"value":', _number("value", value).encode()
     if amounts is not None:
         parts += b',"amounts":', _amounts(amounts)
+    if sample_weight is not None:
+        parts += b',"sample_weight":', _number("sample_weight", sample_weight).encode()
     if time is not None:
         parts += b',"time":', _time(time).encode()
     if event_id is not None:
@@ -75,6 +78,16 @@ def encode_increment(increment: Increment, quota: bytes = b"") -> bytes:
         message = f"increment: {len(event)} bytes (expected: at most {_MAX_EVENT_BYTES})"
         raise TallyringError("MESSAGE_TOO_LARGE", message)
     return event
+
+
+def subtracts(increment: Increment) -> bool:
+    """Whether an increment has a negative amount, so that its outcome can depend on the order."""
+    try:
+        if increment.amounts:
+            return any(amount < 0 for amount in increment.amounts.values())
+        return increment.delta < 0
+    except (TypeError, ArithmeticError, AttributeError):  # The encoding rejects it.
+        return False
 
 
 def encode_document(value: object) -> str:

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from ._batch import MAX_SPAN, Batch, RequestIds
 from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter
-from ._model import Increment, TallyringError, encode_increment
+from ._model import Increment, TallyringError, encode_increment, subtracts
 from ._transport import Response, Transport, backoff
 
 _MIN_CALLBACK_GRACE = 1.0
@@ -28,6 +28,7 @@ class Settings(NamedTuple):
     linger: float
     exit_timeout: float
     on_failure: FailureHandler | None
+    ordered: bool = False
 
 
 class Recorder:
@@ -38,6 +39,8 @@ class Recorder:
 
     Batches with gauges are sent one at a time. A batch counts at its arrival minus its age, which
     is late by its time in transit, so the next one measures its age from no earlier than that.
+
+    Additions commute. A batch with a subtraction is a barrier: it is the only one in flight.
     """
 
     decides = False
@@ -108,11 +111,23 @@ class Recorder:
             return any(self._is_gauge.get(metric, True) for metric in increment.amounts)
         return increment.value is not None and self._is_gauge.get(increment.metric, True)
 
-    def await_values(self, timeout: float) -> float:
-        """Waits for the buffered values, and returns the rest of the timeout."""
+    def precedes(self, increment: Increment) -> bool:
+        """Whether buffered increments must count before one that is sent at once."""
+        return bool(self._earlier(increment))
+
+    def _earlier(self, increment: Increment) -> set[Batch]:
+        barrier, gauge = self._is_barrier(increment), self.needs_order(increment)
+        with self._lock:
+            return {b for b in self._batches if barrier or b.barrier or (gauge and b.has_values)}
+
+    def _is_barrier(self, increment: Increment) -> bool:
+        return not self.decides and (self.settings.ordered or subtracts(increment))
+
+    def await_earlier(self, increment: Increment, timeout: float) -> float:
+        """Waits for the increments that precede one, and returns the rest of the timeout."""
         deadline = monotonic() + timeout
-        if not self._await_batches(deadline, only_values=True):
-            message = f"earlier values were not acknowledged within {timeout:g} s"
+        if not self._await_batches(deadline, increment):
+            message = f"earlier increments were not acknowledged within {timeout:g} s"
             raise TallyringError("DEADLINE", message)
         return max(0, deadline - monotonic())
 
@@ -142,10 +157,12 @@ class Recorder:
         if self._closed:
             raise TallyringError("CLIENT_CLOSED", "the client is closed; create a new one")
         batch = self._open
-        if batch is None or not batch.accepts(called):
+        barrier = self._is_barrier(increment)
+        if batch is None or not batch.accepts(called) or batch.reorders(increment, barrier):
             batch = self._open = Batch(called, self.reporter)
             self._batches[batch] = None
         batch.add(increment, event, future)
+        batch.barrier |= barrier
         if deadline > batch.deadline:
             batch.deadline = deadline
         if deadline < batch.first_deadline:
@@ -195,11 +212,11 @@ class Recorder:
         threading.Thread(target=self._run, name="tallyring-sender", daemon=True).start()
         self._threads += 1
 
-    def _await_batches(self, deadline: float, only_values: bool = False) -> bool:
+    def _await_batches(self, deadline: float, before: Increment | None = None) -> bool:
         with self._lock:
             self._open = None
             self._work.notify()
-            earlier = {batch for batch in self._batches if batch.has_values or not only_values}
+            earlier = self._earlier(before) if before else set(self._batches)
             return self._progress.wait_for(
                 lambda: earlier.isdisjoint(self._batches), deadline - monotonic()
             )
@@ -216,12 +233,7 @@ class Recorder:
         with self._lock:
             while self._batches or not (self._closed or self._threads > self.senders):
                 now = monotonic()
-                first = next((batch for batch in self._batches if batch.has_values), None)
-                waiting = [
-                    batch
-                    for batch in self._batches
-                    if not batch.claimed and (batch is first or not batch.has_values)
-                ]
+                waiting = self._sendable()
                 if not waiting:
                     self._work.wait()
                     continue
@@ -253,6 +265,18 @@ class Recorder:
             self._threads -= 1
             self._work.notify()
             return None
+
+    def _sendable(self) -> list[Batch]:
+        """The unclaimed batches that need not wait for an earlier one."""
+        sendable = []
+        values = False
+        for index, batch in enumerate(self._batches):
+            if not (batch.claimed or (batch.barrier and index) or (batch.has_values and values)):
+                sendable.append(batch)
+            if batch.barrier:
+                break
+            values |= batch.has_values
+        return sendable
 
     def _due(self, batch: Batch) -> float:
         if batch is not self._open:

@@ -57,7 +57,7 @@ final class QueryTest {
             VIEWS.score("buys/views").comparePrevious().rankOf("a", 1).page(5, "token").trending(),
             VIEWS.expected().anomalies(5),
             Query.cohorts("views", CalendarPeriod.WEEK),
-            Query.funnel("views", "buys"))
+            Query.funnel("views", "buys").anyOrder())
         .forEach(query -> set.addAll(query.toProto().getAllFields().keySet()));
 
     assertThat(QueryRequest.getDescriptor().getFields())

@@ -66,6 +66,7 @@ final class RestAuthorizerTest {
       GET /v1/events: read:shop admin:shop read:* admin:*
       GET /v1/namespaces: everybody who is known
       GET /v1/namespaces/{namespace}: read:shop write:shop admin:shop read:* admin:*
+      GET /v1/namespaces/{namespace}/events: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/funnel: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}: read:shop admin:shop read:* admin:*

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.audit.IncrementListing;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
@@ -14,6 +15,7 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.WatchEventsRequest;
@@ -34,6 +36,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tally events",
+      "  tally events --namespace billing --key acme",
       "  tally events --kinds threshold_exceeded,window_corrected --namespace shop",
       "  tally events --sample 0.01 --output json"
     })
@@ -43,11 +46,12 @@ public final class EventsCommand implements Callable<Integer> {
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
+  @Mixin private IncrementListing increments = new IncrementListing();
 
   @Option(
       names = "--namespace",
       paramLabel = "NAME",
-      description = "Show only the events of this namespace. Default: all.")
+      description = "Show only the events of this namespace. Default: all, or default with --key.")
   private @Nullable String namespace;
 
   @Option(
@@ -92,6 +96,17 @@ public final class EventsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (increments.isRequested()) {
+      if (!kinds.isEmpty() || !resume.isEmpty() || kept != 0 || sample != 0) {
+        throw CliException.usage("--key cannot be used with --kinds, --resume, --kept or --sample");
+      }
+      increments.print(
+          server,
+          namespace == null ? Namespaces.DEFAULT : NameChecks.checked("--namespace", namespace),
+          console,
+          output.format());
+      return ExitCode.DONE;
+    }
     WatchEventsRequest.Builder request =
         WatchEventsRequest.newBuilder()
             .setNamespace(namespace == null ? "" : NameChecks.checked("--namespace", namespace))

@@ -28,6 +28,7 @@ import org.tallyring.export.ParquetFormat;
 import org.tallyring.export.PostgresTarget;
 import org.tallyring.export.Scope;
 import org.tallyring.export.Target;
+import org.tallyring.export.archive.ArchiveExport;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.time.TimeText;
 import org.tallyring.proto.v1.Filter;
@@ -35,7 +36,9 @@ import org.tallyring.storage.ObjectStore;
 import org.tallyring.topology.window.WindowLevel;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 @Command(
     name = "export",
@@ -43,7 +46,8 @@ import picocli.CommandLine.Option;
       "Exports the rankings of final windows to files or PostgreSQL, each window and"
           + " revision once.",
       "Each run, also after a crash, writes the new windows and rewrites the corrected"
-          + " ones. --follow exports continuously."
+          + " ones. --follow exports continuously.",
+      "With --events, it archives every counted increment in Parquet files instead, exactly once."
     },
     footer = {
       "",
@@ -54,11 +58,23 @@ import picocli.CommandLine.Option;
       "  tally export --format csv --to germany --metric views --where country=DE",
       "  tally export --format parquet --to sales --window day --by country,device",
       "  tally export --format parquet --to s3://lake/tallyring",
+      "  tally export --events --to s3://lake/events --namespace shop --follow",
       "  tally export --format postgres --to postgresql://tally@127.0.0.1/shop --follow"
     })
 public final class ExportCommand implements Callable<Integer> {
 
   private static final Set<String> WINDOWS = Set.of("hour", "day", "month");
+  private static final List<String> RANKING_OPTIONS =
+      List.of(
+          "--metric",
+          "--window",
+          "--start",
+          "--end",
+          "-k",
+          "--where",
+          "--by",
+          "--spreadsheet",
+          "--password-file");
   private static final String FILTER_RULE =
       "a label filter such as country=DE, country!=DE or country in (DE,FR)";
   private static final String TIME_RULE =
@@ -84,9 +100,18 @@ public final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      required = true,
-      description = "The output format: csv, jsonl, parquet or postgres.")
-  private Format format = Format.CSV;
+      description =
+          "The output format: csv, jsonl, parquet or postgres. Required without --events.")
+  private @Nullable Format format;
+
+  @Option(
+      names = "--events",
+      description =
+          "Archive the increments of the namespace under date=DAY/hour=HOUR. Needs admin:*.")
+  private boolean events;
+
+  @Mixin private ArchiveOptions archive = new ArchiveOptions();
+  @Spec private CommandSpec command = CommandSpec.create();
 
   @Option(
       names = "--to",
@@ -178,13 +203,26 @@ public final class ExportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    for (String option : events ? RANKING_OPTIONS : ArchiveOptions.NAMES) {
+      if (command.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw CliException.usage(
+            option + (events ? " cannot be used with --events" : " needs --events"));
+      }
+    }
+    if (events) {
+      archive();
+      return ExitCode.DONE;
+    }
+    if (format == null) {
+      throw CliException.usage("--format", "none", "csv, jsonl, parquet or postgres; or --events");
+    }
     Scope scope = scope();
-    Target.Opener opener = opener(scope);
+    Target.Opener opener = opener(format, scope);
     try (ExportPrinter printer =
         new ExportPrinter(console, output.format(), start != null || end != null)) {
       ExportRun run = new ExportRun(server::connection, scope, opener, printer);
       if (follow) {
-        follow(run);
+        follow(run::follow, run::stop);
       } else {
         printer.print(run.once());
       }
@@ -192,13 +230,34 @@ public final class ExportCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  private void follow(ExportRun run) {
+  private void archive() {
+    if (format != null && format != Format.PARQUET) {
+      throw CliException.usage("--events writes only --format parquet");
+    }
+    ArchiveExport.Settings settings = archive.settings(namespace.name(), follow);
+    ArchiveExport export =
+        new ArchiveExport(
+            server::connection,
+            directory(),
+            settings,
+            new ArchivePrinter(
+                console,
+                output.format(),
+                settings.retention().isZero() ? null : archive.retentionNote()));
+    if (follow) {
+      follow(export::run, export::stop);
+    } else {
+      export.run();
+    }
+  }
+
+  private void follow(Runnable run, Runnable stop) {
     CompletableFuture<Void> end = new CompletableFuture<>();
     Thread thread =
         new Thread(
             () -> {
               try {
-                run.follow();
+                run.run();
                 end.complete(null);
               } catch (CliException | ConnectorException e) {
                 end.completeExceptionally(e);
@@ -213,7 +272,7 @@ public final class ExportCommand implements Callable<Integer> {
     thread.start();
     Foreground.run(
         () -> {
-          run.stop();
+          stop.run();
           thread.join(SHUTDOWN_GRACE_MILLIS);
           // The thread may be blocked on an unreachable server.
           thread.interrupt();
@@ -280,7 +339,7 @@ public final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  private Target.Opener opener(Scope scope) {
+  private Target.Opener opener(Format format, Scope scope) {
     String rows =
         scope.describeRows(
             (k == null ? "all" : "top " + k) + (spreadsheet ? ", for spreadsheets" : ""));

@@ -1,5 +1,6 @@
 package org.tallyring.cli.ingest;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -8,12 +9,14 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.Confirmation;
+import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
@@ -22,7 +25,10 @@ import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.export.archive.Archive;
+import org.tallyring.export.archive.ArchiveReplay;
 import org.tallyring.files.InputFile;
 import org.tallyring.files.Preview;
 import org.tallyring.files.Progress;
@@ -31,10 +37,14 @@ import org.tallyring.files.Replay;
 import org.tallyring.files.ReplayPlan;
 import org.tallyring.files.ReplayTarget;
 import org.tallyring.files.ReplayUndo;
+import org.tallyring.storage.ObjectStore;
+import org.tallyring.storage.S3Location;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
     name = "replay",
@@ -58,6 +68,7 @@ import picocli.CommandLine.Parameters;
       "  tally replay --create --where status=200 --skip-bots --skip-static --drop-query access.log",
       "  tally replay --create --source web --follow /var/log/nginx/access.log",
       "  tally replay --undo --source shop --key product --time time orders.csv",
+      "  tally replay --create --namespace recount s3://lake/events",
       "  zcat sessions.gz | tally replay --format items -"
     })
 public final class ReplayCommand implements Callable<Integer> {
@@ -72,12 +83,14 @@ public final class ReplayCommand implements Callable<Integer> {
   @Mixin private ReplayOptions options = new ReplayOptions();
   @Mixin private OutputOption output = new OutputOption();
   @Mixin private Confirmation confirmation = new Confirmation();
+  @Mixin private EndpointOption endpoint = new EndpointOption();
+  @Spec private CommandSpec command = CommandSpec.create();
 
   @Parameters(
       paramLabel = "FILE",
       arity = "1..*",
       description =
-          "The files; - is standard input. gzip, zip, bzip2, xz and zstd are decompressed.")
+          "The files; - is standard input. gzip, zip, bzip2, xz and zstd are decompressed. Or the directory or s3:// URL of an event archive, which needs no mapping.")
   private List<String> files = new ArrayList<>();
 
   @Option(
@@ -129,13 +142,13 @@ public final class ReplayCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ReplayPlan plan = options.plan();
+
     Duration limit = DurationText.parse("--deadline", deadline);
     if (limit.isZero()) {
       throw CliException.usage("--deadline", deadline, DurationText.RULE);
     }
     String namespaceName = namespace.name();
-    List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
+
     boolean showsProgress = console.terminal().err();
     Rejections rejections =
         new Rejections(
@@ -153,6 +166,12 @@ public final class ReplayCommand implements Callable<Integer> {
             create && !undo,
             limit,
             this::note);
+    if (files.stream().anyMatch(name -> S3Location.isUrl(name) || Archive.isIn(name))) {
+      return replayArchive(target, rejections);
+    }
+    endpoint.requireAbsent();
+    ReplayPlan plan = options.plan();
+    List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
     if (undo) {
       return undo(plan, inputs, target);
     }
@@ -176,6 +195,36 @@ public final class ReplayCommand implements Callable<Integer> {
       totals = previewResult == null ? target.replay(replay) : previewResult.of(replay);
     }
     return report(previewResult, totals, rejections);
+  }
+
+  private int replayArchive(ReplayTarget target, Rejections rejections) {
+    CommandSpec mapping = Objects.requireNonNull(command.mixins().get("options"));
+    if (files.size() > 1
+        || preview
+        || follow
+        || undo
+        || source != null
+        || confirmation.isGiven()
+        || command.commandLine().getParseResult().matchedOptions().stream()
+            .anyMatch(mapping.options()::contains)) {
+      throw CliException.usage(
+          "an event archive cannot be used with other files, a mapping, --preview, --source, --follow or --undo");
+    }
+    Replay.Totals totals;
+    try (ObjectStore store = endpoint.store("FILE", files.get(0), console).get();
+        TaskProgress progress =
+            TaskProgress.of("replaying", "rows", console.terminal().err(), System.err)) {
+      totals = new ArchiveReplay(store, target, rejections, progress::at).run();
+    } catch (IOException e) {
+      throw CliException.failed(
+          "cannot read "
+              + files.get(0)
+              + ": "
+              + e.getMessage()
+              + ". Check its permissions, then run the replay again",
+          e);
+    }
+    return report(null, totals, rejections);
   }
 
   private int follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {

@@ -11,7 +11,7 @@ import org.xerial.snappy.Snappy;
  * Compresses Parquet pages with Snappy. The library's codec factory loads Hadoop's configuration,
  * which needs half a dozen more libraries and takes 0.5 s.
  */
-final class SnappyCodec implements CompressionCodecFactory {
+public final class SnappyCodec implements CompressionCodecFactory {
 
   @Override
   public BytesInputCompressor getCompressor(CompressionCodecName name) {

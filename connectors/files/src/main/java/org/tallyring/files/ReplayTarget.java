@@ -223,11 +223,11 @@ public record ReplayTarget(
     }
   }
 
-  ServerConnection connection() {
+  public ServerConnection connection() {
     return ServerConnection.to(server, timeouts, login);
   }
 
-  TallyringClient.Builder client() {
+  public TallyringClient.Builder client() {
     return login
         .applyTo(TallyringClient.builder())
         .servers(server.toString())

@@ -1,6 +1,7 @@
 package org.tallyring.storage;
 
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -50,6 +51,19 @@ public interface ObjectStore extends AutoCloseable {
 
   /** Creates or replaces a file. Leaves {@link #scratchFile} as it is. */
   void write(String name, byte[] content) throws IOException;
+
+  /**
+   * Creates a file. Unlike {@link #write}, a stalled request cannot replace that of the next
+   * writer.
+   *
+   * @throws IOException also if the file exists
+   */
+  default void create(String name, byte[] content) throws IOException {
+    if (read(name).isPresent()) {
+      throw new FileAlreadyExistsException(describe(name));
+    }
+    write(name, content);
+  }
 
   /** Deletes a file if it exists. */
   void delete(String name) throws IOException;

@@ -248,6 +248,20 @@ public final class S3Store implements ObjectStore {
                 RequestBody.fromBytes(content)));
   }
 
+  @Override
+  public void create(String name, byte[] content) throws IOException {
+    change(
+        () ->
+            client.putObject(
+                request ->
+                    request
+                        .bucket(location.bucket())
+                        .key(key(name))
+                        .ifNoneMatch("*")
+                        .contentMD5(md5(content)),
+                RequestBody.fromBytes(content)));
+  }
+
   private static String md5(byte[] content) {
     return Md5Utils.md5AsBase64(content);
   }

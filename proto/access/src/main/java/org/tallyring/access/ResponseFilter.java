@@ -1,6 +1,7 @@
 package org.tallyring.access;
 
 import org.tallyring.proto.v1.GetNamespaceResponse;
+import org.tallyring.proto.v1.ListIncrementsResponse;
 import org.tallyring.proto.v1.ListNamespacesResponse;
 import org.tallyring.proto.v1.ListSnapshotsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -10,11 +11,11 @@ import org.tallyring.proto.v1.Webhook;
  * Removes from a response what its caller may not see. Every other response that embeds a namespace
  * definition requires the admin role.
  */
-final class ResponseFilter {
+public final class ResponseFilter {
   private ResponseFilter() {}
 
   @SuppressWarnings("unchecked") // Each branch returns the type that it matched.
-  static <R> R visibleTo(Caller caller, R response) {
+  public static <R> R visibleTo(Caller caller, R response) {
     if (response instanceof GetNamespaceResponse one) {
       return (R) one.toBuilder().setNamespace(redacted(caller, one.getNamespace())).build();
     }
@@ -31,6 +32,12 @@ final class ResponseFilter {
               .clearSnapshots()
               .addAllSnapshots(SnapshotAccess.visibleTo(caller, all.getSnapshotsList()))
               .build();
+    }
+    if (response instanceof ListIncrementsResponse page
+        && !caller.may(Role.ADMIN, Grant.EVERYWHERE)) {
+      ListIncrementsResponse.Builder visible = page.toBuilder();
+      visible.getIncrementsBuilderList().forEach(each -> each.clearUser().clearEventId());
+      return (R) visible.build();
     }
     return response;
   }

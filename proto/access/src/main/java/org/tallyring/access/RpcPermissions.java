@@ -99,6 +99,10 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getVerifyRangesMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getReadLogMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getRepairHistoryMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getReadCountedMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getHoldJournalMethod(), CHANGE_CLUSTER);
+    // ResponseFilter removes the ids.
+    put(AdminServiceGrpc.getListIncrementsMethod(), RequiredPermission.of(Role.READ));
 
     RangeServiceGrpc.getServiceDescriptor()
         .getMethods()

@@ -73,12 +73,15 @@ final class RpcPermissionsTest {
       AdminService/GetNamespace: read:shop ingest:shop write:shop admin:shop read:* write:* admin:* peer
       AdminService/GetNamespaceUse: read:shop admin:shop read:* admin:* peer
       AdminService/GetUsage: read:other admin:other read:shop admin:shop read:* admin:* peer
+      AdminService/HoldJournal: admin:* peer
       AdminService/ImportSnapshot: admin:* peer
       AdminService/ListBookies: read:* admin:* peer
+      AdminService/ListIncrements: read:shop admin:shop read:* admin:* peer
       AdminService/ListNamespaces: everybody who is known
       AdminService/ListRanges: read:* admin:* peer
       AdminService/ListSnapshots: admin:other admin:shop read:* admin:* peer
       AdminService/ListWebhooks: admin:shop admin:* peer
+      AdminService/ReadCounted: admin:* peer
       AdminService/ReadLog: admin:* peer
       AdminService/Rebalance: admin:* peer
       AdminService/RecordTaskSuccess: admin:* peer

@@ -153,7 +153,8 @@ public final class Admission {
               "key_lengths",
               "key_lengths: 0 rows (expected: at least 1)"));
     }
-    int bytes = batch.submission().bytes();
+    int bytes =
+        batch.submission().bytes() + Integer.BYTES * batch.accepted().getMetricVersionsCount();
     return bytes > pipeline.maxBatchBytes()
         ? batch.respond(BatchResponses.tooLarge(bytes, pipeline.maxBatchBytes()))
         : null;

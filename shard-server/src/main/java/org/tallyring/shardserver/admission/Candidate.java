@@ -1,7 +1,9 @@
 package org.tallyring.shardserver.admission;
 
+import java.util.List;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
@@ -52,6 +54,10 @@ final class Candidate {
             .setAcceptedAtMillis(Math.max(nowMillis, journalTimeMillis))
             .setAgeMillis(submission.batch().ageMillis())
             .setAgesPlainRows(format >= StorageFormat.V5 && submission.batch().ageMillis() != 0)
+            .addAllMetricVersions(
+                format >= StorageFormat.V6
+                    ? CountedRow.metricVersions(inEffect, submission.batch().metrics())
+                    : List.of())
             .setBatch(submission.batch().bytes())
             .build();
   }

@@ -6,6 +6,7 @@ import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.grpc.audit.CountedReads;
 import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.audit.JournalLogs;
 import org.tallyring.shardserver.grpc.audit.RangeVerifications;
@@ -60,5 +61,17 @@ public final class ClusterAdmin {
     admin.observed(AdminServiceGrpc.getRepairHistoryMethod(), repairs::begin);
     var logs = new JournalLogs(routing.owners, watch, ranges, peers);
     admin.observed(AdminServiceGrpc.getReadLogMethod(), logs::begin);
+    var counted =
+        new CountedReads(
+            routing.shard,
+            ranges,
+            routing.owners,
+            peers,
+            routing.namespaces,
+            routing.formats(),
+            blocking);
+    admin.guarded(AdminServiceGrpc.getListIncrementsMethod(), counted::list);
+    admin.guarded(AdminServiceGrpc.getReadCountedMethod(), counted::read);
+    admin.guarded(AdminServiceGrpc.getHoldJournalMethod(), counted::hold);
   }
 }

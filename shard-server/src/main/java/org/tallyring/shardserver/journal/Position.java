@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.journal;
 
+import org.tallyring.proto.v1.JournalCursor;
+import org.tallyring.proto.v1.JournalPosition;
+
 /**
  * A position in a range's journal, just after the given segment, entry and part.
  *
@@ -20,6 +23,25 @@ public record Position(long segment, long entry, int part) implements Comparable
   /** The position after all parts of an entry. */
   public static Position afterEntry(long segment, long entry) {
     return new Position(segment, entry, Integer.MAX_VALUE);
+  }
+
+  /** The position of a cursor's entry. */
+  public static Position of(JournalCursor cursor) {
+    return new Position(
+        cursor.getEntry().getSegment(), cursor.getEntry().getEntry(), cursor.getEntry().getPart());
+  }
+
+  /** The cursor of a batch in the entry at this position. */
+  public JournalCursor cursor(int batch) {
+    return JournalCursor.newBuilder()
+        .setEntry(JournalPosition.newBuilder().setSegment(segment).setEntry(entry).setPart(part))
+        .setBatch(batch)
+        .build();
+  }
+
+  /** The position after which a read returns the entry at this one. */
+  public Position justBefore() {
+    return part == 0 ? afterEntry(segment, entry - 1) : new Position(segment, entry, part - 1);
   }
 
   /** The segment in which reading resumes. A position does not show whether it ends its segment. */

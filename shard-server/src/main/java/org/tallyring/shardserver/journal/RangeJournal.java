@@ -3,6 +3,8 @@ package org.tallyring.shardserver.journal;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.internal.v1.JournalHold;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -107,6 +109,9 @@ public interface RangeJournal {
   default Pin pin() {
     return () -> {};
   }
+
+  /** Retains segments for an archive, also under later owners. Completes with the stored record. */
+  CompletableFuture<RangeRecord> hold(String archive, JournalHold hold);
 
   /** Deletes expired segments and ledgers whose deletion was deferred. No I/O if there are none. */
   default void cleanUp() {}

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.internal.v1.RangeRecord;
 
 /**
  * A point-in-time view of a range's journal, readable while the owner keeps writing. Supports one
@@ -14,6 +15,9 @@ public interface StoredJournal extends AutoCloseable {
 
   /** The position before the first retained entry; {@link Position#START} if none was dropped. */
   Position beginning();
+
+  /** The record that this view reads. */
+  RangeRecord record();
 
   /** The positions of the stored snapshots, newest first. */
   List<Position> snapshots();

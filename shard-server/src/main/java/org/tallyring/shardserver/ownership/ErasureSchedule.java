@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
 import java.util.concurrent.TimeUnit;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.topology.window.Elapsed;
@@ -21,10 +20,6 @@ final class ErasureSchedule {
   static final long DELAY_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
   private static final int RETAINED_SNAPSHOTS = 2;
-
-  /** A snapshot is taken at an applied entry, and a quiet range has none in its new segment. */
-  private static final JournalEntry NO_OP =
-      JournalEntry.newBuilder().setBatches(AcceptedBatches.getDefaultInstance()).build();
 
   /** The last value of {@code RangeEngine.deletions}, which also counts expiries. */
   private long deletions;
@@ -86,7 +81,8 @@ final class ErasureSchedule {
     }
     if (snapshotsLeft > 0 && !needsSnapshot(range)) {
       range.journal().rollAfter(covered);
-      var unused = range.intake().append(NO_OP);
+      // A snapshot is taken at an applied entry, and a quiet range has none in its new segment.
+      var unused = range.intake().append(GroupAppend.EMPTY);
     }
   }
 

@@ -2,14 +2,17 @@ package org.tallyring.shardserver.ownership;
 
 import io.micrometer.core.instrument.Timer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -32,6 +35,10 @@ import org.tallyring.shardserver.journal.RangeJournal;
 final class GroupAppend {
 
   private static final int MAX_ENTRIES_IN_FLIGHT = 8;
+
+  /** An entry that changes nothing, not even journal time. */
+  static final JournalEntry EMPTY =
+      JournalEntry.newBuilder().setBatches(AcceptedBatches.getDefaultInstance()).build();
 
   /** An appended entry, and the writes to acknowledge once it is applied. */
   private static final class Appended {
@@ -60,6 +67,7 @@ final class GroupAppend {
   private final PendingQueue queue;
   private final ArrayDeque<Appended> inFlight = new ArrayDeque<>();
   private boolean failed;
+  private PendingOutcomes outcomes = new PendingOutcomes();
 
   /**
    * Creates an idle pipeline.
@@ -98,6 +106,11 @@ final class GroupAppend {
     return queue.isEmpty() && inFlight.isEmpty();
   }
 
+  /** Continues with the outcomes that the replay has found. Call it before the first write. */
+  void resume(PendingOutcomes replayed) {
+    outcomes = replayed;
+  }
+
   /** Whether the range is lost. */
   boolean isLost() {
     return failed;
@@ -117,7 +130,7 @@ final class GroupAppend {
       List<PendingWrite> group = queue.nextGroup();
       JournalEntry entry = PendingQueue.entryOf(group);
       if (entry != null) {
-        append(new Appended(withFormat(entry), group));
+        append(new Appended(withOutcomes(withFormat(entry)), group));
       } else if (inFlight.isEmpty()) {
         // Only duplicates of applied batches: nothing to append.
         acknowledge.accept(group);
@@ -134,6 +147,22 @@ final class GroupAppend {
     return allowed > Math.max(engine.history().format(), entry.getStorageFormat())
         ? entry.toBuilder().setStorageFormat(allowed).build()
         : entry;
+  }
+
+  /** Outcomes that do not fit into a large entry precede it in one of their own. */
+  private JournalEntry withOutcomes(JournalEntry entry) {
+    if (Math.max(engine.history().format(), entry.getStorageFormat()) < StorageFormat.V6) {
+      return entry;
+    }
+    JournalEntry whole = entry.toBuilder().setOutcomes(outcomes.take(inFlight.size())).build();
+    if (whole.getOutcomes().getSkippedCount() == 0
+        || whole.getSerializedSize() <= journal.maxEntryBytes()) {
+      return whole;
+    }
+    append(
+        new Appended(
+            EMPTY.toBuilder().setOutcomes(whole.getOutcomes()).build(), new ArrayList<>()));
+    return withOutcomes(entry);
   }
 
   private void append(Appended appended) {
@@ -175,6 +204,7 @@ final class GroupAppend {
   private void applyFirst(Position position, JournalEntry entry) {
     try {
       engine.apply(entry);
+      outcomes.applied(position, entry, engine);
       onApplied.accept(position, entry);
     } catch (RuntimeException | Error error) {
       // The engine's state is now unknown. The next term rebuilds it from the journal.

@@ -13,7 +13,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeStatus;
@@ -27,7 +29,6 @@ import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
-import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.memory.StateMemory;
 
@@ -237,6 +238,12 @@ public final class OwnedRange implements EventSource {
         });
   }
 
+  /** See {@link RangeJournal#hold}; null when the range does not serve. */
+  public @Nullable CompletableFuture<RangeRecord> hold(String archive, JournalHold hold) {
+    ServedRange open = term.serving();
+    return open == null ? null : open.journal().hold(archive, hold);
+  }
+
   /** See {@link RangeJournal#pin}; null when the range does not serve. */
   public RangeJournal.@Nullable Pin pin() {
     ServedRange open = term.serving();
@@ -368,8 +375,8 @@ public final class OwnedRange implements EventSource {
    * The last applied entry (see {@link CapturedRange}). Completes once the journal is readable up
    * to it; null if the range is not serving.
    */
-  CompletableFuture<@Nullable Position> applied() {
-    return querySettled(ServedRange::applied);
+  CompletableFuture<AppliedJournal.@Nullable End> applied() {
+    return querySettled(ServedRange::end);
   }
 
   /** Reads from this term's engine; null if the range is not serving. */

@@ -18,7 +18,9 @@ sealed interface PendingWrite {
 
     @Override
     public int bytes() {
-      return admitted.accepted().getBatch().size() + ENVELOPE_BYTES;
+      return admitted.accepted().getBatch().size()
+          + Integer.BYTES * admitted.accepted().getMetricVersionsCount()
+          + ENVELOPE_BYTES;
     }
   }
 

@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
@@ -128,7 +127,7 @@ public final class RangeAudit {
                     : journals.stored(range.rangeId()).thenApply(stored -> upTo(applied, stored)));
   }
 
-  private static @Nullable AppliedJournal upTo(Position applied, StoredJournal stored) {
-    return new AppliedJournal(stored, CapturedRange.reached(applied, stored));
+  private static @Nullable AppliedJournal upTo(AppliedJournal.End applied, StoredJournal stored) {
+    return new AppliedJournal(stored, applied);
   }
 }

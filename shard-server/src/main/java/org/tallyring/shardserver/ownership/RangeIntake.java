@@ -13,7 +13,6 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
@@ -98,6 +97,11 @@ final class RangeIntake implements WritePipeline {
         new PrefetchQueue(loop, journal.history().lookups(), groupAppend, this::completeDrains);
   }
 
+  /** See {@link GroupAppend#resume}. */
+  void resume(PendingOutcomes replayed) {
+    groupAppend.resume(replayed);
+  }
+
   /** Admits or rejects a batch. The response goes to the submission's callback. */
   void submit(Submission submission) {
     waiting.add(new WaitingBatch(submission));
@@ -128,9 +132,7 @@ final class RangeIntake implements WritePipeline {
    * Journals an entry that changes nothing, not even journal time. Completes as {@link #append}.
    */
   CompletableFuture<Void> appendEmpty() {
-    CompletableFuture<Void> applied =
-        enqueueUnstamped(
-            JournalEntry.newBuilder().setBatches(AcceptedBatches.getDefaultInstance()).build());
+    CompletableFuture<Void> applied = enqueueUnstamped(GroupAppend.EMPTY);
     flush();
     return applied;
   }

@@ -42,7 +42,8 @@ final class RangeOpening {
    *
    * @param applied the last entry whose effect is in the engine
    */
-  record Opened(RangeEngine engine, RangeJournal journal, Position applied) {}
+  record Opened(
+      RangeEngine engine, RangeJournal journal, Position applied, PendingOutcomes outcomes) {}
 
   private static final Logger log = LoggerFactory.getLogger(RangeOpening.class);
 
@@ -76,6 +77,7 @@ final class RangeOpening {
   private final AtomicLong replayedBytes = new AtomicLong();
   private RangeEngine engine;
   private Position applied = Position.START;
+  private PendingOutcomes outcomes = new PendingOutcomes();
 
   /**
    * Creates an opening that has read nothing yet.
@@ -201,7 +203,7 @@ final class RangeOpening {
           long millis = times.elapsedMillis();
           log.atLevel(millis >= SLOW_MILLIS && open.epoch() > 1 ? Level.INFO : Level.DEBUG)
               .log("range {}: recovered in {} ms: {}", rangeId, millis, times);
-          return new Opened(engine, open, applied);
+          return new Opened(engine, open, applied, outcomes);
         });
   }
 
@@ -252,6 +254,7 @@ final class RangeOpening {
     public void restore(List<byte[]> chunks) {
       engine = RangeEngine.restore(rangeId, chunks, files);
       discards.forEach(engine::apply);
+      outcomes = new PendingOutcomes();
       snapshots.restored(chunks);
       reservation.measure(engine, environment.clock().millis());
       times.reach(Milestone.RESTORED);
@@ -304,6 +307,7 @@ final class RangeOpening {
     private void apply(StoredEntry stored, JournalEntry entry) {
       engine.apply(entry);
       applied = stored.position();
+      outcomes.applied(applied, entry, engine);
       replayedBytes.addAndGet(stored.bytes().length);
       snapshots.replayed(applied, entry);
       reservation.replayed(engine, entry, environment.clock().millis());

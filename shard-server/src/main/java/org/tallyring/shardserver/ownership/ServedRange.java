@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
 import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -21,6 +22,7 @@ final class ServedRange {
   private final InstantSource clock;
   private final RangeAccounts accounts;
   private final RangeUsage usage;
+  private final PendingOutcomes outcomes;
   private Position applied;
 
   ServedRange(
@@ -29,6 +31,8 @@ final class ServedRange {
     this.journal = opened.journal();
     this.applied = opened.applied();
     this.intake = intake;
+    this.outcomes = opened.outcomes();
+    intake.resume(outcomes);
     this.clock = clock;
     this.accounts = new RangeAccounts(engine, meters);
     this.usage = new RangeUsage(engine.stats().increments(), clock.millis());
@@ -53,6 +57,18 @@ final class ServedRange {
 
   void applied(Position position) {
     applied = position;
+  }
+
+  /** The end of the applied journal. */
+  AppliedJournal.End end() {
+    return new AppliedJournal.End(applied, outcomes.pending(), journal.epoch(), engine.deletions());
+  }
+
+  /** Completes when the outcomes of all applied entries are durable. */
+  CompletableFuture<Void> journalOutcomes() {
+    return outcomes.pending().isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : intake.appendEmpty();
   }
 
   RangeAccounts accounts() {

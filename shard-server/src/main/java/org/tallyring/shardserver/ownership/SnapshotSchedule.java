@@ -278,6 +278,7 @@ final class SnapshotSchedule {
     replayIsSlow = false;
     rewriteIsDue = false;
     begunAtMillis = clock.millis();
+    CompletableFuture<Void> outcomes = range.journalOutcomes();
     Timer.Sample started = meters.begin();
     written
         .thenComposeAsync(
@@ -297,7 +298,11 @@ final class SnapshotSchedule {
                       erasurePending || incomplete,
                       range.engine().history().filterRegions());
               return throttle
-                  .store(chunks, all -> range.journal().snapshot(position, all, footprint))
+                  .store(
+                      chunks,
+                      all ->
+                          outcomes.thenCompose(
+                              durable -> range.journal().snapshot(position, all, footprint)))
                   .thenApply(stored -> bytes(chunks));
             },
             loop)

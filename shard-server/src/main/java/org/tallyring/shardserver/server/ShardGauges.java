@@ -9,10 +9,14 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleBiFunction;
 import java.util.function.ToDoubleFunction;
+import org.tallyring.proto.internal.v1.JournalHold;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
+import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.memory.StateMemory;
 
 /** Registers the shard-level metrics. Ranges register their own. */
@@ -91,6 +95,20 @@ final class ShardGauges {
         "tallyring.suspected.shards",
         "Shards that have a ZooKeeper session but count as failed, as seen by this shard",
         s -> s.view().suspected().size());
+    gauge(
+        registry,
+        tags,
+        shard,
+        "tallyring.archive.lag.seconds",
+        "Age of the oldest increments that an event archive lacks; 0 without an archive",
+        s -> ofHolds(s, (range, hold) -> secondsSince(hold.getSinceMillis(), clock)));
+    gauge(
+        registry,
+        tags,
+        shard,
+        "tallyring.archive.retention.used.ratio",
+        "Lag of an event archive relative to the journal that is retained for it",
+        s -> ofHolds(s, (range, hold) -> JournalHolds.used(range, hold, clock.millis())));
     TimeGauge.builder(
             "tallyring.clock.error",
             clocks,
@@ -136,5 +154,15 @@ final class ShardGauges {
 
   private static double secondsSince(long millis, InstantSource clock) {
     return millis == 0 ? Double.NaN : Math.max(0, clock.millis() - millis) / 1_000.0;
+  }
+
+  private static double ofHolds(Shard shard, ToDoubleBiFunction<RangeRecord, JournalHold> value) {
+    return shard.view().ranges().stream()
+        .flatMapToDouble(
+            range ->
+                range.getHoldsMap().values().stream()
+                    .mapToDouble(hold -> value.applyAsDouble(range, hold)))
+        .max()
+        .orElse(0);
   }
 }

@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.JournalHold;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.Position;
@@ -83,5 +85,10 @@ final class ListJournal implements RangeJournal {
   @Override
   public CompletableFuture<Void> close() {
     return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public CompletableFuture<RangeRecord> hold(String archive, JournalHold hold) {
+    throw new UnsupportedOperationException("no archive reads this journal");
   }
 }

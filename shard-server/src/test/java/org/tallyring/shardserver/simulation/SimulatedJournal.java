@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.JournalHold;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.HistoryStore;
@@ -143,5 +145,10 @@ final class SimulatedJournal implements RangeJournal {
   @Override
   public long bytesSinceSnapshot() {
     return stored.bytesSinceSnapshot();
+  }
+
+  @Override
+  public CompletableFuture<RangeRecord> hold(String archive, JournalHold hold) {
+    throw new UnsupportedOperationException("no archive reads this journal");
   }
 }

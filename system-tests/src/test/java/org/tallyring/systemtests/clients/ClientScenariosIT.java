@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -26,7 +27,9 @@ import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
@@ -186,6 +189,58 @@ final class ClientScenariosIT {
       assertThat(
               cluster.api().counts(service.namespace, "clicks", List.of("plan", "ticket", "order")))
           .isEqualTo(Map.of("plan", 2L, "ticket", 17L, "order", 1L));
+    }
+  }
+
+  /** In the soak, a node of three fails instead. */
+  @Test
+  void noSaleOvertakesItsRestock() {
+    try (ProcessCluster nodes =
+        Tier.isSoak() ? ProcessCluster.startNodes(processes, Map.of(), 8) : null) {
+      ClusterApi api = nodes == null ? cluster.api() : nodes.api();
+      for (Library library : libraries) {
+        api.createNamespace(
+            NamespaceDefinition.newBuilder()
+                .setName(namespace("order", library))
+                .addMetrics(MetricDefinition.newBuilder().setName("stock").setMinimum(0))
+                .setLimits(NamespaceLimits.newBuilder().setMaxRate(100)));
+      }
+      List<Service> services =
+          start(
+              "order",
+              Settings.PATIENT,
+              library -> nodes == null ? cluster.address() : nodes.address(),
+              List.of());
+      List<String> keys = IntStream.range(0, 20).mapToObj(key -> "item" + key).toList();
+      // Each tick is a batch, and the rate limit makes some of them retry.
+      AtomicInteger ticks = new AtomicInteger();
+      await()
+          .pollInterval(Duration.ofMillis(110))
+          .until(
+              () -> {
+                int tick = ticks.incrementAndGet();
+                if (tick == 8 && nodes != null) {
+                  nodes.role("node-3").kill9();
+                }
+                services.forEach(
+                    service ->
+                        keys.forEach(
+                            key ->
+                                service.send(
+                                    "record",
+                                    "stock",
+                                    key,
+                                    Integer.toString(tick % 2 == 1 ? tick : 1 - tick),
+                                    "")));
+                return tick == 21;
+              });
+
+      for (Service service : services) {
+        service.flush();
+        service.exit();
+        assertThat(service.outcomes()).as("the failures of %s", service.library).isEmpty();
+        assertThat(api.counts(service.namespace, "stock", keys).values()).containsOnly(21L);
+      }
     }
   }
 

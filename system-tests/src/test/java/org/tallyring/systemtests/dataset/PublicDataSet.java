@@ -119,7 +119,7 @@ public enum PublicDataSet implements DataSet {
     return new TruthFiles(this);
   }
 
-  Path path(String name) {
+  public Path path(String name) {
     return BuildPaths.data().resolve(directory).resolve(name);
   }
 

@@ -15,6 +15,9 @@ function accuracy(response) {
   if (response.max_error) {
     return `approximate, error at most ${count(response.max_error)}`;
   }
+  if ([response, ...(response.items ?? [])].some((row) => row.sampling_error !== undefined)) {
+    return "estimated from a sample";
+  }
   return response.standard_error ? `approximate, standard error ${percent(response.standard_error)}` : "not exact";
 }
 

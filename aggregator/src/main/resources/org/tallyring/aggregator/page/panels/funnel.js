@@ -11,7 +11,7 @@ const MAX_STEPS = 8;
 
 /** The metrics whose counts say whether a user was active. */
 export const activityMetrics = ({ metrics }) =>
-  metrics.filter(({ strategy }) => !["distinct", "heavy_hitters", "sliding_window", "max", "min", "last"].includes(strategy)).map(({ name }) => name);
+  metrics.filter(({ strategy, sampled }) => !sampled && !["distinct", "heavy_hitters", "sliding_window", "max", "min", "last"].includes(strategy)).map(({ name }) => name);
 
 const stepsOf = ({ state, namespace }) => (state.steps ? state.steps.split(",") : activityMetrics(namespace).slice(0, MAX_STEPS));
 
@@ -19,6 +19,9 @@ const controls = byId("funnel-steps");
 controls.addEventListener("change", () => navigate(link({
   steps: [...controls.querySelectorAll("select")].map(({ value }) => value).filter(Boolean).join(","),
 })));
+
+const anyOrder = byId("funnel-any-order");
+anyOrder.addEventListener("change", () => navigate(link({ any_order: anyOrder.checked ? "true" : "" })));
 
 /** A select per step, and an empty one that adds a step. */
 export function renderFunnelControls(view) {
@@ -30,11 +33,12 @@ export function renderFunnelControls(view) {
       (!step || steps.length > MIN_STEPS) && element("option", { value: "" }, step ? "Remove step" : "Add step"),
       metrics.map((name) => element("option", { value: name }, name)))));
   controls.querySelectorAll("select").forEach((select, index) => { select.value = selected[index]; });
+  anyOrder.checked = Boolean(view.state.any_order);
 }
 
 async function load(view) {
   const steps = stepsOf(view);
-  return steps.length < MIN_STEPS ? {} : { response: await view.query({ metric: "", steps }) };
+  return steps.length < MIN_STEPS ? {} : { response: await view.query({ metric: "", steps, ...(view.state.any_order && { order: "any" }) }) };
 }
 
 function column(step, index, steps) {
@@ -53,9 +57,11 @@ function render({ response }) {
   patch(byId("funnel-chart"), response
     ? [
       element("ol", { class: "funnel" }, response.steps.map(column)),
-      element("p", { class: "hint" }, `Users who reached the steps in order. Steps within one ${response.resolution} count as in order.`),
+      element("p", { class: "hint" }, response.resolution
+        ? `Users who reached the steps in order. Steps within one ${response.resolution} count as in order.`
+        : "Users who took each step and all before it, in any order."),
     ]
     : placeholder("A funnel needs two metrics."));
 }
 
-export const funnel = new Panel("funnel", { load, render, inputs: stepsOf, minPauseMillis: 15_000 });
+export const funnel = new Panel("funnel", { load, render, inputs: (view) => [stepsOf(view), view.state.any_order], minPauseMillis: 15_000 });

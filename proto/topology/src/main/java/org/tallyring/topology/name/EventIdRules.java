@@ -7,6 +7,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,21 @@ public final class EventIdRules {
     return length >= 1 && length <= MAX_LENGTH
         ? null
         : "event_id: " + length + " bytes (expected: " + RULE + ")";
+  }
+
+  /**
+   * A string that {@link #parse} maps to an id: its own text if that is printable ASCII, a UUID, or
+   * hexadecimal.
+   */
+  public static String format(byte[] id) {
+    String text = new String(id, StandardCharsets.ISO_8859_1);
+    if (text.chars().allMatch(each -> each >= ' ' && each <= '~') && !text.startsWith(HEX_PREFIX)) {
+      return text;
+    }
+    ByteBuffer bytes = ByteBuffer.wrap(id);
+    return id.length == MAX_LENGTH
+        ? new UUID(bytes.getLong(), bytes.getLong()).toString()
+        : HEX_PREFIX + HexFormat.of().formatHex(id);
   }
 
   /** Parses an event id; null if the string is invalid. */

@@ -252,6 +252,11 @@ public final class RangeEngine {
     }
   }
 
+  /** Whether the range has deleted a namespace, so that its batches no longer count. */
+  public boolean isDeleted(long namespaceUid) {
+    return state.deletedNamespaceUids.contains(namespaceUid);
+  }
+
   /** The keys that the last {@link KeysDeleted} entry removed. */
   public KeyMatches lastDeleted() {
     return lastDeleted;
@@ -401,10 +406,10 @@ public final class RangeEngine {
   /** As {@link #duplicateRows}, plus the rows that were above their quotas. */
   public int[] skippedRows(int batch) {
     RowResults ofRows = results.get(batch);
-    IntStream rejected =
-        ofRows == null
-            ? IntStream.empty()
-            : ofRows.getRejectedRowsList().stream().mapToInt(row -> row);
+    if (ofRows == null) {
+      return duplicateRows(batch);
+    }
+    IntStream rejected = ofRows.getRejectedRowsList().stream().mapToInt(row -> row);
     return IntStream.concat(IntStream.of(duplicateRows.get(batch)), rejected).sorted().toArray();
   }
 

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.Distinct;
 import org.tallyring.proto.v1.FixedWindow;
 import org.tallyring.proto.v1.HeavyHitters;
@@ -32,6 +34,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SlidingWindow;
+import org.tallyring.proto.v1.WhenFull;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.ModelCounts.Hit;
 import org.tallyring.shardserver.engine.counts.CountQuality;
@@ -110,6 +113,7 @@ class AllOperationsModelTest {
             this::deleteKeys,
             this::deleteFromMetric,
             this::swap,
+            this::swapWhenFull,
             this::changeTtl,
             this::changeMetric,
             this::flush,
@@ -122,6 +126,8 @@ class AllOperationsModelTest {
       cluster.evict(pick(List.of(FlushingEngine.Eviction.values())));
       METRICS.forEach(name -> definition.addMetricsBuilder().setName(name));
       metric("users").setDistinct(Distinct.getDefaultInstance());
+      metric("sales").setSampled(true);
+      metric("a").setWhenFull(WhenFull.WHEN_FULL_HEAVY_HITTERS);
       if (random.nextBoolean()) {
         metric("users").addLabels("country");
       }
@@ -205,7 +211,13 @@ class AllOperationsModelTest {
               .labels("country", hit.country)
               .accepted();
       AcceptedBatch untimed =
-          Batches.changed(timed, message -> message.clearBaseTimeMillis().clearTimeOffsetsMillis());
+          Batches.changed(
+              timed,
+              message ->
+                  message
+                      .clearBaseTimeMillis()
+                      .clearTimeOffsetsMillis()
+                      .addSampleWeights(isSampled(hit) ? 2 : 1));
       model.add(hit, now, HORIZON);
       record(
           cluster.rangeOf(hit.key),
@@ -272,6 +284,7 @@ class AllOperationsModelTest {
         Batches batch = Batches.batch().acceptedAt(now);
         List<Integer> duplicates = new ArrayList<>();
         Set<String> corrected = new HashSet<>();
+        List<Double> weights = new ArrayList<>();
         int rows = 0;
         for (int position = 0; position < hits.size(); position++) {
           Hit hit = hits.get(position);
@@ -295,6 +308,7 @@ class AllOperationsModelTest {
           } else if (hit.timeMillis + LATENESS + 15 * MINUTE < now && now - hit.timeMillis < HOUR) {
             corrected.add(hit.metric);
           }
+          weights.add(isSampled(hit) ? 2.0 : 1.0);
           rows++;
         }
         if (rows > 0) {
@@ -302,7 +316,10 @@ class AllOperationsModelTest {
               Batches.changed(
                   batch.accepted(),
                   message ->
-                      message.getSourcePartsBuilderList().forEach(each -> each.setUndo(undo)));
+                      message
+                          .addAllSampleWeights(weights)
+                          .getSourcePartsBuilderList()
+                          .forEach(each -> each.setUndo(undo)));
           record(range, accepted, duplicates, corrected);
         }
       }
@@ -386,7 +403,11 @@ class AllOperationsModelTest {
 
     private void swap() {
       MetricDefinition.Builder metric = metric(pick(METRICS.subList(0, 3)));
+      if (metric.getWhenFullValue() != 0 && random.nextInt(3) > 0) {
+        return;
+      }
       MetricDefinition before = metric.build();
+      metric.clearWhenFull();
       switch (metric.getName().equals("sales") ? 0 : random.nextInt(7)) {
         case 0, 1 -> {
           long bucket = pick(List.of(10_000L, MINUTE, 15 * MINUTE));
@@ -427,6 +448,19 @@ class AllOperationsModelTest {
               definition.setKeyTtlMillis(pick(List.of(DAY, 3 * DAY, 20 * DAY)));
             }
           });
+    }
+
+    private void swapWhenFull() {
+      if (Namespaces.swapsWhenFull(metric("a").build())) {
+        metric("a").getHeavyHittersBuilder().setMaxMapSize(32);
+        hadHeavyHitters = true;
+        define();
+      }
+    }
+
+    /** With weight 2, an amount of 2 has the variance 2. */
+    private static boolean isSampled(Hit hit) {
+      return hit.metric.equals("sales") && hit.delta == 2;
     }
 
     /** Adds a label, changes retention, or deletes a metric and creates it again. */
@@ -532,6 +566,13 @@ class AllOperationsModelTest {
       assertThat(deferred).as("the count without a read on the writer").isEqualTo(count);
       if (!inexact.contains(metric) || (quality.maxError() == 0 && quality.standardError() == 0)) {
         assertThat(count).as("%s of %s in %s", metric, key, time).isEqualTo(expected);
+        String variance = Sampling.digitMetric(metric, 0);
+        if (metric(metric).getSampled()
+            && engine.reads().quality(UID, variance, time).equals(CountQuality.EXACT)) {
+          assertThat(engine.reads().count(UID, variance, time, Batches.bytes(key)))
+              .as("the variance of %s in %s", key, time)
+              .isEqualTo(model.count(metric, false, key, time, Run::isSampled));
+        }
         if (metric(metric).getLabelsCount() > 0) {
           assertThat(
                   Scans.of(engine)

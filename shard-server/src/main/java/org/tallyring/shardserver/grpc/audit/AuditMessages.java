@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.Optional;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.recording.BatchExpander;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.LoggedBatch;

@@ -112,9 +112,8 @@ final class LogFeed {
   }
 
   private static Position justBefore(JournalPosition position) {
-    return position.getPart() == 0
-        ? Position.afterEntry(position.getSegment(), position.getEntry() - 1)
-        : new Position(position.getSegment(), position.getEntry(), position.getPart() - 1);
+    return new Position(position.getSegment(), position.getEntry(), position.getPart())
+        .justBefore();
   }
 
   private synchronized void pump() {

@@ -16,6 +16,7 @@ import org.apache.bookkeeper.net.BookieId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
@@ -27,6 +28,7 @@ import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotFootprint;
+import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
@@ -325,6 +327,11 @@ final class BookKeeperJournal implements RangeJournal {
   }
 
   @Override
+  public CompletableFuture<RangeRecord> hold(String archive, JournalHold hold) {
+    return record.change(range -> JournalHolds.with(range, archive, hold));
+  }
+
+  @Override
   public Pin pin() {
     return garbage.pin();
   }
@@ -332,7 +339,10 @@ final class BookKeeperJournal implements RangeJournal {
   @Override
   public void cleanUp() {
     entries.leaveIfDue();
-    collectAfter(range -> JournalLayout.withoutExpiredSegments(range, retainedFromMillis()));
+    collectAfter(
+        range ->
+            JournalLayout.withoutExpiredSegments(
+                JournalHolds.withoutExpired(range, clock.millis()), retainedFromMillis()));
   }
 
   /** Ignores a failure: the record still lists the ledgers, so a later call deletes them. */

@@ -39,6 +39,11 @@ final class StoredLedgers implements StoredJournal {
   }
 
   @Override
+  public RangeRecord record() {
+    return range;
+  }
+
+  @Override
   public Position beginning() {
     return JournalLayout.beginning(range);
   }

@@ -126,7 +126,7 @@ public final class JournalLayout {
   }
 
   /**
-   * Marks the segments that end before the previous snapshot as garbage.
+   * Marks the segments that end before the previous snapshot as garbage, unless they are held.
    *
    * @param keepFromMillis as for {@link #withSnapshot}
    */
@@ -135,7 +135,8 @@ public final class JournalLayout {
     List<JournalSegment> segments = range.getSegmentsList();
     int first = 0;
     while (first < segments.size()
-        && segments.get(first).getNumber() < range.getPreviousSnapshot().getSegment()
+        && segments.get(first).getNumber()
+            < Math.min(range.getPreviousSnapshot().getSegment(), JournalHolds.firstSegment(range))
         && (first + 1 == segments.size()
             || segments.get(first + 1).getBegunAtMillis() <= keepFromMillis)) {
       changed.addGarbageLedgerIds(segments.get(first).getLedgerId());
@@ -226,6 +227,13 @@ public final class JournalLayout {
     }
     long first = range.getSegments(0).getNumber();
     return first == 1 ? Position.START : new Position(first, -1);
+  }
+
+  /** When the first retained segment began; 0 if no segment was dropped. */
+  public static long beginningMillis(RangeRecord range) {
+    return range.getSegmentsCount() == 0 || beginning(range).equals(Position.START)
+        ? 0
+        : Math.max(1, range.getSegments(0).getBegunAtMillis());
   }
 
   /** The last position that the newest snapshot covers. */

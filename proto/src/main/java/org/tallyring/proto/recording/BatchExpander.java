@@ -1,4 +1,4 @@
-package org.tallyring.shardserver.grpc.audit;
+package org.tallyring.proto.recording;
 
 import com.google.protobuf.ByteString;
 import org.tallyring.proto.v1.LabelSet;
@@ -8,11 +8,11 @@ import org.tallyring.proto.v1.RecordBatch;
  * Expands compact journal batches, which store each key and label value once, to the form that
  * every reader supports: one key per row, and label sets with names and values.
  */
-final class BatchExpander {
+public final class BatchExpander {
 
   private BatchExpander() {}
 
-  static RecordBatch of(RecordBatch batch) {
+  public static RecordBatch of(RecordBatch batch) {
     if (batch.getKeyRowsCount() == 0 && batch.getLabelSetValuesCount() == 0) {
       return batch;
     }

@@ -1,4 +1,4 @@
-package org.tallyring.shardserver.grpc.audit;
+package org.tallyring.proto.recording;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

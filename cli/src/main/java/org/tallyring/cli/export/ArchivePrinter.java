@@ -1,0 +1,91 @@
+package org.tallyring.cli.export;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.JsonLine;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.console.terminal.TaskProgress;
+import org.tallyring.export.archive.ArchiveExport;
+
+/** Prints one line per update of an archive that wrote a file, and for the first update. */
+final class ArchivePrinter implements ArchiveExport.Listener {
+
+  private final Console console;
+  private final OutputFormat format;
+  private final @Nullable String firstNote;
+  private @Nullable TaskProgress progress;
+  private long rows;
+  private long files;
+  private boolean first = true;
+
+  ArchivePrinter(Console console, OutputFormat format, @Nullable String firstNote) {
+    this.console = console;
+    this.format = format;
+    this.firstNote = firstNote;
+  }
+
+  @Override
+  public void progress(long archived) {
+    progress =
+        progress == null
+            ? TaskProgress.of("archiving", "rows", console.terminal().err(), System.err)
+            : progress;
+    progress.at(archived, -1);
+  }
+
+  @Override
+  public void wrote(String file, long written) {
+    files++;
+    rows += written;
+  }
+
+  @Override
+  public void caughtUp(Instant until) {
+    eraseProgress();
+    if (first && firstNote != null) {
+      note(firstNote);
+    }
+    if (first || files > 0) {
+      switch (format) {
+        case JSON ->
+            JsonLine.print(
+                console.out(),
+                json -> {
+                  json.writeNumberField("rows", rows);
+                  json.writeNumberField("files", files);
+                  json.writeStringField("until", until.toString());
+                });
+        case TSV -> console.out().println(rows + "\t" + files + "\t" + until);
+        case TABLE ->
+            console
+                .out()
+                .println(
+                    "archived "
+                        + rows
+                        + " rows in "
+                        + files
+                        + (files == 1 ? " file" : " files")
+                        + ", up to "
+                        + until);
+      }
+      console.out().flush();
+    }
+    first = false;
+    rows = 0;
+    files = 0;
+  }
+
+  @Override
+  public void note(String message) {
+    eraseProgress();
+    console.note(message);
+  }
+
+  private void eraseProgress() {
+    if (progress != null) {
+      progress.close();
+      progress = null;
+    }
+  }
+}

@@ -1,0 +1,160 @@
+package org.tallyring.export.archive;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.util.JsonFormat;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.proto.internal.v1.ArchiveCommit;
+import org.tallyring.storage.ObjectStore;
+
+/**
+ * The files of an event archive. Not thread-safe.
+ *
+ * <p>A data file is staged under a name that readers skip, then its commit is created, and then it
+ * is published. Only one writer can create a commit, and any later one finishes the publication
+ * with the same bytes. So a plain reader never sees a row twice.
+ */
+public final class Archive {
+
+  static final int VERSION = 1;
+
+  // The kinds of changes.
+  static final String DELETE_KEYS = "delete_keys";
+  static final String DELETE_METRIC = "delete_metric";
+  static final String DELETE_NAMESPACE = "delete_namespace";
+  static final String RESTORE = "restore";
+  static final String GAP = "gap";
+
+  private static final String COMMITS = "_commits/";
+  private static final String PENDING = "_pending/";
+  private static final DateTimeFormatter PARTITION =
+      DateTimeFormatter.ofPattern("'date='uuuu-MM-dd'/hour='HH", Locale.ROOT)
+          .withZone(ZoneOffset.UTC);
+  private static final JsonFormat.Printer JSON =
+      JsonFormat.printer()
+          .preservingProtoFieldNames()
+          .alwaysPrintFieldsWithNoPresence()
+          .omittingInsignificantWhitespace();
+
+  private final ObjectStore store;
+
+  Archive(ObjectStore store) {
+    this.store = store;
+  }
+
+  /** Whether a directory holds an archive. */
+  public static boolean isIn(String directory) {
+    return new File(directory, COMMITS).isDirectory();
+  }
+
+  /** The number of the last commit; 0 if there is none. */
+  long lastNumber() throws IOException {
+    return store.list(COMMITS).keySet().stream()
+        .filter(name -> name.matches(COMMITS + "[0-9]{10}\\.json"))
+        .mapToLong(name -> Long.parseLong(name.replaceAll("[^0-9]", "")))
+        .max()
+        .orElse(0);
+  }
+
+  private static String name(long number) {
+    return String.format(Locale.ROOT, "%s%010d.json", COMMITS, number);
+  }
+
+  ArchiveCommit read(long number) throws IOException {
+    String file = store.describe(name(number));
+    ArchiveCommit.Builder commit = ArchiveCommit.newBuilder();
+    byte[] json =
+        store
+            .read(name(number))
+            .orElseThrow(
+                () ->
+                    ConnectorException.failed(
+                        file + " is missing. Restore it from a copy of the archive"));
+    try {
+      JsonFormat.parser()
+          .ignoringUnknownFields()
+          .merge(new String(json, StandardCharsets.UTF_8), commit);
+    } catch (InvalidProtocolBufferException malformed) {
+      throw ConnectorException.failed(
+          file + " is damaged. Restore it from a copy of the archive", malformed);
+    }
+    if (commit.getVersion() != VERSION) {
+      throw ConnectorException.failed(
+          file
+              + " has version "
+              + commit.getVersion()
+              + ", which this release cannot read. Upgrade tally");
+    }
+    return commit.build();
+  }
+
+  /**
+   * Finishes or discards an interrupted commit, and returns the last one. The store must be locked.
+   */
+  Optional<ArchiveCommit> recover() throws IOException {
+    long number = lastNumber();
+    if (number == 0) {
+      if (!store.list("").isEmpty()) {
+        throw ConnectorException.invalid(
+            "--to", store.describe(""), "an event archive, or an empty directory");
+      }
+      return Optional.empty();
+    }
+    ArchiveCommit last = read(number);
+    for (String pending : store.list(PENDING).keySet()) {
+      if (pending.equals(last.getPendingFile())) {
+        store.write(last.getFile(), store.read(pending).orElseThrow());
+      }
+      // A stalled request may yet create the commit of a later file.
+      if (pending.compareTo(pendingPrefix(number + 1)) < 0) {
+        store.delete(pending);
+      }
+    }
+    return Optional.of(last);
+  }
+
+  private static String pendingPrefix(long number) {
+    return String.format(Locale.ROOT, "%s%010d-", PENDING, number);
+  }
+
+  /**
+   * Stores the next commit with its file, if it has one, and then clears that step from the state.
+   */
+  void commit(ArchiveCommit.Builder state, @Nullable EventFileWriter file) throws IOException {
+    long number = state.getNumber() + 1;
+    state.setNumber(number).clearFile().clearPendingFile().clearRows();
+    if (file == null) {
+      create(state);
+    } else {
+      byte[] content = file.finish();
+      state
+          .setFile(
+              String.format(
+                  Locale.ROOT,
+                  "%s/part-%010d.parquet",
+                  PARTITION.format(Instant.ofEpochMilli(file.hourMillis())),
+                  number))
+          .setPendingFile(pendingPrefix(number) + UUID.randomUUID())
+          .setRows(file.rows());
+      store.write(state.getPendingFile(), content);
+      create(state);
+      store.write(state.getFile(), content);
+      store.delete(state.getPendingFile());
+    }
+    state.clearChanges();
+  }
+
+  private void create(ArchiveCommit.Builder commit) throws IOException {
+    store.create(
+        name(commit.getNumber()), (JSON.print(commit) + "\n").getBytes(StandardCharsets.UTF_8));
+  }
+}

@@ -1,0 +1,113 @@
+package org.tallyring.export.archive;
+
+import com.google.common.base.Strings;
+import com.jerolba.carpet.CarpetWriter;
+import com.jerolba.carpet.TimeUnit;
+import com.jerolba.carpet.model.FieldType;
+import com.jerolba.carpet.model.FieldTypes;
+import com.jerolba.carpet.model.WriteRecordModelType;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Instant;
+import org.apache.parquet.conf.PlainParquetConfiguration;
+import org.apache.parquet.hadoop.metadata.CompressionCodecName;
+import org.tallyring.export.SnappyCodec;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.recording.CountedRow;
+import org.tallyring.proto.v1.CountedChange;
+import org.tallyring.topology.name.EventIdRules;
+
+/** Builds one Parquet file of an archive in memory. All files have the same schema. */
+final class EventFileWriter {
+
+  /** A file ends once it has this size, without the row group that is being filled. */
+  private static final int FILE_BYTES = 32 << 20;
+
+  private static final long ROW_GROUP_BYTES = 16L << 20;
+
+  /** Holds every 64-bit amount of every scale. */
+  private static final int PRECISION = 19 + Decimals.MAX_SCALE;
+
+  record Row(long position, int rangeId, CountedChange change, CountedRow counted) {}
+
+  private final ByteArrayOutputStream content = new ByteArrayOutputStream();
+  private final CarpetWriter<Row> writer;
+  private final long hourMillis;
+  private long rows;
+
+  /** Starts a file in the partition of an hour. */
+  EventFileWriter(long hourMillis) throws IOException {
+    this.hourMillis = hourMillis;
+    writer =
+        new CarpetWriter.Builder<>(content, Row.class)
+            .withWriteRecordModel(model())
+            .withConf(new PlainParquetConfiguration())
+            .withCompressionCodec(CompressionCodecName.SNAPPY)
+            .withCodecFactory(new SnappyCodec())
+            .withDefaultTimeUnit(TimeUnit.MILLIS)
+            .withRowGroupSize(ROW_GROUP_BYTES)
+            .withDictionaryEncoding("position", false)
+            .withDictionaryEncoding("event_id", false)
+            .build();
+  }
+
+  private static WriteRecordModelType<Row> model() {
+    FieldType text = FieldTypes.STRING.notNull();
+    FieldType time = FieldTypes.INSTANT.notNull();
+    FieldType integer = FieldTypes.INTEGER.notNull();
+    return FieldTypes.writeRecordModel(Row.class)
+        .withField("position", FieldTypes.LONG.notNull(), Row::position)
+        .withField("key", text, row -> row.counted.key().toStringUtf8())
+        .withField("metric", text, row -> row.counted.metric())
+        .withField("kind", text, row -> row.counted.kind())
+        .withField(
+            "amount",
+            FieldTypes.BIG_DECIMAL.notNull().withPrecisionScale(PRECISION, Decimals.MAX_SCALE),
+            row ->
+                BigDecimal.valueOf(row.counted.amount(), row.counted.scale())
+                    .setScale(Decimals.MAX_SCALE))
+        .withField("repeats", integer, row -> row.counted.repeats())
+        .withField("sample_weight", FieldTypes.DOUBLE.notNull(), row -> row.counted.sampleWeight())
+        .withField("event_time", time, row -> Instant.ofEpochMilli(row.counted.eventTimeMillis()))
+        .withField(
+            "accepted_at", time, row -> Instant.ofEpochMilli(row.change.getAcceptedAtMillis()))
+        .withField("labels", FieldTypes.MAP.ofTypes(text, text), row -> row.counted.labels())
+        .withField(
+            "user_id",
+            FieldTypes.STRING,
+            row -> Strings.emptyToNull(row.counted.user().toStringUtf8()))
+        .withField(
+            "event_id",
+            FieldTypes.STRING,
+            row ->
+                row.counted.eventId().isEmpty()
+                    ? null
+                    : EventIdRules.format(row.counted.eventId().toByteArray()))
+        .withField("range_id", integer, Row::rangeId)
+        .withField("namespace_uid", FieldTypes.LONG.notNull(), row -> row.change.getNamespaceUid())
+        .withField("metric_version", integer, row -> row.counted.metricVersion());
+  }
+
+  void write(Row row) throws IOException {
+    writer.write(row);
+    rows++;
+  }
+
+  long hourMillis() {
+    return hourMillis;
+  }
+
+  long rows() {
+    return rows;
+  }
+
+  boolean isFull() {
+    return content.size() >= FILE_BYTES;
+  }
+
+  byte[] finish() throws IOException {
+    writer.close();
+    return content.toByteArray();
+  }
+}

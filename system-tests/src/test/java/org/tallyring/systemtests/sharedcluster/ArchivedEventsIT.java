@@ -1,0 +1,221 @@
+package org.tallyring.systemtests.sharedcluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.Splitter;
+import com.google.common.collect.Iterables;
+import com.google.common.io.MoreFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.driver.ArchiveSql;
+import org.tallyring.systemtests.driver.Tally;
+import org.tallyring.systemtests.process.BuildPaths;
+import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
+
+/** Archives, lists and replays the increments of a namespace. */
+@Tag(Tier.EXTENDED)
+final class ArchivedEventsIT {
+
+  /** An import would trim and normalize it. */
+  private static final String ODD_KEY = " e\u0301 ";
+
+  @RegisterExtension static final Processes processes = new Processes();
+
+  private final Standalone cluster = Standalone.shared(processes);
+  private final Tenant shop =
+      new Tenant(cluster)
+          .create(
+              """
+      'metrics':[{'name':'views','labels':['country']},{'name':'revenue','scale':2},{'name':'level','strategy':'last'},
+      {'name':'users','strategy':'distinct'},{'name':'hits','sampled':true},'cart','purchase']""");
+  private final Tenant copy = new Tenant(cluster);
+  private final Path archive = processes.directory().resolve(shop.name());
+
+  @AfterEach
+  void closeCluster() {
+    try (cluster) {
+      shop.attempt("export --events --retain 0s --to " + archive);
+    }
+  }
+
+  private void export() {
+    shop.run("export --events --to " + archive);
+  }
+
+  private Tally.Outcome exportAndReplay() {
+    export();
+    return copy.run("replay --create " + archive);
+  }
+
+  private void assertCopyEqualsSource() {
+    for (String query :
+        List.of(
+            "views&by=country,key",
+            "revenue&by=key&step=hour&last=2d",
+            "level&by=key",
+            "users&by=key",
+            "hits&by=key")) {
+      String route = "query?key=a&key=b&key=p1&key=p2&key=%20e%CC%81%20&metric=" + query;
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(copy.get(route).findValues("items"))
+                      .as(query)
+                      .isEqualTo(shop.get(route).findValues("items")));
+    }
+  }
+
+  @Test
+  void aReplayEqualsItsSourceAsTheArchiveGrows() throws SQLException {
+    String events =
+        """
+      {'key':'a','metric':'views','labels':{'country':'DE'},'delta':4,'event_id':'e1'}
+      {'key':'a','amounts':{'revenue':19.99,'views':2,'users':1},'user':'ada','event_id':'e2'}
+      {'key':'b','metric':'level','value':7}{'key':'b','metric':'level','value':0}
+      {'key':'b','metric':'hits','delta':2,'sample_weight':2.5}
+      {'key':'b','metric':'views','maximum':1,'per':'all'}
+      {'key':'p1','metric':'views'}{'key':'p2','metric':'revenue','delta':-0.05}""";
+    export();
+    shop.record(events);
+    assertThat(shop.post("events?partial=true", events).body().get("duplicate").asInt())
+        .isEqualTo(2);
+    try (TallyringClient client = shop.client()) {
+      IntStream.range(0, 1_000).forEach(i -> client.record("views", ODD_KEY));
+    }
+    shop.run("key delete p1 --yes");
+    shop.record("{'key':'p1','metric':'views','delta':5}");
+
+    assertThat(exportAndReplay().stdout()).contains("duplicate 0, rejected 0, left out 2");
+    assertCopyEqualsSource();
+    assertThat(
+            ArchiveSql.rows(
+                archive,
+                "SELECT key, sum(amount)::INT, sum(repeats), max(event_id), max(labels['country']) FROM events WHERE metric = 'views' GROUP BY 1 ORDER BY 1"))
+        .containsExactly(
+            ODD_KEY + "\t1000\t1000\tnull\tnull",
+            "a\t6\t2\te2\tDE",
+            "b\t1\t1\tnull\tnull",
+            "p1\t7\t3\tnull\tnull");
+
+    shop.run("key delete --prefix p --yes");
+    shop.run("key delete a --metric revenue --yes");
+    shop.run("metric delete hits --yes");
+    shop.run("metric create hits --sampled");
+    cluster.awaitDefinition(shop.name(), definition -> definition.getRevision() >= 3);
+    shop.record("{'key':'p2','metric':'revenue','delta':3}{'key':'a','metric':'hits'}");
+    assertThat(exportAndReplay().stdout()).startsWith("recorded 2,");
+    assertThat(exportAndReplay().stdout()).startsWith("recorded 0,");
+    assertCopyEqualsSource();
+    assertThat(shop.get("events?key=a").findValuesAsText("metric"))
+        .containsExactly("hits", "views", "users", "views");
+    assertThat(shop.get("events?key=b").findValuesAsText("metric")).doesNotContain("hits");
+    assertThat(shop.run("events --key p2 --output tsv").lines())
+        .singleElement()
+        .asString()
+        .contains("revenue\tdelta\t3.00");
+    assertThat(shop.attempt("replay " + archive).stderr()).contains("another namespace");
+  }
+
+  @Test
+  void aDeletionEndsAListing() {
+    export();
+    shop.record("{'key':'a','metric':'views'}".repeat(3));
+    String token = shop.get("events?key=a&page_size=1").get("next_page_token").asText();
+    shop.run("key delete a --yes");
+
+    assertThat(shop.attempt("events --key a --page-token " + token).stderr()).contains("expired");
+    assertThat(shop.get("events?key=a").get("items")).isEmpty();
+  }
+
+  @Test
+  void finishesAnInterruptedCommitAndReportsGapsAndRestores() throws IOException, SQLException {
+    export();
+    shop.record("{'key':'a','metric':'views'}");
+    export();
+    int idle =
+        (Integer.parseInt(ArchiveSql.rows(archive, "SELECT range_id FROM events").get(0)) + 1)
+            % Standalone.RANGES;
+    ObjectMapper json = new ObjectMapper();
+    List<Path> commits =
+        MoreFiles.listFiles(archive.resolve("_commits")).stream().sorted().toList();
+    Path last = Iterables.getLast(commits);
+    JsonNode commit = json.readTree(last.toFile());
+    Files.move(
+        archive.resolve(commit.get("file").asText()),
+        archive.resolve(commit.get("pending_file").asText()));
+    ((ObjectNode) commit.at("/ranges/" + idle + "/next/entry")).put("segment", 0);
+    json.writeValue(last.toFile(), commit);
+
+    assertThat(shop.attempt("export --events --to " + archive).stderr())
+        .contains(
+            "has a gap",
+            Instant.ofEpochMilli(commit.at("/ranges/" + idle + "/until_millis").asLong())
+                .toString());
+    shop.run("export --events --skip-gap --to " + archive);
+    assertThat(ArchiveSql.rows(archive, "SELECT key FROM events")).containsExactly("a");
+
+    shop.run("snapshot create " + shop.name());
+    shop.run("snapshot restore --yes " + shop.name());
+    shop.record("{'key':'b','metric':'views'}");
+    Tally.Outcome replay = exportAndReplay();
+    assertThat(replay.stderr()).contains("a restore replaced the counts");
+    assertThat(replay.stdout()).startsWith("recorded 1, duplicate 0, rejected 0, left out 1");
+    assertThat(cluster.tally().run("snapshot", "delete", shop.name()).exitCode()).isZero();
+  }
+
+  @Test
+  void theGuideFindsStrictSequencesAndAnUnorderedFunnelIsExact() throws IOException, SQLException {
+    export();
+    long now = System.currentTimeMillis();
+    Map.of(
+            "a",
+            "views cart purchase",
+            "b",
+            "purchase cart views",
+            "c",
+            "cart views purchase cart",
+            "d",
+            "views purchase",
+            "e",
+            "cart")
+        .forEach(
+            (user, steps) ->
+                shop.record(
+                    Splitter.on(' ')
+                        .splitToStream(steps)
+                        .map(
+                            step ->
+                                "{'key':'%s','metric':'%s','time':%d}".formatted(user, step, now))
+                        .collect(Collectors.joining())));
+    shop.record("{'key':'d','metric':'cart','time':%d}".formatted(now - 3_600_000));
+    export();
+    String guide = Files.readString(BuildPaths.root().resolve("docs/guides/archive.md"));
+    int start = guide.indexOf("WITH steps");
+
+    assertThat(ArchiveSql.rows(archive, guide.substring(start, guide.indexOf("```", start))))
+        .containsExactly("4\t2\t1");
+    for (String time : List.of("", "&last=2d")) {
+      JsonNode funnel = shop.get("funnel?steps=views,cart,purchase&order=any" + time);
+      assertThat(funnel.findValuesAsText("users")).containsExactly("4", "4", "4");
+      assertThat(funnel.get("exact").asBoolean()).isTrue();
+    }
+  }
+}
