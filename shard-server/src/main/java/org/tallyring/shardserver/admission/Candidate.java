@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.admission;
 
+import com.google.common.collect.Iterables;
 import java.util.List;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.namespace.Namespaces;
@@ -81,18 +82,21 @@ final class Candidate {
     return respond(BatchResponses.invalid(violation));
   }
 
-  /**
-   * Requests the {@code when_full} swaps of the batch's metrics, and returns whether there are any.
-   */
-  boolean requestSwaps(Quotas quotas) {
-    boolean any = false;
-    for (MetricDefinition metric : inEffect.getMetricsList()) {
-      if (Namespaces.swapsWhenFull(metric)
-          && submission.batch().metrics().contains(metric.getName())) {
-        quotas.requestSwap(inEffect, metric.getName());
-        any = true;
-      }
-    }
-    return any;
+  /** Whether a metric of the batch has its {@code when_full} swap ahead. */
+  boolean swapsWhenFull() {
+    return Iterables.any(inEffect.getMetricsList(), this::swapsWhenFull);
+  }
+
+  private boolean swapsWhenFull(MetricDefinition metric) {
+    return Namespaces.swapsWhenFull(metric)
+        && submission.batch().metrics().contains(metric.getName());
+  }
+
+  /** Requests those swaps, and makes the producer retry. */
+  Verdict awaitSwaps(Quotas quotas) {
+    inEffect.getMetricsList().stream()
+        .filter(this::swapsWhenFull)
+        .forEach(metric -> quotas.requestSwap(inEffect, metric.getName()));
+    return respond(BatchResponses.swapping());
   }
 }

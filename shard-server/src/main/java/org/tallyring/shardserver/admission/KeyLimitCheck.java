@@ -66,10 +66,12 @@ final class KeyLimitCheck implements Check {
                 engine,
                 engine.stats().keys(uid) + known.size(),
                 newKeys.size());
-    if ((double) (room - newKeys.size()) < SPARE_SHARE * namespace.getLimits().getMaxKeys()
-        && batch.requestSwaps(quotas)) {
+    if (batch.swapsWhenFull()
+        && (room < newKeys.size()
+            || (double) quotas.of(uid).projectedKeys()
+                > (1 - SPARE_SHARE) * namespace.getLimits().getMaxKeys())) {
       reportKeys(namespace);
-      return batch.respond(BatchResponses.swapping());
+      return batch.awaitSwaps(quotas);
     }
     if (room >= newKeys.size()) {
       arrivals.add(new Arrival(batch, uid, newKeys));

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.admission;
 import com.google.common.collect.Comparators;
 import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -77,8 +78,8 @@ final class MemoryCheck implements Check {
         return new Verdict.AwaitIdle();
       }
     }
-    if (isAlmostFull(batch) && batch.requestSwaps(quotas)) {
-      return batch.respond(BatchResponses.swapping());
+    if (batch.swapsWhenFull() && isAlmostFull(batch)) {
+      return batch.awaitSwaps(quotas);
     }
     Restriction ofQuota = quotaRestriction(batch, MemoryCheck::growsOnlyForQuotas);
     Restriction restriction = Comparators.max(ofQuota, memory.restriction(uid));
@@ -113,12 +114,19 @@ final class MemoryCheck implements Check {
   /** Whether more exact counts would leave too little memory for sketches. */
   private boolean isAlmostFull(Candidate batch) {
     long limit = batch.inEffect.getLimits().getMaxMemory();
-    return memory.isFilling(batch.namespace.getUid())
-        || (limit > 0
-            && quotas.of(batch.namespace).memory()
-                    + batch.submission().bytes()
-                    + (long) batch.columns.rows() * COUNT_ROW_BYTES
-                > limit / 2);
+    if (memory.isFilling(batch.namespace.getUid())) {
+      return true;
+    }
+    if (limit == 0) {
+      return false;
+    }
+    long added =
+        Set.copyOf(batch.columns.keys(dryRun.rowsOfNewKeys(batch.inEffect, batch.columns))).stream()
+            .mapToLong(key -> key.size() + COUNT_ROW_BYTES)
+            .sum();
+    // Each of the shard's ranges may be admitting such a batch.
+    long ranges = limit / Math.max(1, memory.perRange(limit));
+    return quotas.of(batch.namespace).projectedMemory(ranges * added) > limit / 2;
   }
 
   private boolean hasKeysInFlight(long uid) {
@@ -193,7 +201,9 @@ final class MemoryCheck implements Check {
         || (limit > 0
             && charges.getOrDefault(batch.namespace.getUid(), 0L)
                 > memory.perRange(
-                    Math.max(limit / QUOTA_DIVISOR, limit - quotas.of(batch.namespace).memory())));
+                    Math.max(
+                        limit / QUOTA_DIVISOR,
+                        batch.swapsWhenFull() ? 0 : limit - quotas.of(batch.namespace).memory())));
   }
 
   /** The estimate for the batch's most expensive metric. Hits count as sketches. */

@@ -36,6 +36,10 @@ public final class Quota {
   private long bytes;
   private long memoryHere;
 
+  // This shard's usage when that of the others last arrived.
+  private long keysAtReport;
+  private long memoryAtReport;
+
   /** Whether the usage may differ from the last {@link #report}. */
   private boolean changed;
 
@@ -103,8 +107,9 @@ public final class Quota {
   }
 
   /** Sets a range's key count. */
-  public synchronized void holdKeys(Object range, long held) {
-    keys.put(range, held);
+  public synchronized void holdKeys(
+      Object range, long held) { // A range that arrives with its keys is no growth.
+    keysAtReport += keys.put(range, held) == null ? held : 0;
     markChanged();
   }
 
@@ -112,12 +117,23 @@ public final class Quota {
   public synchronized void holdMemory(Object range, long held) {
     Long before = held == 0 ? memory.remove(range) : memory.put(range, held);
     memoryHere += held - (before == null ? 0 : before);
+    memoryAtReport += before == null ? held : 0;
     markChanged();
   }
 
   /** The bytes of all shards that count against {@code max_memory}. */
   public synchronized long memory() {
     return memoryHere + others.getMemory();
+  }
+
+  /** The keys of all shards, if the others have grown like this one since their last report. */
+  public synchronized long projectedKeys() {
+    return others.getKeys() + keysHere() + (shards - 1) * Math.max(0, keysHere() - keysAtReport);
+  }
+
+  /** As {@link #projectedKeys}, for memory, after this shard has taken more of it. */
+  public synchronized long projectedMemory(long more) {
+    return memory() + more + (shards - 1) * Math.max(0, memoryHere + more - memoryAtReport);
   }
 
   /** Removes a range that has left this shard. */
@@ -168,6 +184,8 @@ public final class Quota {
   /** Sets the sum of the usage that the other shards last reported. */
   public synchronized void setPeerUsage(NamespaceUse sum) {
     others = sum;
+    keysAtReport = keysHere();
+    memoryAtReport = memoryHere;
     divideAmong(shards);
   }
 

@@ -77,6 +77,14 @@ public final class ClusterSecurity {
             ShownToken.in(files.adminToken()));
   }
 
+  /** The command-line options with the admin's credentials. */
+  List<String> options() {
+    return files == null
+        ? List.of()
+        : List.of(
+            "--ca", files.authority().toString(), "--token-file", files.adminToken().toString());
+  }
+
   /** A client builder with the admin's credentials. */
   public TallyringClient.Builder client() {
     TallyringClient.Builder client = TallyringClient.builder();

@@ -672,7 +672,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Runs CLI commands against this cluster. */
   public Tally tally() {
-    return new Tally(processes, address());
+    return new Tally(processes, address(), security.options());
   }
 
   @Override

@@ -33,9 +33,16 @@ public final class Tally {
 
   private final Processes processes;
   private final String server;
+  private final List<String> login;
 
   /** Targets the aggregator at {@code server}, given as {@code host:port}. */
   public Tally(Processes processes, String server) {
+    this(processes, server, List.of());
+  }
+
+  /** As above, with the options that authenticate each command. */
+  public Tally(Processes processes, String server, List<String> login) {
+    this.login = login;
     this.processes = processes;
     this.server = server;
   }
@@ -155,6 +162,7 @@ public final class Tally {
     List<String> arguments = new ArrayList<>(List.of(command));
     arguments.addAll(options);
     arguments.addAll(List.of("--server", server));
+    arguments.addAll(login);
     return arguments;
   }
 }

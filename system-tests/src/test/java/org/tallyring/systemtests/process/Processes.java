@@ -1,5 +1,6 @@
 package org.tallyring.systemtests.process;
 
+import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -29,6 +30,10 @@ public final class Processes
         AfterAllCallback,
         TestExecutionExceptionHandler,
         LifecycleMethodExecutionExceptionHandler {
+
+  /** Page faults and TLB misses are slow in a virtual machine. Only Linux has the option. */
+  private static final List<String> HUGE_PAGES =
+      List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages");
 
   private static final int TAIL_LINES = 40;
 
@@ -115,6 +120,7 @@ public final class Processes
       String name, Path jar, List<String> jvmOptions, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(HUGE_PAGES);
     command.addAll(jvmOptions);
     command.add("-jar");
     command.add(jar.toString());
@@ -151,7 +157,7 @@ public final class Processes
 
   /** Options for {@code TALLY_JAVA_OPTS} that enable the class-data archive in scripts. */
   public static String quickStart() {
-    return String.join(" ", ClassArchive.jvmOptions());
+    return String.join(" ", Iterables.concat(HUGE_PAGES, ClassArchive.jvmOptions()));
   }
 
   /**

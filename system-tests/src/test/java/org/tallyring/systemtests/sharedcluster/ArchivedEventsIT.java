@@ -68,12 +68,12 @@ final class ArchivedEventsIT {
   private void assertCopyEqualsSource() {
     for (String query :
         List.of(
-            "views&by=country,key",
-            "revenue&by=key&step=hour&last=2d",
-            "level&by=key",
-            "users&by=key",
-            "hits&by=key")) {
-      String route = "query?key=a&key=b&key=p1&key=p2&key=%20e%CC%81%20&metric=" + query;
+            "views/top-k?by=country,key",
+            "revenue/top-k?step=hour&last=2d",
+            "level/top-k?k=9",
+            "users/top-k?k=9",
+            "hits/top-k?k=9")) {
+      String route = "metrics/" + query + "&key=a&key=b&key=p1&key=p2&key=%20e%CC%81%20";
       await()
           .untilAsserted(
               () ->
@@ -173,7 +173,7 @@ final class ArchivedEventsIT {
     assertThat(ArchiveSql.rows(archive, "SELECT key FROM events")).containsExactly("a");
 
     shop.run("snapshot create " + shop.name());
-    shop.run("snapshot restore --yes " + shop.name());
+    shop.run("snapshot restore " + shop.name());
     shop.record("{'key':'b','metric':'views'}");
     Tally.Outcome replay = exportAndReplay();
     assertThat(replay.stderr()).contains("a restore replaced the counts");

@@ -10,9 +10,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -89,5 +92,26 @@ final class WhenFullIT {
     assertThat(before.findValuesAsText("count")).containsExactly("9000", "7");
     assertThat(before.get("exact").asBoolean()).isTrue();
     shop.run("metric create m --strategy fixed_window --when-full heavy_hitters");
+  }
+
+  /** No hour overflows its sketch, but their merge does. */
+  @Test
+  void aSpanStatesTheErrorOfItsMerge() {
+    shop.create("'metrics':[{'name':'m','strategy':'heavy_hitters','map_size':8}]");
+    Instant now = Instant.now();
+    shop.record(
+        IntStream.range(0, 100)
+            .mapToObj(
+                key ->
+                    "{'key':'k%d','metric':'m','time':'%s'}"
+                        .formatted(key, now.minus(Duration.ofHours(1 + key / 5))))
+            .collect(Collectors.joining()));
+
+    assertThat(shop.get("metrics/m/top-k?last=22h").get("exact").asBoolean()).isFalse();
+    assertThat(
+            IntStream.range(0, 100)
+                .mapToObj(
+                    key -> shop.get("metrics/m/counts/k" + key + "?last=22h").get("count").asInt()))
+        .containsOnly(1);
   }
 }

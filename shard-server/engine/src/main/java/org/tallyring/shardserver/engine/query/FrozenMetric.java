@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.query;
 
 import com.google.common.primitives.Ints;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -11,10 +12,10 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.ScanPlan;
@@ -307,26 +308,23 @@ final class FrozenMetric implements MetricCells {
 
   @Override
   public IntToLongFunction heavyHitters(Interval interval) {
-    FrequentKeys held =
-        named == null ? frequent(interval) : plain.counts.reads().frequent(interval);
     RangeKeys bySlot = keys.get();
-    long[] exact = new long[hasExactCounts(interval) ? bySlot.size() : 0];
-    if (exact.length > 0) {
-      visitSums(
-          plain,
-          LayeredCounts.combine(exactParts(interval)),
-          Grain.KEYS,
-          (slot, combination, count) -> exact[slot] += count);
-    }
-    IntToLongFunction lookup =
-        slot ->
-            (exact.length == 0 ? 0 : exact[slot])
-                + held.count(UnsafeByteOperations.unsafeWrap(bySlot.get(slot)));
+    IntFunction<ByteString> key = slot -> UnsafeByteOperations.unsafeWrap(bySlot.get(slot));
+    long[] counts = new long[named != null || hasExactCounts(interval) ? bySlot.size() : 0];
+    visitSums(
+        plain,
+        LayeredCounts.combine(exactParts(interval)),
+        Grain.KEYS,
+        (slot, combination, count) -> counts[slot] += count);
     if (named == null) {
-      return lookup;
+      FrequentKeys held = frequent(interval);
+      return slot -> (counts.length == 0 ? 0 : counts[slot]) + held.count(key.apply(slot));
     }
     // A series must not retain the sketches of all its buckets.
-    long[] counts = IntStream.range(0, bySlot.size()).mapToLong(lookup).toArray();
+    for (BucketCounts bucket : plain.counts.buckets().covering(interval)) {
+      FrequentKeys held = plain.counts.reads().frequent(bucket.interval());
+      Arrays.setAll(counts, slot -> counts[slot] + held.count(key.apply(slot)));
+    }
     return slot -> counts[slot];
   }
 
@@ -337,7 +335,14 @@ final class FrozenMetric implements MetricCells {
 
   @Override
   public CountQuality quality(Interval interval) {
-    return plain.counts.reads().quality(interval).toProto();
+    CountQuality quality = plain.counts.reads().quality(interval).toProto();
+    // Merging the sketches of several buckets can evict further keys.
+    FrequentKeys merged = frequent.get(interval);
+    return merged == null
+        ? quality
+        : quality.toBuilder()
+            .setMaxError(Math.max(quality.getMaxError(), merged.maxError()))
+            .build();
   }
 
   @Override

@@ -110,7 +110,7 @@ public final class FrequentKeys {
   }
 
   /** The bound on the absolute error of any count. */
-  long maxError() {
+  public long maxError() {
     return maxError;
   }
 

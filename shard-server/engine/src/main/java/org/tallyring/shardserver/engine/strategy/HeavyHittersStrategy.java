@@ -141,9 +141,11 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     return merged;
   }
 
-  /** A key's count. In one bucket it depends on no other key, so a series loads no sketch. */
+  /** A key's count. It is summed by bucket, which loads no sketch and adds no error of a merge. */
   public long count(List<BucketCounts> buckets, ByteString key) {
-    return (buckets.size() == 1 ? merged(buckets, key, key::equals) : merged(buckets)).count(key);
+    return buckets.stream()
+        .mapToLong(bucket -> merged(List.of(bucket), key, key::equals).count(key))
+        .sum();
   }
 
   /**
