@@ -192,8 +192,11 @@
       java.io: BookKeeper's journal thread dies without it when assertions are on, as they are in tests.
       sun.nio.ch: the manifest of the launchable jar opens it too; tests run with what users run with.
       TieredStopAtLevel, UseSerialGC: most tests end before C2 compilation pays off.
+      Xms, MetaspaceSize: each step of growth costs a full collection.
     -->
-    <test.argLine>--add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.argLine>
+    <test.argLine>--add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Xms1g -Xmx1g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${test.jvmOptions}</test.argLine>
+    <!-- Options that depend on the machine. -->
+    <test.jvmOptions></test.jvmOptions>
 
     <!--
       A test that hangs fails with a thread dump. Each test runs in its own thread, because a thread that waits for a

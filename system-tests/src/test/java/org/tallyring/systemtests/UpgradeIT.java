@@ -78,7 +78,7 @@ final class UpgradeIT {
       Processes processes, Path jar, ProcessCluster cluster, List<String> killed)
       throws IOException {
     long seed = Seed.get();
-    int rate = Integer.getInteger("chaos.rate", 1_000);
+    int rate = Integer.getInteger("chaos.rate", Tier.isSoak() ? 1_000 : 200);
     Path sent = processes.directory().resolve("sent.tsv");
     EarlierClients clients =
         EarlierClients.start(processes, jar, cluster, NAMESPACE, sent, seed, rate);

@@ -269,8 +269,6 @@ public final class ProcessCluster implements AutoCloseable {
     settings.put("node.data-dir", dataOf(name));
     List<String> jvmOptions = new ArrayList<>(links().peerOptions(shard));
     jvmOptions.add(links().nodeHostsOption(number));
-    // Otherwise class loading causes full collections while a restarted node recovers its ranges.
-    jvmOptions.add("-XX:MetaspaceSize=256m");
     define("node", name, jvmOptions, settings);
   }
 

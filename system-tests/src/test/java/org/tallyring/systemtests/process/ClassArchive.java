@@ -8,6 +8,8 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.tallyring.testkit.Tier;
@@ -20,19 +22,18 @@ import org.tallyring.testkit.Tier;
 final class ClassArchive {
 
   /** A dump takes about 40 s of CPU time, and longer on a busy machine. */
-  private static final Duration DUMP_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration DUMP_TIMEOUT = Duration.ofMinutes(4);
 
-  private static final List<String> OPTIONS = Tier.isDefault() ? List.of() : options();
+  private static final Map<Path, List<String>> OPTIONS = new ConcurrentHashMap<>();
 
   private ClassArchive() {}
 
-  /** The JVM options that enable the archive; empty if there is none. */
-  static List<String> jvmOptions() {
-    return OPTIONS;
+  /** The JVM options that enable the archive of a {@code tally.jar}; empty if there is none. */
+  static List<String> jvmOptions(Path jar) {
+    return Tier.isDefault() ? List.of() : OPTIONS.computeIfAbsent(jar, ClassArchive::options);
   }
 
-  private static List<String> options() {
-    Path jar = BuildPaths.jar();
+  private static List<String> options(Path jar) {
     Path archive = jar.resolveSibling("tests-" + System.getProperty("java.version") + ".jsa");
     try {
       if (!isFresh(archive, jar)) {

@@ -29,14 +29,17 @@ public final class PreviousRelease {
       git -C "$ROOT" archive "$COMMIT" | tar -x
       MAVEN_OPTS=-XX:TieredStopAtLevel=1 "$MAVEN/bin/mvn" -B -q -T2 -Dmaven.repo.local="$REPOSITORY" \\
         -Pfirst-use -Dexec.skip -Denforcer.skip package -pl cli -am
-      mv cli/target/tallyring "$PROGRAM"
+      mkdir -p "${PROGRAM%/*}"
+      mv cli/target/tallyring "$PROGRAM.$$"
+      mv "$PROGRAM.$$" "$PROGRAM"
       """;
 
   private PreviousRelease() {}
 
-  /** Returns the release's {@code tally.jar}, which is cached until {@code mvn clean}. */
+  /** Returns the release's {@code tally.jar}, which is cached in the local Maven repository. */
   public static Path jar(Processes processes) throws IOException {
-    Path program = BuildPaths.work().resolve("tallyring-" + VERSION);
+    Path program =
+        Path.of(System.getProperty("tally.maven.repository"), ".cache", "tallyring", COMMIT);
     if (!Files.isDirectory(program)) {
       Prerequisites.programs("git", "tar");
       String root = BuildPaths.root().toString();

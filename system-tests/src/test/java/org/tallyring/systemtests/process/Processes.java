@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
+import org.tallyring.load.process.HugePages;
 import org.tallyring.testkit.Prerequisites;
 
 /**
@@ -31,9 +32,9 @@ public final class Processes
         TestExecutionExceptionHandler,
         LifecycleMethodExecutionExceptionHandler {
 
-  /** Page faults and TLB misses are slow in a virtual machine. Only Linux has the option. */
-  private static final List<String> HUGE_PAGES =
-      List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages");
+  /** Page faults are slow in a virtual machine, and a growing metaspace causes full collections. */
+  private static final List<String> MEMORY_OPTIONS =
+      Stream.concat(HugePages.javaOptions().stream(), Stream.of("-XX:MetaspaceSize=256m")).toList();
 
   private static final int TAIL_LINES = 40;
 
@@ -110,9 +111,7 @@ public final class Processes
    * @param arguments the arguments after {@code tally}
    */
   public TallyProcess start(String name, List<String> jvmOptions, List<String> arguments) {
-    List<String> options = new ArrayList<>(ClassArchive.jvmOptions());
-    options.addAll(jvmOptions);
-    return start(name, BuildPaths.jar(), options, arguments);
+    return start(name, BuildPaths.jar(), jvmOptions, arguments);
   }
 
   /** Starts a {@code tally} command from the given jar. */
@@ -120,7 +119,8 @@ public final class Processes
       String name, Path jar, List<String> jvmOptions, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(HUGE_PAGES);
+    command.addAll(MEMORY_OPTIONS);
+    command.addAll(ClassArchive.jvmOptions(jar));
     command.addAll(jvmOptions);
     command.add("-jar");
     command.add(jar.toString());
@@ -142,6 +142,7 @@ public final class Processes
       String name, String classPath, Class<?> program, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(MEMORY_OPTIONS);
     command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"));
     command.add(classPath);
     command.add(program.getName());
@@ -157,7 +158,8 @@ public final class Processes
 
   /** Options for {@code TALLY_JAVA_OPTS} that enable the class-data archive in scripts. */
   public static String quickStart() {
-    return String.join(" ", Iterables.concat(HUGE_PAGES, ClassArchive.jvmOptions()));
+    return String.join(
+        " ", Iterables.concat(MEMORY_OPTIONS, ClassArchive.jvmOptions(BuildPaths.jar())));
   }
 
   /**

@@ -9,7 +9,7 @@ import java.util.List;
  * Enables transparent huge pages for a server's heap where they are available, as {@code tally}
  * does.
  */
-final class HugePages {
+public final class HugePages {
 
   /** The active mode is in brackets. Only Linux has this file and the JVM option. */
   private static final Path MODES = Path.of("/sys/kernel/mm/transparent_hugepage/enabled");
@@ -17,7 +17,7 @@ final class HugePages {
   private HugePages() {}
 
   /** The JVM options. They are empty in mode "never", in which the JVM would print a warning. */
-  static List<String> javaOptions() {
+  public static List<String> javaOptions() {
     return javaOptions(MODES);
   }
 
