@@ -251,7 +251,8 @@ export class Client {
   }
 
   #awaitEarlier(batches: Set<Batch>, call: CallOptions): Promise<void> {
-    const late = (): TallyringError => new TallyringError("DEADLINE", "earlier increments were not acknowledged in time");
+    const late = (): TallyringError =>
+      new TallyringError("DEADLINE", "earlier increments were not acknowledged in time");
     return wait(call, (resolve) => this.#recorder.flush(resolve, batches), late);
   }
 

@@ -44,7 +44,12 @@ export function serialize(metric: unknown, key: unknown, options: unknown, quota
   const { delta, value, amounts, sampleWeight, time, eventId, user, labels, ...others } = fields;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) {
-    throw invalid("BAD_PARAMETER", "option", unknown, "delta, value, amounts, sampleWeight, time, eventId, user or labels");
+    throw invalid(
+      "BAD_PARAMETER",
+      "option",
+      unknown,
+      "delta, value, amounts, sampleWeight, time, eventId, user or labels",
+    );
   }
   if (typeof metric !== "string" && !(metric === null && amounts !== undefined)) {
     throw invalid("BAD_NAME", "metric", metric, "a string");

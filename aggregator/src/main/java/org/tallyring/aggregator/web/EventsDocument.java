@@ -188,8 +188,8 @@ final class EventsDocument {
     }
     Map<String, String> values = new LinkedHashMap<>();
     labels
-        .fields()
-        .forEachRemaining(
+        .properties()
+        .forEach(
             label -> {
               JsonNode value = label.getValue();
               String name = field + "." + label.getKey();

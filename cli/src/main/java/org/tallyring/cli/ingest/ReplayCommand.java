@@ -197,6 +197,8 @@ public final class ReplayCommand implements Callable<Integer> {
     return report(previewResult, totals, rejections);
   }
 
+  @SuppressWarnings(
+      "ClosingStandardOutputStreams") // Closing a progress bar leaves its stream open.
   private int replayArchive(ReplayTarget target, Rejections rejections) {
     CommandSpec mapping = Objects.requireNonNull(command.mixins().get("options"));
     if (files.size() > 1

@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import com.google.common.collect.Lists;
 import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -27,6 +28,9 @@ final class NewScales implements RowHandler {
 
   /** A scale that fewer than one in this many amounts need is probably caused by outliers. */
   private static final int RARE = 100;
+
+  /** Enough to round a weighted amount without bias. */
+  private static final int WEIGHT_DECIMALS = 3;
 
   private final ReplayPlan plan;
   private final Consumer<String> notes;
@@ -116,6 +120,7 @@ final class NewScales implements RowHandler {
             + seen.written
             + ", because "
             + option
+            + (plan.columns().amounts().hasWeight() ? " or weight" : "")
             + " has decimals; --scale sets another";
     int usual =
         IntStream.rangeClosed(0, seen.written)
@@ -155,6 +160,18 @@ final class NewScales implements RowHandler {
     plan.columns().amounts().metrics().forEach(name -> inspect(name, operands));
   }
 
+  /** An amount that has the decimals of a fractional weight. An integer weight needs none. */
+  private static BigDecimal weighted(BigDecimal amount, double weight) {
+    if (weight == Math.rint(weight) || amount.scale() >= Decimals.MAX_SCALE) {
+      return amount;
+    }
+    return amount
+        .multiply(BigDecimal.valueOf(weight))
+        .setScale(
+            Math.min(Math.max(0, amount.scale()) + WEIGHT_DECIMALS, Decimals.MAX_SCALE),
+            RoundingMode.HALF_EVEN);
+  }
+
   private void inspect(String metric, List<String> cells) {
     if (plan.created().scale(metric) != null
         || (digits.size() == NamespaceMetrics.MAX_METRICS && !digits.containsKey(metric))) {
@@ -162,7 +179,7 @@ final class NewScales implements RowHandler {
     }
     BigDecimal number;
     try {
-      number = numbers.amount(metric, 0, cells);
+      number = weighted(numbers.amount(metric, 0, cells), numbers.weight(cells));
     } catch (IllegalArgumentException invalid) {
       // The import reports it.
       return;

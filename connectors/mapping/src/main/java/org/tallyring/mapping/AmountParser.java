@@ -145,9 +145,7 @@ public final class AmountParser {
 
   /** The sample weight of a row. Throws as {@link #parse} does. */
   double weight(RawRow.Amounts cells) {
-    return columns.amounts().hasWeight()
-        ? numbers.amount(AmountColumns.WEIGHT, Decimals.MAX_SCALE, cells.operands()).doubleValue()
-        : 1;
+    return numbers.weight(cells.operands());
   }
 
   /**

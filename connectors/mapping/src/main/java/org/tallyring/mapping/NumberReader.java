@@ -104,6 +104,13 @@ public final class NumberReader {
         : columns.amounts().evaluate(metric, index -> read(index, cells.get(index), metric, scale));
   }
 
+  /** Computes the sample weight of a row, as {@link #amount} does. */
+  public double weight(List<String> cells) {
+    return columns.amounts().hasWeight()
+        ? amount(AmountColumns.WEIGHT, Decimals.MAX_SCALE, cells).doubleValue()
+        : 1;
+  }
+
   /** Parses a cell in the notations of this input; null if it is not a number. */
   public @Nullable Quantity parse(String cell) {
     return isBasic ? Quantity.parseBasic(cell) : Quantity.parse(cell);

@@ -35,7 +35,7 @@ public final class IncrementsDocument {
     return (page.hasRetainedFromMillis()
             ? "the journal has the increments that were accepted since "
                 + time(page.getRetainedFromMillis())
-                + "; journal.retention extends that"
+                + "; earlier ones are older than journal.retention, a restore or storage format 6"
             : "the journal is retained from its start")
         + (page.hasEventTimesFromMillis()
             ? ". Event times before "

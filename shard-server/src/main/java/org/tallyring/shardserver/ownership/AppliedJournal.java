@@ -17,7 +17,7 @@ public record AppliedJournal(StoredJournal stored, End end) {
    *
    * @param applied see {@link CapturedRange}
    * @param outcomes those that no entry up to there carries
-   * @param deletions increases with each deletion or expiry of keys in this epoch
+   * @param deletions increases with each deletion of keys in this epoch
    */
   public record End(Position applied, List<SkippedRows> outcomes, long epoch, long deletions) {}
 

@@ -24,11 +24,16 @@ final class PendingOutcomes {
   /** The outcomes that no applied entry has carried. */
   private final Set<SkippedRows> pending = new LinkedHashSet<>();
 
+  private long keyDeletions;
+
   /** Those of them that no entry in flight carries either. */
   private final Set<SkippedRows> unsent = new LinkedHashSet<>();
 
   /** Notes the entry that the engine has applied last. */
   void applied(Position position, JournalEntry entry, RangeEngine engine) {
+    if (entry.hasKeysDeleted()) {
+      keyDeletions++;
+    }
     for (SkippedRows carried : entry.getOutcomes().getSkippedList()) {
       pending.remove(carried);
       unsent.remove(carried);
@@ -62,5 +67,10 @@ final class PendingOutcomes {
   /** The outcomes of applied entries that the applied journal lacks. */
   List<SkippedRows> pending() {
     return List.copyOf(pending);
+  }
+
+  /** The number of applied entries that deleted keys. Expiry is not among them. */
+  public long keyDeletions() {
+    return keyDeletions;
   }
 }

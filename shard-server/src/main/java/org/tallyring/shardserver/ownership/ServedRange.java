@@ -61,7 +61,8 @@ final class ServedRange {
 
   /** The end of the applied journal. */
   AppliedJournal.End end() {
-    return new AppliedJournal.End(applied, outcomes.pending(), journal.epoch(), engine.deletions());
+    return new AppliedJournal.End(
+        applied, outcomes.pending(), journal.epoch(), outcomes.keyDeletions());
   }
 
   /** Completes when the outcomes of all applied entries are durable. */

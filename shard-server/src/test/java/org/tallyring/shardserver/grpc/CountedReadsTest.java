@@ -81,7 +81,7 @@ final class CountedReadsTest {
     Set<Long> counted = new LinkedHashSet<>();
     for (int request = 1; request <= 18; request++) {
       List<Long> numbers =
-          random.longs(request % 2 == 0 ? 1_000 : 3, 1, 10 * request).boxed().toList();
+          random.longs(request % 2 == 0 ? 1_000 : 3, 1, 10L * request).boxed().toList();
       record(numbers);
       counted.addAll(numbers);
       if (request % 3 == 0) {

@@ -192,12 +192,12 @@ final class ClientScenariosIT {
     }
   }
 
-  /** In the soak, a node of three fails instead. */
+  /** In the soak, one of three shards also fails. */
   @Test
   void noSaleOvertakesItsRestock() {
-    try (ProcessCluster nodes =
-        Tier.isSoak() ? ProcessCluster.startNodes(processes, Map.of(), 8) : null) {
-      ClusterApi api = nodes == null ? cluster.api() : nodes.api();
+    try (ProcessCluster failing =
+        Tier.isSoak() ? ProcessCluster.startOfRanges(processes, 8) : null) {
+      ClusterApi api = failing == null ? cluster.api() : failing.api();
       for (Library library : libraries) {
         api.createNamespace(
             NamespaceDefinition.newBuilder()
@@ -209,7 +209,7 @@ final class ClientScenariosIT {
           start(
               "order",
               Settings.PATIENT,
-              library -> nodes == null ? cluster.address() : nodes.address(),
+              library -> failing == null ? cluster.address() : failing.address(),
               List.of());
       List<String> keys = IntStream.range(0, 20).mapToObj(key -> "item" + key).toList();
       // Each tick is a batch, and the rate limit makes some of them retry.
@@ -219,8 +219,8 @@ final class ClientScenariosIT {
           .until(
               () -> {
                 int tick = ticks.incrementAndGet();
-                if (tick == 8 && nodes != null) {
-                  nodes.role("node-3").kill9();
+                if (tick == 8 && failing != null) {
+                  failing.role("shard-3").kill9();
                 }
                 services.forEach(
                     service ->

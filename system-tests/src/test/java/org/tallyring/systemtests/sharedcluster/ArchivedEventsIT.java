@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Splitter;
-import com.google.common.collect.Iterables;
 import com.google.common.io.MoreFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -119,8 +118,10 @@ final class ArchivedEventsIT {
     shop.run("key delete a --metric revenue --yes");
     shop.run("metric delete hits --yes");
     shop.run("metric create hits --sampled");
-    cluster.awaitDefinition(shop.name(), definition -> definition.getRevision() >= 3);
-    shop.record("{'key':'p2','metric':'revenue','delta':3}{'key':'a','metric':'hits'}");
+    shop.run("metric add-label revenue channel");
+    cluster.awaitDefinition(shop.name(), definition -> definition.getRevision() >= 4);
+    shop.record(
+        "{'key':'p2','metric':'revenue','delta':3,'labels':{'channel':'web'}}{'key':'a','metric':'hits'}");
     assertThat(exportAndReplay().stdout()).startsWith("recorded 2,");
     assertThat(exportAndReplay().stdout()).startsWith("recorded 0,");
     assertCopyEqualsSource();
@@ -132,6 +133,17 @@ final class ArchivedEventsIT {
         .asString()
         .contains("revenue\tdelta\t3.00");
     assertThat(shop.attempt("replay " + archive).stderr()).contains("another namespace");
+  }
+
+  @Test
+  void aReplayTakesTheNegativeDeltasFromBeforeASwap() {
+    export();
+    shop.record("{'key':'a','metric':'cart','delta':7}{'key':'a','metric':'cart','delta':-2}");
+    shop.run("metric swap cart --strategy heavy_hitters");
+    exportAndReplay();
+
+    assertThat(cluster.api().counts(copy.name(), "cart", List.of("a")).values())
+        .containsExactly(5L);
   }
 
   @Test
@@ -156,7 +168,7 @@ final class ArchivedEventsIT {
     ObjectMapper json = new ObjectMapper();
     List<Path> commits =
         MoreFiles.listFiles(archive.resolve("_commits")).stream().sorted().toList();
-    Path last = Iterables.getLast(commits);
+    Path last = commits.get(commits.size() - 1);
     JsonNode commit = json.readTree(last.toFile());
     Files.move(
         archive.resolve(commit.get("file").asText()),

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.assertj.core.data.Percentage;
@@ -43,6 +44,21 @@ final class SampledMetricsIT {
   @AfterEach
   void closeCluster() {
     cluster.close();
+  }
+
+  @Test
+  void anImportChoosesAScaleForFractionalWeights() throws IOException {
+    Path rows =
+        Files.writeString(
+            processes.directory().resolve("hits.csv"), "page,rate\na,0.3\na,0.3\na,0.3\nb,\n");
+    Tenant site = new Tenant(cluster);
+
+    site.run(
+        "replay --create --key page --amount views --sample-weight 1/rate --default rate=1 "
+            + rows);
+
+    assertThat(cluster.api().counts(site.name(), "views", List.of("a", "b")))
+        .isEqualTo(Map.of("a", 9_999L, "b", 1_000L));
   }
 
   @Test
@@ -105,7 +121,7 @@ final class SampledMetricsIT {
     cluster.awaitDefinition(shop.name(), definition -> definition.getRulesCount() == 1);
     Instant hour = Instant.now().truncatedTo(ChronoUnit.DAYS).minus(Duration.ofHours(12));
     for (int week = 5; week >= 0; week--) {
-      String fields = "'metric':'m','time':'" + hour.minus(Duration.ofDays(7 * week)) + "'}";
+      String fields = "'metric':'m','time':'" + hour.minus(Duration.ofDays(7L * week)) + "'}";
       shop.record(
           ("{'key':'sampled','sample_weight':100,"
                   + fields

@@ -39,7 +39,7 @@ record Tenant(Standalone cluster, String name) {
   }
 
   Tally.Outcome attempt(String line) {
-    String[] words = (line + " --namespace " + name).split(" ");
+    String[] words = (line + " --namespace " + name).split(" ", -1);
     return cluster.tally().run(words[0], Arrays.copyOfRange(words, 1, words.length));
   }
 

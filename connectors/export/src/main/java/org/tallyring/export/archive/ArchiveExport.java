@@ -75,7 +75,8 @@ public final class ArchiveExport {
               listener::note);
       cluster.connect();
       while (!attempt(cluster)) {
-        Uninterruptibles.awaitUninterruptibly(stopped, STORE_RETRY_DELAY);
+        // A stop only shortens the delay: the next attempt is then the last.
+        boolean unused = Uninterruptibles.awaitUninterruptibly(stopped, STORE_RETRY_DELAY);
       }
     }
   }

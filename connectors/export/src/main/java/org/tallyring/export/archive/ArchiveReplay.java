@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.recording.CountedRow;
+import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.DeleteKeysRequest;
@@ -121,7 +123,8 @@ public final class ArchiveReplay {
             .clearLimits()
             .clearKeyTtlMillis();
     for (MetricDefinition.Builder metric : wanted.getMetricsBuilderList()) {
-      if (metric.getWhenFullValue() != 0) {
+      // It may have been exact once, and an approximation rejects negative deltas.
+      if (metric.hasHeavyHitters() || metric.hasMorris()) {
         metric.clearStrategy();
       }
       // Without its earlier counts, a key would fall below the minimum.
@@ -164,12 +167,24 @@ public final class ArchiveReplay {
                 .getNamespace();
       }
       MetricDefinition found = Namespaces.metric(existing, metric.getName()).orElseThrow();
-      if (!found.getLabelsList().containsAll(metric.getLabelsList())
+      if ((found.getScale() < metric.getScale() && found.getRoundValue() == 0)
           || (metric.getSampled() && !found.getSampled())
           || Values.areKeptBy(metric) != Values.areKeptBy(found)) {
         throw ConnectorException.failed(
             "metric %s of namespace %s cannot take the archive's increments, which are of `%s`. Delete it, or replay into a new namespace with --create"
                 .formatted(metric.getName(), target.namespace(), MetricFields.summary(metric)));
+      }
+      for (String label : metric.getLabelsList()) {
+        if (!found.getLabelsList().contains(label)) {
+          requireCreate("label " + label + " of metric " + metric.getName());
+          AddLabelRequest request =
+              AddLabelRequest.newBuilder()
+                  .setNamespace(target.namespace())
+                  .setMetric(metric.getName())
+                  .setLabel(label)
+                  .build();
+          cluster.call(admin -> admin.addLabel(request));
+        }
       }
     }
     metrics = Maps.uniqueIndex(existing.getMetricsList(), MetricDefinition::getName);
@@ -188,6 +203,7 @@ public final class ArchiveReplay {
       return;
     }
     SetMultimap<String, ByteString> keys = HashMultimap.create();
+    Set<String> affected = new TreeSet<>();
     Consumer<String> delete =
         metric -> {
           DeleteMetricKeysRequest request =
@@ -198,6 +214,7 @@ public final class ArchiveReplay {
                       .addAllKeys(keys.removeAll(metric))
                       .build());
           cluster.call(admin -> admin.deleteMetricKeys(request));
+          affected.add(metric);
         };
     read(
         counted,
@@ -214,6 +231,13 @@ public final class ArchiveReplay {
           }
         });
     List.copyOf(keys.keySet()).forEach(delete);
+    if (!affected.isEmpty()) {
+      target
+          .notes()
+          .accept(
+              "deleted the keys that the source has deleted since the last replay, from "
+                  + String.join(", ", affected));
+    }
   }
 
   /** Reads the files that may have rows up to a position. */
