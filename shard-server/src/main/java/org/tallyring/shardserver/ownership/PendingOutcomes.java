@@ -24,10 +24,10 @@ final class PendingOutcomes {
   /** The outcomes that no applied entry has carried. */
   private final Set<SkippedRows> pending = new LinkedHashSet<>();
 
-  private long keyDeletions;
-
   /** Those of them that no entry in flight carries either. */
   private final Set<SkippedRows> unsent = new LinkedHashSet<>();
+
+  private long keyDeletions;
 
   /** Notes the entry that the engine has applied last. */
   void applied(Position position, JournalEntry entry, RangeEngine engine) {
@@ -70,7 +70,7 @@ final class PendingOutcomes {
   }
 
   /** The number of applied entries that deleted keys. Expiry is not among them. */
-  public long keyDeletions() {
+  long keyDeletions() {
     return keyDeletions;
   }
 }
