@@ -191,6 +191,7 @@ public final class Tally {
     }
     Map<String, IHelpSectionRenderer> sections = new HashMap<>(commandLine.getHelpSectionMap());
     sections.put(UsageMessageSpec.SECTION_KEY_FOOTER, Tally::unwrappedFooter);
+    sections.put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandGroups::render);
     return commandLine
         .setHelpSectionMap(sections)
         .setOut(console.out())

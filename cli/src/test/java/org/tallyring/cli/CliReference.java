@@ -265,7 +265,10 @@ final class CliReference {
   }
 
   private static List<CommandSpec> subcommands(CommandSpec command) {
-    return command.subcommands().values().stream().map(CommandLine::getCommandSpec).toList();
+    return command.subcommands().values().stream()
+        .distinct()
+        .map(CommandLine::getCommandSpec)
+        .toList();
   }
 
   private static List<Row> optionsOf(Object... mixins) {

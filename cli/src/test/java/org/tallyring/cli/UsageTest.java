@@ -302,7 +302,17 @@ final class UsageTest {
     // A command is indented by two columns, and its continuation lines by more.
     String list = String.join("\n", commands).replaceAll("\n {4,}", " ");
 
-    assertThat(list.lines()).hasSizeGreaterThan(20).allMatch(line -> line.endsWith("."));
+    assertThat(list)
+        .containsSubsequence(
+            "Start and record:", "  replay, import ", "Query:", "  top ", "Deploy:", "  node ");
+    assertThat(list.lines().filter(line -> line.startsWith(" ")))
+        .hasSizeGreaterThan(20)
+        .allMatch(line -> line.endsWith("."));
+  }
+
+  @Test
+  void importIsAnotherNameOfReplay() {
+    assertThat(shell.run("import", "--help").out()).startsWith("Usage: tally replay");
   }
 
   @Test

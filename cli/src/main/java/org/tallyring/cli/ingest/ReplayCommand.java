@@ -48,6 +48,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "replay",
+    aliases = "import",
     description = {
       "Imports events from files. Each row counts exactly once, across retries.",
       "A file can be CSV, JSON, Excel, Parquet or an access log, compressed or not; its format"
