@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -118,6 +119,32 @@ final class InitClusterTest {
         .contains("tls.servers = required");
   }
 
+  @Test
+  void aBundleHasTheCurrentFilesOfItsHostAndNoOtherSecret() throws IOException {
+    Path cluster = directory.resolve("new");
+    shell.run("init", "cluster", cluster.toString(), "--nodes", "a,b,c");
+    assertThat(shell.run("init", "node", cluster.toString(), "--host", "d").out())
+        .contains("rsync -aL " + cluster + "/bundles/d/ d:" + cluster + "/");
+    Path kept = Files.move(cluster, directory.resolve("kept"));
+
+    for (int node = 1; node <= 4; node++) {
+      String config = "node-" + node + ".conf";
+      Path bundle = kept.resolve("bundles").resolve("abcd".substring(node - 1, node));
+      try (Stream<Path> files = Files.walk(bundle)) {
+        assertThat(
+                files.filter(Files::isRegularFile).map(file -> String.valueOf(file.getFileName())))
+            .containsExactlyInAnyOrder(
+                config, "server.pem", "server.key", "ca.pem", "callers", "zookeeper.login");
+      }
+      assertThat(bundle.resolve("security/server.pem"))
+          .hasSameTextualContentAs(kept.resolve("security/server.pem"));
+      Files.createSymbolicLink(cluster, bundle);
+      assertThat(shell.run("node", "--config", cluster.resolve(config).toString()).err()).isEmpty();
+      Files.delete(cluster);
+    }
+    assertThat(shell.started).hasSize(4);
+  }
+
   private Path standaloneData() throws IOException {
     Path data = directory.resolve("standalone");
     Files.createDirectories(data.resolve("bookie"));
@@ -145,7 +172,7 @@ final class InitClusterTest {
             data.toString());
 
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
-    assertThat(cluster.resolve("zookeeper-seed/version-2/log.1")).hasContent("log");
+    assertThat(cluster.resolve("bundles/c/zookeeper-seed/version-2/log.1")).hasContent("log");
     assertThat(cluster.resolve("zookeeper-3.conf"))
         .content()
         .contains("zookeeper.seed-dir = " + cluster.resolve("zookeeper-seed"));

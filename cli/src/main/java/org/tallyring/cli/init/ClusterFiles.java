@@ -63,6 +63,9 @@ final class ClusterFiles {
       }
       for (PlannedProcess process : processes) {
         Files.writeString(directory.resolve(process.fileName()), process.fileText());
+        if (hasSeveralHosts()) {
+          new HostBundles(directory).add(process);
+        }
       }
       Files.writeString(directory.resolve("README"), instructions());
     } catch (FileAlreadyExistsException e) {
@@ -70,6 +73,10 @@ final class ClusterFiles {
     } catch (IOException e) {
       throw CliException.failed("cannot write to " + directory + ": " + e, e);
     }
+  }
+
+  private boolean hasSeveralHosts() {
+    return processes.stream().map(process -> process.address().host()).distinct().count() > 1;
   }
 
   /** The names for the server certificate: loopback, and the host of every process. */
@@ -87,14 +94,20 @@ final class ClusterFiles {
     PrintWriter out = new PrintWriter(text);
     boolean nodes = processes.get(0).role().equals("node");
     printHeaps(out, nodes ? "node" : "shard-server");
-    if (processes.stream().map(process -> process.address().host()).distinct().count() == 1) {
+    if (!hasSeveralHosts()) {
       out.println("Start the processes, in this order:");
       out.println();
       processes.forEach(process -> out.println(command(directory, process)));
     } else {
-      out.println(
-          "Copy the directory to all hosts, and start the "
-              + (nodes ? "nodes, in any order:" : "processes, in this order:"));
+      out.println("Copy to each other host its bundle, which has only the files that it needs:");
+      out.println();
+      processes.stream()
+          .map(process -> process.address().host())
+          .distinct()
+          .map(new HostBundles(directory)::copyCommand)
+          .forEach(out::println);
+      out.println();
+      out.println("Start the " + (nodes ? "nodes, in any order:" : "processes, in this order:"));
       out.println();
       TextTable table = new TextTable("HOST", "COMMAND");
       processes.forEach(

@@ -70,12 +70,15 @@ final class InitNodeCommand implements Callable<Integer> {
       PlannedProcess node = plan("node-" + (nodes.lastKey() + 1), nodes.lastEntry().getValue());
       certify(node.settings().getOrDefault("tls.cert", "").toString());
       Path file = Files.writeString(directory.resolve(node.fileName()), node.fileText());
+      HostBundles bundles = new HostBundles(directory);
+      bundles.add(node);
       console.out().println("wrote " + file);
       console
           .out()
           .printf(
-              "%nCopy the directory to %s, and start the node there, with the TALLY_HEAP of the others:%n%n",
+              "%nCopy its bundle to %s, and start the node there, with the TALLY_HEAP of the others:%n%n",
               host);
+      console.out().println(bundles.copyCommand(host));
       console.out().println(ClusterFiles.command(directory.toAbsolutePath().normalize(), node));
       console.out().flush();
       return ExitCode.DONE;
