@@ -159,7 +159,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
         call);
   }
 
-  /** Unlike a query, these calls have no default window. */
+  /** Unlike a query, these calls reject a moment without a window. */
   private static QueryRequest.Builder query(
       String namespace, String metric, WindowSelector window, boolean requireComplete) {
     if (RequestChecks.isAllTime(window)) {

@@ -422,7 +422,7 @@ final class GrpcTest {
   void rejectsInvalidQueriesWithAReason() {
     assertRejected(hour().toBuilder().setK(0).build(), ErrorReason.ERROR_REASON_BAD_K);
     assertRejected(hour().toBuilder().setK(1001).build(), ErrorReason.ERROR_REASON_BAD_K);
-    assertRejected(GetTopKRequest.getDefaultInstance(), ErrorReason.ERROR_REASON_BAD_WINDOW);
+
     assertRejected(
         GetTopKRequest.newBuilder()
             .setWindow(at("10:15:00").toBuilder().setWindowValue(99))

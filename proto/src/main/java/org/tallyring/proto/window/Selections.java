@@ -79,6 +79,9 @@ public final class Selections {
   }
 
   private static TimeSelection window(WindowSelector selector) {
+    if (selector.equals(WindowSelector.getDefaultInstance())) {
+      return TimeSelection.window(WindowLevel.ALL, Moment.SEALED);
+    }
     Moment moment = moment(selector, Moment.SEALED);
     return Windows.period(selector.getWindow())
         .map(period -> TimeSelection.window(period, moment))

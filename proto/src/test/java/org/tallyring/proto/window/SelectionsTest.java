@@ -116,7 +116,9 @@ final class SelectionsTest {
 
   @Test
   void rejectsInvalidSelectors() {
-    assertBad(WindowSelector.newBuilder(), "window: WINDOW_UNSPECIFIED (expected: hour, day, ");
+    assertBad(
+        WindowSelector.newBuilder().setCurrent(true),
+        "window: WINDOW_UNSPECIFIED (expected: hour, day, ");
     assertBad(WindowSelector.newBuilder().setWindowValue(99), "window: UNRECOGNIZED (expected: ");
     assertBad(
         WindowSelector.newBuilder().setWindow(Window.WINDOW_MINUTE), "window: minute (expected: ");

@@ -320,7 +320,7 @@ final class GetCountsTest {
     assertRejected(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_WINDOW,
-        () -> counters.getCounts(request(Window.WINDOW_UNSPECIFIED, key(0)).build()));
+        () -> counters.getCounts(request(Window.WINDOW_BUCKET, key(0)).build()));
     assertRejected(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,

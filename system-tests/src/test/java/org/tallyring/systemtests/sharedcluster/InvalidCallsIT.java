@@ -201,9 +201,15 @@ final class InvalidCallsIT {
   }
 
   @Test
-  void rejectsARankingWithoutAWindow() {
+  void rejectsAMomentWithoutAWindow() {
     assertFailure(
-        failureOf(() -> cluster.api().rankings().getTopK(topK().clearWindow().build())),
+        failureOf(
+            () ->
+                cluster
+                    .api()
+                    .rankings()
+                    .getTopK(
+                        topK().setWindow(WindowSelector.newBuilder().setCurrent(true)).build())),
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_WINDOW);
   }

@@ -409,7 +409,7 @@ final class InvalidQueriesIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {17, 100_000})
+  @ValueSource(ints = {129, 100_000})
   void anOversizedEventIdRejectsTheWholeCall(int bytes) {
     RecordRequest request =
         RecordRequest.newBuilder()

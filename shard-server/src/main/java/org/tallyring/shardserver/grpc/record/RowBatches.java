@@ -26,6 +26,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.name.EventIdRules;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -223,7 +224,7 @@ final class RowBatches {
       if (increment.hasEventTimeMillis()) {
         batch.addTimeOffsetsMillis(increment.getEventTimeMillis() - nowMillis);
       }
-      eventIds.add(joined ? ByteString.EMPTY : increment.getEventId());
+      eventIds.add(joined ? ByteString.EMPTY : binaryId(increment.getEventId()));
       labelSetIndexes.add(
           increment.getLabelsCount() == 0
               ? 0
@@ -301,5 +302,17 @@ final class RowBatches {
       batch.addAllMetrics(metrics.keySet()).setKeys(ByteString.copyFrom(keys.toByteArray()));
       return new RangeBatch(part, ReceivedBatch.of(batch.build()), increments, rows);
     }
+  }
+
+  /**
+   * Maps an id that is too long to be binary as REST maps a string. The validation rejects what is
+   * neither.
+   */
+  private static ByteString binaryId(ByteString id) {
+    byte[] parsed =
+        id.size() > EventIdRules.MAX_LENGTH && id.isValidUtf8()
+            ? EventIdRules.parse(id.toStringUtf8())
+            : null;
+    return parsed == null ? id : ByteString.copyFrom(parsed);
   }
 }
