@@ -126,6 +126,8 @@ aggregator:
 backup:
   # Cron schedule, for example "0 3 * * *". Empty: no backups.
   schedule: ""
+  # Ends a stuck run, which would block all later ones.
+  deadlineSeconds: 72000
   # s3://BUCKET/PREFIX
   to: ""
   # URL of an S3-compatible server. Empty: Amazon S3.
@@ -147,6 +149,8 @@ backup:
 verify:
   # Cron schedule, for example "0 4 * * 0". Empty: no verification.
   schedule: ""
+  # Ends a stuck run, which would block all later ones.
+  deadlineSeconds: 72000
   resources:
     requests: {cpu: 100m, memory: 512Mi}
     limits: {memory: 512Mi}

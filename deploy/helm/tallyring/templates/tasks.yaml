@@ -19,6 +19,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 2
+      activeDeadlineSeconds: {{ $values.deadlineSeconds | default 72000 | int }}
       template:
         metadata:
           labels:

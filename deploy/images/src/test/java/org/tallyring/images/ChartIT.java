@@ -291,6 +291,7 @@ final class ChartIT {
         .isEqualTo(
             "backup --server=shop-aggregator:7070 --ca=/etc/tallyring/security/ca.pem"
                 + " --token-file=/etc/tallyring/security/admin.token --to=s3://backups/shop --keep=14");
+    assertThat(backup.at("/spec/jobTemplate/spec/activeDeadlineSeconds").asInt()).isEqualTo(72_000);
     assertThat(backup.at(container + "/envFrom/0/secretRef/name").asText()).isEqualTo("s3");
     assertThat(ComposeFile.texts(verify.at(container + "/args"))).hasSize(4).startsWith("verify");
     assertThatThrownBy(() -> Chart.with("backup.schedule=@daily"))
