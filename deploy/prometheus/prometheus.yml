@@ -1,5 +1,5 @@
 # Prometheus configuration. The targets are those of `tally init cluster` with its defaults, on one machine.
-# For a standalone, keep only the first job: its port has the metrics of the shards too.
+# For nodes or a standalone, keep only the first job, with each node as a target: that port has all metrics.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
