@@ -14,8 +14,8 @@ if (servers === undefined) {
 const namespace = "benchmark-node";
 const key = (i) => `key-${i % 10_000}`;
 
-async function measureThroughput() {
-  const client = new Client({ servers, namespace });
+async function measureThroughput(ordered) {
+  const client = new Client({ servers, namespace, ordered });
   await client.createNamespace(namespace, { metrics: ["clicks"], timeout: 10_000 });
   const total = async () => BigInt((await client.total("clicks", { require_complete: true })).total);
   const before = await total();
@@ -36,7 +36,7 @@ async function measureThroughput() {
   if (counted !== BigInt(increments)) {
     throw new Error(`counted: ${counted} (expected: ${increments})`);
   }
-  console.log(`throughput: ${Math.round(increments / seconds)} increments/s`);
+  console.log(`${ordered ? "ordered" : "throughput"}: ${Math.round(increments / seconds)} increments/s`);
   await client.close();
 }
 
@@ -61,5 +61,6 @@ async function measureOutage() {
   await client.close({ timeout: 0 });
 }
 
-await measureThroughput();
+await measureThroughput(false);
+await measureThroughput(true);
 await measureOutage();

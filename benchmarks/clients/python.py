@@ -20,9 +20,9 @@ KEYS = [f"key-{i}" for i in range(10_000)]
 BUFFER = 100_000
 
 
-def throughput(server, increments):
+def throughput(server, increments, ordered=False):
     """Returns acknowledged increments per second, after checking the server's total."""
-    with Client(server, NAMESPACE, max_block=60) as client:
+    with Client(server, NAMESPACE, max_block=60, ordered=ordered) as client:
         client.create_namespace(NAMESPACE, ["clicks"])
 
         def total():
@@ -59,6 +59,7 @@ def outage_latencies():
 def main(server, increments="1000000"):
     throughput(server, int(increments) // 4)  # Warms up the server.
     print(f"throughput: {throughput(server, int(increments)):,.0f} increments/s")
+    print(f"ordered: {throughput(server, int(increments), ordered=True):,.0f} increments/s")
     latencies = outage_latencies()
     p50, p99, worst = (latencies[int(q * (len(latencies) - 1))] * 1000 for q in (0.5, 0.99, 1))
     print(f"record during an outage: p50 {p50:.3f} ms, p99 {p99:.3f} ms, max {worst:.3f} ms")

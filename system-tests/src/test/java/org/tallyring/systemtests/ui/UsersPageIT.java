@@ -54,6 +54,20 @@ final class UsersPageIT {
     tab.assertRows(".funnel li", "strong", funnel("views", "carts", "device = 'desktop'"));
     tab.field("Step 1").selectOption("revenue");
     tab.assertRows(".funnel li", "strong", funnel("revenue", "carts", "device = 'desktop'"));
+
+    tab.find("#funnel-any-order").check();
+    tab.assertRows(
+        ".funnel li",
+        "strong",
+        shop.query(
+"""
+with scope as (from events where day >= '2024-02-05' and device = 'desktop'),
+  first as (select distinct key from scope where metric = 'revenue')
+select count(*) from first
+union all
+select count(distinct key) from first join scope using (key) where metric = 'carts'
+order by 1 desc
+"""));
   }
 
   @Test
