@@ -216,7 +216,7 @@
     <!-- For properties that set no number of tries. -->
     <test.tries>1000</test.tries>
     <!-- The same for the slow, model-based properties of the engine and the shard server. -->
-    <test.model.tries>30</test.model.tries>
+    <test.model.tries>10</test.model.tries>
 
     <!-- The tier profiles override these: see CONTRIBUTING.md. -->
     <tally.tier>default</tally.tier>

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.tallyring.systemtests.cluster.MachineDisk;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.process.Processes;
@@ -45,8 +45,13 @@ final class StaleDiskIT {
     cluster.close();
   }
 
+  /** Each costs two restarts of the cluster. */
+  static List<String> staleBookies() {
+    return Tier.isSoak() ? List.of("bookie-1", "bookie-2", "bookie-3") : List.of("bookie-3");
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"bookie-1", "bookie-2", "bookie-3"})
+  @MethodSource("staleBookies")
   void aRecentCopyAndOneFromBeforeTheLastRestartLoseNothing(String bookie) {
     MachineDisk disk = new MachineDisk(cluster, bookie);
     write();

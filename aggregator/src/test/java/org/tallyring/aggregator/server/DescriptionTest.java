@@ -85,7 +85,9 @@ final class DescriptionTest {
             .isIn("tallyring-request-id", "tallyring-cluster-id", "tallyring-timeout-ms");
       } else if (in.equals("path")) {
         assertThat(path).contains("{" + name + "}");
-      } else if (name.equals("key") && described.path("required").booleanValue()) {
+      } else if (name.equals("key")
+          && described.path("required").booleanValue()
+          && !path.endsWith("/events")) {
         key = "key=a&";
       } else {
         names.add(name);

@@ -106,7 +106,7 @@ final class RepliesTest {
         "/top-k                                    | OPTIONS, GET, HEAD",
         "/v1/namespaces/default                    | OPTIONS, GET, HEAD, PATCH, DELETE",
         "/v1/namespaces/default/metrics/clicks     | OPTIONS, GET, HEAD, PUT, DELETE",
-        "/v1/namespaces/default/events             | OPTIONS, POST",
+        "/v1/namespaces/default/events             | OPTIONS, GET, HEAD, POST",
       })
   void listsThePathsMethodsInTheAllowHeader(String path, String methods) throws Exception {
     HttpResponse<String> options = method("OPTIONS", path);

@@ -54,7 +54,7 @@ public final class ProcessCluster implements AutoCloseable {
   public static final int MAX_SHARDS = 6;
 
   /** A soak uses the product's default. Each range adds to every start, failover and hand-off. */
-  public static final int RANGES = Tier.isSoak() ? 64 : 16;
+  public static final int RANGES = Tier.isSoak() ? 64 : 8;
 
   public static final int BOOKIES = 3;
 

@@ -7,7 +7,6 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -65,10 +64,15 @@ public final class EventIdRules {
     if (text.chars().allMatch(each -> each >= ' ' && each <= '~') && !text.startsWith(HEX_PREFIX)) {
       return text;
     }
-    ByteBuffer bytes = ByteBuffer.wrap(id);
+    String hex = HexFormat.of().formatHex(id);
     return id.length == MAX_LENGTH
-        ? new UUID(bytes.getLong(), bytes.getLong()).toString()
-        : HEX_PREFIX + HexFormat.of().formatHex(id);
+        ? new StringBuilder(hex)
+            .insert(20, '-')
+            .insert(16, '-')
+            .insert(12, '-')
+            .insert(8, '-')
+            .toString()
+        : HEX_PREFIX + hex;
   }
 
   /** Parses an event id; null if the string is invalid. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -67,6 +68,13 @@ class EventIdRulesTest {
         .isEqualTo(EventIdRules.within("shop", "1"))
         .isNotEqualTo(EventIdRules.within("sho", "p1"))
         .isNotEqualTo(EventIdRules.within("blog", "1"));
+  }
+
+  @Test
+  void formatsAnIdAsItWasWritten() {
+    for (String id : new String[] {"e1", "0x00ff", "3f2b8c1e-7a54-4d09-9c33-5e1f0a6b7d21"}) {
+      assertThat(EventIdRules.format(Objects.requireNonNull(EventIdRules.parse(id)))).isEqualTo(id);
+    }
   }
 
   @Test

@@ -57,7 +57,7 @@ class AmountsModelTest {
   private record Counted(
       String metric, String key, long amount, long time, String country, int order) {}
 
-  @Property(tries = 15)
+  @Property
   void everyMixMatchesTheModel(@ForAll long seed) {
     new Run(seed).run();
   }

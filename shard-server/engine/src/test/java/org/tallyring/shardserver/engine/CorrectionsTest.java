@@ -94,7 +94,7 @@ class CorrectionsTest {
     }
   }
 
-  @Property(tries = 25)
+  @Property
   void resultsEqualASumOverTheRemainingRows(@ForAll long seed) {
     Random random = new Random(seed);
     NamespaceDefinition.Builder definition = definition().setKeyTtlMillis(2 * DAY);

@@ -505,7 +505,7 @@ class EventsModelTest {
     return engine.reads().eventCount();
   }
 
-  @Property(tries = 25)
+  @Property
   void eventsMatchTheOracleAcrossSnapshotsAndReplays(@ForAll long seed) {
     History history = new History(seed);
     Oracle oracle = new Oracle(history.bucket);

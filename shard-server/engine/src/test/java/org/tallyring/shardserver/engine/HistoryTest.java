@@ -314,7 +314,7 @@ class HistoryTest {
     assertThat(flushing.files.files()).hasSizeLessThanOrEqualTo(3 * 8 + 4);
   }
 
-  @Property(tries = 20)
+  @Property
   void aFrozenScanDoesNotChangeWhenTheEngineContinuesAndFlushes(@ForAll long seed) {
     Random random = new Random(seed);
     InMemoryHistory files = new InMemoryHistory();

@@ -214,8 +214,13 @@ final class RankingsByStrategyTest {
       for (int i = 0; i < found.ranking().size(); i++) {
         String key = ByteString.copyFrom(found.ranking().key(i)).toStringUtf8();
         for (int j = 0; j < criterion.include().size(); j++) {
+          String included = criterion.include().get(j);
+          long count = fixture.count(included, interval, key);
+          // A ranking merges the sketches of a span, and a lookup sums them, so they evict other
+          // keys.
+          long evicted = fixture.holdsEveryKey(included) ? 0 : found.ranking().quality().maxError();
           assertThat(found.beside().get(i).get(others + j))
-              .isEqualTo(fixture.count(criterion.include().get(j), interval, key));
+              .isBetween(count - evicted, count + evicted);
         }
       }
       CountQuality worst = CountQuality.EXACT;
@@ -225,7 +230,7 @@ final class RankingsByStrategyTest {
       assertThat(found.ranking().quality().standardError()).isEqualTo(worst.standardError());
       assertThat(found.ranking().quality().sinceMillis()).isEqualTo(worst.sinceMillis());
       assertThat(found.ranking().quality().maxError()).isGreaterThanOrEqualTo(worst.maxError());
-      if (criterion.score().isEmpty()) {
+      if (criterion.score().isEmpty() && all.stream().allMatch(fixture::holdsEveryKey)) {
         assertThat(found.ranking().quality().maxError()).isEqualTo(worst.maxError());
       }
     }

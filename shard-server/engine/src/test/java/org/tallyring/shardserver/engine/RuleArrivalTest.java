@@ -73,7 +73,7 @@ class RuleArrivalTest {
         .toList();
   }
 
-  @Property(tries = 20)
+  @Property
   void batchingChangesNoAlert(@ForAll long seed) {
     Random random = new Random(seed);
     List<Hit> hits = new ArrayList<>();

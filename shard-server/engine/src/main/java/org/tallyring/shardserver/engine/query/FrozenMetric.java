@@ -302,7 +302,6 @@ final class FrozenMetric implements MetricCells {
   }
 
   FrequentKeys frequent(Interval interval) {
-
     return frequent.computeIfAbsent(interval, plain.counts.reads()::frequent);
   }
 

@@ -177,7 +177,7 @@ public class NamespaceSplitTest {
     return out.toByteString();
   }
 
-  @Property(tries = 15)
+  @Property
   void everyKeyKeepsItsCountsInItsNewRange(@ForAll long seed) {
     Random random = new Random(seed);
     Ranges source = new Ranges(1 << random.nextInt(4), "shop");
@@ -284,7 +284,7 @@ public class NamespaceSplitTest {
     }
   }
 
-  @Property(tries = 20)
+  @Property
   void anEventIdIsDeduplicatedInItsNewRange(@ForAll long seed) {
     Ranges source = new Ranges(4, "shop");
     Ranges target = new Ranges(8, "then");
