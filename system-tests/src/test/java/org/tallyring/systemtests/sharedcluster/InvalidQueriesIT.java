@@ -256,7 +256,7 @@ final class InvalidQueriesIT {
         badTime(
             "a span and a window",
             ALL.toBuilder().setLast(Duration.newBuilder().setSeconds(3600))));
-    bad.addAll(badTime("no time", WindowSelector.newBuilder()));
+    bad.addAll(badTime("no window", WindowSelector.newBuilder().setCurrent(true)));
     return bad.stream();
   }
 
