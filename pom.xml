@@ -1278,7 +1278,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Static analysis. It writes the same classes, so CI tests them without compiling again. -->
+      <!-- Static analysis. -->
       <id>lint</id>
       <build>
         <pluginManagement>
