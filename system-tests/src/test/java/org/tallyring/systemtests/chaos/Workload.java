@@ -36,6 +36,11 @@ public final class Workload implements AutoCloseable {
   private static final int TICK_MILLIS = 10;
   private static final int READ_MILLIS = 100;
 
+  /** A light load comes in bursts: batches cost the CPU time that a restarted server needs. */
+  private static final int LIGHT_TICK_MILLIS = 500;
+
+  private static final int MAX_LIGHT_PER_SECOND = 200;
+
   /** Reads go to this many of the hottest keys. */
   private static final int READ_KEYS = 50;
 
@@ -50,6 +55,7 @@ public final class Workload implements AutoCloseable {
   private final TallyringClient reader;
   private final Traffic traffic;
   private final Random readRandom;
+  private final int tickMillis;
   private final int perTick;
   private final int[] rangeOfKey;
   private final WriteGaps gaps;
@@ -92,7 +98,8 @@ public final class Workload implements AutoCloseable {
     clients = List.of(client(target, namespace, DEADLINE), client(target, namespace, DEADLINE));
     reader = client(target, namespace, READ_DEADLINE);
     readRandom = new Random(seed);
-    perTick = perSecond * TICK_MILLIS / 1_000;
+    tickMillis = perSecond <= MAX_LIGHT_PER_SECOND ? LIGHT_TICK_MILLIS : TICK_MILLIS;
+    perTick = perSecond * tickMillis / 1_000;
     gaps = new WriteGaps(ranges);
     acknowledgedByRange = new AtomicLongArray(ranges);
     RangeTable table = new RangeTable(ranges);
@@ -147,11 +154,12 @@ public final class Workload implements AutoCloseable {
 
   /** Starts or resumes the load. */
   public void start() {
-    running.add(ticks.scheduleAtFixedRate(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS));
-    running.add(reads.scheduleWithFixedDelay(this::read, 0, READ_MILLIS, TimeUnit.MILLISECONDS));
+    int readMillis = Math.max(READ_MILLIS, tickMillis);
+    running.add(ticks.scheduleAtFixedRate(this::tick, 0, tickMillis, TimeUnit.MILLISECONDS));
+    running.add(reads.scheduleWithFixedDelay(this::read, 0, readMillis, TimeUnit.MILLISECONDS));
     running.add(
         directReads.scheduleWithFixedDelay(
-            shardReads::queryAll, 0, READ_MILLIS, TimeUnit.MILLISECONDS));
+            shardReads::queryAll, 0, readMillis, TimeUnit.MILLISECONDS));
   }
 
   /** Pauses the load and waits for all increments in flight. */
