@@ -55,7 +55,11 @@ final class UpgradeIT {
     void everyIncrementCountsOnce() throws IOException {
       Path jar = PreviousRelease.jar(processes);
       try (ProcessCluster cluster = ProcessCluster.startEarlier(processes, jar)) {
-        upgrade(processes, jar, cluster, List.of("shard-1", "bookie-1", "shard-2", "shard-3"));
+        upgrade(
+            processes,
+            jar,
+            cluster,
+            List.of("shard-1", "bookie-1", "shard-2", "shard-3").subList(0, Tier.isSoak() ? 4 : 2));
       }
     }
   }

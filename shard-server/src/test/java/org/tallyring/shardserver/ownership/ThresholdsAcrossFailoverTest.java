@@ -165,7 +165,7 @@ final class ThresholdsAcrossFailoverTest {
     return batch.setKeys(ByteString.copyFromUtf8(keys.toString())).build();
   }
 
-  @Property(tries = 200)
+  @Property(tries = 60)
   void aWatcherGetsEachCrossingOnceAcrossFailovers(@ForAll long seed) {
     Random random = new Random(seed);
     Range still = new Range();

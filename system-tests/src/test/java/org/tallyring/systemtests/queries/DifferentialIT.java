@@ -50,7 +50,8 @@ import org.tallyring.testkit.Tier;
 final class DifferentialIT {
 
   private static final long SEED = Seed.get();
-  private static final int QUERIES = Integer.getInteger("tally.queries", 2_000);
+  private static final int QUERIES =
+      Integer.getInteger("tally.queries", Tier.isSoak() ? 2_000 : 700);
 
   @RegisterExtension static final Processes processes = new Processes();
 
