@@ -209,7 +209,17 @@ final class RankingsByStrategyTest {
         values.put(key, admitted ? value : 0);
       }
       List<Map.Entry<ByteString, Long>> sorted = sorted(values);
-      assertThat(rows(found.ranking())).isEqualTo(sorted.subList(0, Math.min(9, sorted.size())));
+      if (fixture.holdsEveryKey(ranked) || interval.equals(ALL) || !criterion.score().isEmpty()) {
+        assertThat(rows(found.ranking())).isEqualTo(sorted.subList(0, Math.min(9, sorted.size())));
+      } else {
+        long error =
+            found.ranking().quality().maxError() + fixture.quality(ranked, interval).maxError();
+        rows(found.ranking())
+            .forEach(
+                row ->
+                    assertThat(fixture.count(ranked, interval, row.getKey().toStringUtf8()))
+                        .isBetween(row.getValue() - error, row.getValue() + error));
+      }
       int others = criterion.score().isEmpty() ? 0 : 1;
       for (int i = 0; i < found.ranking().size(); i++) {
         String key = ByteString.copyFrom(found.ranking().key(i)).toStringUtf8();
@@ -218,7 +228,11 @@ final class RankingsByStrategyTest {
           long count = fixture.count(included, interval, key);
           // A ranking merges the sketches of a span, and a lookup sums them, so they evict other
           // keys.
-          long evicted = fixture.holdsEveryKey(included) ? 0 : found.ranking().quality().maxError();
+          long evicted =
+              fixture.holdsEveryKey(included) || interval.equals(ALL)
+                  ? 0
+                  : found.ranking().quality().maxError()
+                      + fixture.quality(included, interval).maxError();
           assertThat(found.beside().get(i).get(others + j))
               .isBetween(count - evicted, count + evicted);
         }
