@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 final class ContainerProcess {
 
   private static final String VOLUME = "/var/lib/tallyring";
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private final Container container;
   private final String address;
