@@ -14,7 +14,7 @@ if (servers === undefined) {
 const namespace = "benchmark-node";
 const key = (i) => `key-${i % 10_000}`;
 
-async function measureThroughput(ordered) {
+async function measureThroughput(name, ordered) {
   const client = new Client({ servers, namespace, ordered });
   await client.createNamespace(namespace, { metrics: ["clicks"], timeout: 10_000 });
   const total = async () => BigInt((await client.total("clicks", { require_complete: true })).total);
@@ -36,7 +36,7 @@ async function measureThroughput(ordered) {
   if (counted !== BigInt(increments)) {
     throw new Error(`counted: ${counted} (expected: ${increments})`);
   }
-  console.log(`${ordered ? "ordered" : "throughput"}: ${Math.round(increments / seconds)} increments/s`);
+  console.log(`${name}: ${Math.round(increments / seconds)} increments/s`);
   await client.close();
 }
 
@@ -61,6 +61,7 @@ async function measureOutage() {
   await client.close({ timeout: 0 });
 }
 
-await measureThroughput(false);
-await measureThroughput(true);
+await measureThroughput("warm-up", false);
+await measureThroughput("throughput", false);
+await measureThroughput("ordered", true);
 await measureOutage();

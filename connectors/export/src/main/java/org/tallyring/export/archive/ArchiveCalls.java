@@ -1,10 +1,14 @@
 package org.tallyring.export.archive;
 
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.UncheckedExecutionException;
 import io.grpc.stub.AbstractBlockingStub;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
@@ -14,12 +18,16 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.ReadCountedRequest;
+import org.tallyring.proto.v1.ReadCountedResponse;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /** Calls a cluster, and retries while it is unavailable. */
 record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer<String> notes) {
+
+  private static final Duration PREFETCH_TIMEOUT = Duration.ofSeconds(10);
 
   <T> T call(Function<AdminServiceBlockingStub, T> rpc) {
     return call(AdminServiceGrpc.newBlockingStub(connection.channel()), rpc);
@@ -28,6 +36,21 @@ record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer
   private <S extends AbstractBlockingStub<S>, T> T call(S stub, Function<S, T> rpc) {
     return connection.callWithin(
         retryTimeout, stub, rpc, failure -> notes.accept("waiting: " + failure.getMessage()));
+  }
+
+  /** Starts to read a page. The result waits for it, and retries if that attempt has failed. */
+  Supplier<ReadCountedResponse> prefetch(ReadCountedRequest request) {
+    Future<ReadCountedResponse> page =
+        AdminServiceGrpc.newFutureStub(connection.channel())
+            .withDeadlineAfter(PREFETCH_TIMEOUT)
+            .readCounted(request);
+    return () -> {
+      try {
+        return Futures.getUnchecked(page);
+      } catch (UncheckedExecutionException failed) {
+        return call(admin -> admin.readCounted(request));
+      }
+    };
   }
 
   /** Fails at once if the server is unreachable. */

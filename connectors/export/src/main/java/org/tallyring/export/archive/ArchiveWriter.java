@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -175,15 +176,15 @@ final class ArchiveWriter {
 
   /** Copies a range's changes up to the end of an hour, and returns the hour of its next change. */
   private long copy(int range, long hour, long endMillis) throws IOException {
+    Supplier<ReadCountedResponse> next = read(range, state.getRanges(range).getNext());
     while (true) {
-      ReadCountedRequest request =
-          ReadCountedRequest.newBuilder()
-              .setRangeId(range)
-              .setNamespace(settings.namespace())
-              .addAllNamespaceUids(state.getNamespaceUidsList())
-              .setFrom(state.getRanges(range).getNext())
-              .build();
-      ReadCountedResponse page = cluster.call(admin -> admin.readCounted(request));
+      ReadCountedResponse page = next.get();
+      boolean last = page.getAtEnd() || page.getUntilMillis() > endMillis;
+      if (!last) {
+        // The shard reads the next page while this one is encoded.
+        page.getChangesList().forEach(change -> noteUid(change.getNamespaceUid()));
+        next = read(range, page.getNext());
+      }
       for (CountedChange change : page.getChangesList()) {
         advance(range, change.getCursor(), change.getAcceptedAtMillis());
         if (change.getAcceptedAtMillis() >= hour + HOUR_MILLIS) {
@@ -196,10 +197,20 @@ final class ArchiveWriter {
       }
       advance(range, page.getNext(), page.getUntilMillis());
       listener.progress(state.getNextPosition());
-      if (page.getAtEnd() || page.getUntilMillis() > endMillis) {
+      if (last) {
         return CAUGHT_UP;
       }
     }
+  }
+
+  private Supplier<ReadCountedResponse> read(int range, JournalCursor from) {
+    return cluster.prefetch(
+        ReadCountedRequest.newBuilder()
+            .setRangeId(range)
+            .setNamespace(settings.namespace())
+            .addAllNamespaceUids(state.getNamespaceUidsList())
+            .setFrom(from)
+            .build());
   }
 
   private void advance(int range, JournalCursor next, long untilMillis) {

@@ -49,6 +49,12 @@ final class EventFileWriter {
             .withRowGroupSize(ROW_GROUP_BYTES)
             .withDictionaryEncoding("position", false)
             .withDictionaryEncoding("event_id", false)
+            // Only these columns are clustered, so that a reader can skip row groups by them.
+            .withStatisticsEnabled(false)
+            .withStatisticsEnabled("position", true)
+            .withStatisticsEnabled("event_time", true)
+            .withStatisticsEnabled("accepted_at", true)
+            .withSizeStatisticsEnabled(false)
             .build();
   }
 
