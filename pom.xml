@@ -16,7 +16,7 @@
     <module>testkit</module>
     <module>proto</module>
     <module>proto/topology</module>
-    <module>proto/access</module>
+    <module>access</module>
     <module>query</module>
     <module>shard-server/engine</module>
     <module>client</module>

@@ -60,7 +60,7 @@ final class ArchitectureTest {
               "org.tallyring.shardserver.ownership..",
               "org.tallyring.shardserver.controller..",
               "org.tallyring.shardserver.alert..",
-              "org.tallyring.shardserver.grpc..",
+              "org.tallyring.shardserver.grpc..", "org.tallyring.shardserver.namespace..", "org.tallyring.shardserver.snapshot..", "org.tallyring.shardserver.peer..",
               "org.tallyring.shardserver.server..");
 
   /** They lose their data with the process, and serve only tests and {@code tallyring-test}. */
@@ -109,7 +109,7 @@ final class ArchitectureTest {
           .resideInAnyPackage(
               "org.tallyring.shardserver.journal..",
               "org.tallyring.shardserver.controller..",
-              "org.tallyring.shardserver.grpc..",
+              "org.tallyring.shardserver.grpc..", "org.tallyring.shardserver.namespace..", "org.tallyring.shardserver.snapshot..", "org.tallyring.shardserver.peer..",
               "org.tallyring.shardserver.server..");
 
   @ArchTest
@@ -121,10 +121,10 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               "org.tallyring.shardserver.alert..",
-              "org.tallyring.shardserver.grpc..",
+              "org.tallyring.shardserver.grpc..", "org.tallyring.shardserver.namespace..", "org.tallyring.shardserver.snapshot..", "org.tallyring.shardserver.peer..",
               "org.tallyring.shardserver.server..");
 
-  /** Lists the users of each gRPC subpackage, which a change to it can affect. */
+  /** Lists the users of each package behind the gRPC services, which a change to it can affect. */
   @ArchTest
   static final ArchRule grpcPackagesAreLayered =
       layeredArchitecture()
@@ -138,15 +138,15 @@ final class ArchitectureTest {
           .layer("event")
           .definedBy("org.tallyring.shardserver.grpc.event..")
           .layer("snapshot")
-          .definedBy("org.tallyring.shardserver.grpc.snapshot..")
+          .definedBy("org.tallyring.shardserver.snapshot..")
           .layer("audit")
           .definedBy("org.tallyring.shardserver.grpc.audit..")
           .layer("scan")
           .definedBy("org.tallyring.shardserver.grpc.scan..")
           .layer("namespace")
-          .definedBy("org.tallyring.shardserver.grpc.namespace..")
+          .definedBy("org.tallyring.shardserver.namespace..")
           .layer("peer")
-          .definedBy("org.tallyring.shardserver.grpc.peer..")
+          .definedBy("org.tallyring.shardserver.peer..")
           .whereLayer("services")
           .mayOnlyBeAccessedByLayers("server")
           .whereLayer("record")

@@ -15,7 +15,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.SessionState;
-import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.peer.Calls;
 
 /**
  * Assembles AdminService from the handlers of its methods. A shard does not start if one is

@@ -10,7 +10,7 @@ import org.tallyring.shardserver.grpc.audit.CountedReads;
 import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.audit.JournalLogs;
 import org.tallyring.shardserver.grpc.audit.RangeVerifications;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.ownership.ShardRanges;
 

@@ -19,7 +19,7 @@ import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.RecordStreamHandler;
 import org.tallyring.shardserver.grpc.record.RowRecorder;

@@ -29,7 +29,7 @@ import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Selections;
 import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;

@@ -16,8 +16,8 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.ErrorInterceptor;
 import org.tallyring.shardserver.loop.Loop;
 
 /**

@@ -9,7 +9,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.MetricStats;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
 
 /** Sums the statistics of a namespace's metrics over the local ranges and all peers. */
 final class MetricStatsReader {

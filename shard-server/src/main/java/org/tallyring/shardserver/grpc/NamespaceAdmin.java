@@ -19,17 +19,17 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.correction.Corrections;
-import org.tallyring.shardserver.grpc.namespace.DefinitionEdits;
-import org.tallyring.shardserver.grpc.namespace.FormatGate;
-import org.tallyring.shardserver.grpc.namespace.FullMetricSwaps;
-import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
-import org.tallyring.shardserver.grpc.namespace.NamespaceListing;
-import org.tallyring.shardserver.grpc.namespace.NamespaceUsageReader;
-import org.tallyring.shardserver.grpc.namespace.WebhookEditor;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.OwnerCalls;
-import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.namespace.DefinitionEdits;
+import org.tallyring.shardserver.namespace.FormatGate;
+import org.tallyring.shardserver.namespace.FullMetricSwaps;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.namespace.NamespaceEditor;
+import org.tallyring.shardserver.namespace.NamespaceListing;
+import org.tallyring.shardserver.namespace.NamespaceUsageReader;
+import org.tallyring.shardserver.namespace.WebhookEditor;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.OwnerCalls;
+import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.rule.RuleMonitor;
 
 /** Serves the admin methods that read, define and correct namespaces. */

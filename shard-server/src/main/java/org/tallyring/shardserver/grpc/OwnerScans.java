@@ -16,9 +16,9 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.query.merge.ScanMerge;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
-import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.RangeOwners;
 
 /** Runs a scan at the owners of its ranges, for the checks of rules. Thread-safe. */
 final class OwnerScans {

@@ -20,8 +20,8 @@ import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.controller.Rebalancer.Rebalancing;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.topology.planning.Move;
 
 /** Serves the AdminService calls for range placement: drain and rebalance. */

@@ -24,8 +24,8 @@ import org.tallyring.proto.v1.SeriesPoint;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Selections;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.topology.window.Interval;
 
 /** Serves GetSeries from the key's range, locally or through its owner. */

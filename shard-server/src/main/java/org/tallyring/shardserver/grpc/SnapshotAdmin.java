@@ -3,12 +3,12 @@ package org.tallyring.shardserver.grpc;
 import java.time.InstantSource;
 import java.util.concurrent.ExecutorService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.shardserver.grpc.peer.OwnerCalls;
-import org.tallyring.shardserver.grpc.snapshot.NamedSnapshots;
-import org.tallyring.shardserver.grpc.snapshot.RangeBackups;
-import org.tallyring.shardserver.grpc.snapshot.SnapshotCalls;
-import org.tallyring.shardserver.grpc.snapshot.SnapshotCreation;
-import org.tallyring.shardserver.grpc.snapshot.SnapshotRestoration;
+import org.tallyring.shardserver.peer.OwnerCalls;
+import org.tallyring.shardserver.snapshot.NamedSnapshots;
+import org.tallyring.shardserver.snapshot.RangeBackups;
+import org.tallyring.shardserver.snapshot.SnapshotCalls;
+import org.tallyring.shardserver.snapshot.SnapshotCreation;
+import org.tallyring.shardserver.snapshot.SnapshotRestoration;
 import org.tallyring.topology.range.RangeTable;
 
 /** Serves the admin methods for named snapshots and backups. */

@@ -9,7 +9,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.topology.name.KeyRules;
 
 /** Reads the counted positions of a source from the local ranges and all peers. */

@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.RemoveBookieResponse;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.TaskStore;
-import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 
 /** Serves the admin calls about bookies, replicas and scheduled tasks. */

@@ -22,9 +22,9 @@ import org.tallyring.proto.v1.ShardUsage;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
-import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 
 /**

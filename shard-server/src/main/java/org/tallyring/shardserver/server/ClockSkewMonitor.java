@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.server;
 
-import static org.tallyring.shardserver.grpc.peer.Calls.toFuture;
+import static org.tallyring.shardserver.peer.Calls.toFuture;
 
 import java.time.Duration;
 import java.time.InstantSource;
@@ -20,7 +20,7 @@ import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Suspicions;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.peer.PeerChannels;
 
 /**
  * Measures this shard's clock skew against the other shards. Skew matters because an owner's clock

@@ -9,9 +9,9 @@ import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.RangeListing;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
-import org.tallyring.shardserver.grpc.peer.PeerHandOffs;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.PeerHandOffs;
 
 /**
  * Calls other shards over gRPC. Heartbeats and hand-offs have their own connections, so that other

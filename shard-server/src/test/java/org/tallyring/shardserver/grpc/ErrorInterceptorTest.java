@@ -34,8 +34,8 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.ErrorInterceptor;
 import org.tallyring.testkit.Waits;
 
 /** Tests error mapping with handlers that always fail. */

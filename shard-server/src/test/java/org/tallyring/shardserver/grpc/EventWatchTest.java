@@ -41,9 +41,9 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.grpc.event.EngineEvents;
 import org.tallyring.shardserver.grpc.event.EventWatches;
 import org.tallyring.shardserver.grpc.event.ResumeToken;
-import org.tallyring.shardserver.grpc.namespace.MapStore;
-import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
+import org.tallyring.shardserver.namespace.MapStore;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.peer.ErrorInterceptor;
 import org.tallyring.shardserver.quota.Quotas;
 
 /** Tests a watch that merges the events of two shards with one range each. */

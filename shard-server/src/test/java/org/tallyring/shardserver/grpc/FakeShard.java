@@ -20,7 +20,7 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.shardserver.grpc.event.EngineEvents;
 import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
-import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
+import org.tallyring.shardserver.peer.ErrorInterceptor;
 
 /** An in-process shard that streams the events of its ranges. */
 public final class FakeShard implements AutoCloseable {

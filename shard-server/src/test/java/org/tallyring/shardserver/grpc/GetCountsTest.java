@@ -42,7 +42,7 @@ import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
-import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.peer.Calls;
 
 final class GetCountsTest {
 

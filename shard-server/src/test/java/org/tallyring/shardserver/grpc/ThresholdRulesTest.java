@@ -23,9 +23,9 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
-import org.tallyring.shardserver.grpc.namespace.FormatGate;
-import org.tallyring.shardserver.grpc.namespace.MapStore;
-import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
+import org.tallyring.shardserver.namespace.FormatGate;
+import org.tallyring.shardserver.namespace.MapStore;
+import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.shardserver.history.StorageFormat;
 
 class ThresholdRulesTest {

@@ -23,7 +23,7 @@ import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.internal.v1.TellTimeResponse;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.grpc.InProcessGrpc;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /** Tests the skew calculation. Each offset is how far this clock is ahead of another. */

@@ -24,8 +24,8 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /**

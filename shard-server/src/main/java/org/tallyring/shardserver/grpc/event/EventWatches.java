@@ -14,8 +14,8 @@ import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.quota.Quota;
 import org.tallyring.shardserver.quota.Quotas;
 

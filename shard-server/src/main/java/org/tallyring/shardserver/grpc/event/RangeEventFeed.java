@@ -18,7 +18,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.EventGap;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
-import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /**

@@ -13,7 +13,7 @@ import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.loop.Loop;
 
 /**

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.grpc.peer.PeerChannels;
+import org.tallyring.shardserver.peer.PeerChannels;
 
 /** Forwards batches to the shards that own their ranges. Thread-safe. */
 public final class Forwarding {

@@ -10,7 +10,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RowOutcome;
-import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.peer.RangeOwners;
 
 /** Tests how a rejected batch maps to row outcomes. */
 final class PartResultTest {

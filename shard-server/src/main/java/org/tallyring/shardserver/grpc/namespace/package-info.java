@@ -1,5 +1,0 @@
-/** Reads, validates and changes the definitions of namespaces, metrics, rules and webhooks. */
-@NullMarked
-package org.tallyring.shardserver.grpc.namespace;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,146 @@
+package org.tallyring.shardserver.namespace;
+
+import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
+import java.util.Collection;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.MetricErrors;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.NamespaceStore;
+import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.topology.name.NameRules;
+import org.tallyring.topology.window.BucketWidth;
+
+/**
+ * Looks up namespaces and metrics by name. On a miss in the latest cluster view it reads the store,
+ * so it also finds definitions that were just created through another shard.
+ */
+public final class NamespaceDirectory {
+
+  private final ClusterWatch watch;
+  private final NamespaceStore store;
+
+  /** Caches the last namespace, because a producer's batches all name the same one. */
+  private volatile Metrics last = Metrics.of(NamespaceDefinition.getDefaultInstance());
+
+  public NamespaceDirectory(ClusterWatch watch, NamespaceStore store) {
+    this.watch = watch;
+    this.store = store;
+  }
+
+  /**
+   * Returns a definition that is recent enough to include the metrics, if they exist. The caller
+   * must check whether they do.
+   *
+   * @param name empty means "default"
+   * @return fails with NAMESPACE_NOT_FOUND, BAD_NAME or, if the store is unreachable, NO_SESSION
+   */
+  public CompletableFuture<NamespaceDefinition> find(String name, Collection<String> metrics) {
+    String wanted = name.isEmpty() ? Namespaces.DEFAULT : name;
+    String violation = NameRules.violation("namespace", wanted);
+    if (violation != null) {
+      return CompletableFuture.failedFuture(
+          Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation));
+    }
+    @Nullable NamespaceDefinition seen = watch.view().namespaces().get(wanted);
+    if (seen != null && metricsOf(seen).containsAll(metrics)) {
+      return CompletableFuture.completedFuture(seen);
+    }
+    return Calls.mapStoreFailure(store.read(wanted))
+        .thenApply(
+            stored -> {
+              if (stored.version() == Versioned.ABSENT) {
+                throw namespaceNotFound(wanted);
+              }
+              return stored.value();
+            });
+  }
+
+  /** Reads a definition from the store, bypassing the view; fails like {@link #find}. */
+  public CompletableFuture<Versioned<NamespaceDefinition>> findStored(String name) {
+    String violation = NameRules.violation("namespace", name);
+    if (violation != null) {
+      return CompletableFuture.failedFuture(
+          Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation));
+    }
+    return Calls.mapStoreFailure(store.read(name))
+        .thenApply(
+            stored -> {
+              if (stored.version() == Versioned.ABSENT) {
+                throw namespaceNotFound(name);
+              }
+              return stored;
+            });
+  }
+
+  /** Whether {@link #find} would complete immediately from the latest view. */
+  public boolean isKnown(String name, Collection<String> metrics) {
+    @Nullable NamespaceDefinition seen =
+        watch.view().namespaces().get(name.isEmpty() ? Namespaces.DEFAULT : name);
+    return seen != null && metricsOf(seen).containsAll(metrics);
+  }
+
+  /** Like {@link #find}, but also fails with METRIC_NOT_FOUND. */
+  public CompletableFuture<NamespaceDefinition> findWithMetric(String name, String metric) {
+    return find(name, Set.of(metric))
+        .thenApply(
+            namespace -> {
+              if (!metricsOf(namespace).contains(metric)) {
+                throw metricNotFound(namespace, metric);
+              }
+              return namespace;
+            });
+  }
+
+  /** The base resolution of an existing metric, in the namespace's calendar. */
+  public static BucketWidth bucketWidth(NamespaceDefinition namespace, String metric) {
+    return namespace.getMetricsList().stream()
+        .filter(each -> each.getName().equals(metric))
+        .findFirst()
+        .map(Namespaces::bucketWidth)
+        .orElseThrow()
+        .in(Namespaces.calendar(namespace));
+  }
+
+  /** The names of a namespace's metrics. */
+  private record Metrics(NamespaceDefinition namespace, Set<String> names) {
+
+    static Metrics of(NamespaceDefinition namespace) {
+      return new Metrics(
+          namespace,
+          namespace.getMetricsList().stream()
+              .map(MetricDefinition::getName)
+              .collect(Collectors.toUnmodifiableSet()));
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Views reuse the object until it changes.
+  private Set<String> metricsOf(NamespaceDefinition namespace) {
+    Metrics known = last;
+    if (known.namespace() != namespace) {
+      known = Metrics.of(namespace);
+      last = known;
+    }
+    return known.names();
+  }
+
+  public static StatusRuntimeException namespaceNotFound(String name) {
+    return Errors.of(
+        Code.NOT_FOUND,
+        ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND,
+        "namespace " + name + " does not exist. Create it first");
+  }
+
+  static StatusRuntimeException metricNotFound(NamespaceDefinition namespace, String metric) {
+    return MetricErrors.notFound(metric, namespace.getMetricsList().stream());
+  }
+}

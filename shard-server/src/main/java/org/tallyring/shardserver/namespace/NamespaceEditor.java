@@ -1,0 +1,433 @@
+package org.tallyring.shardserver.namespace;
+
+import io.grpc.Status.Code;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
+import java.util.function.UnaryOperator;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.LimitErrors;
+import org.tallyring.proto.namespace.NamespaceLimit;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.alert.WebhookVersions;
+import org.tallyring.shardserver.coordination.ConflictException;
+import org.tallyring.shardserver.coordination.NamespaceStore;
+import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.peer.Calls;
+
+/**
+ * Changes namespace definitions optimistically: read, validate, compare-and-set, and retry on a
+ * conflict.
+ */
+public final class NamespaceEditor {
+
+  private static final String DEFAULT_METRIC = "clicks";
+
+  /** Even with the longest names, a shard of 0.4.0 can list these within ZooKeeper's 1 MB. */
+  private static final int MAX_NAMESPACES = 12_000;
+
+  /** ZooKeeper closes the connection of a client that writes 1 MB. */
+  private static final int MAX_DEFINITION_BYTES = 512 << 10;
+
+  private final NamespaceStore store;
+  private final FormatGate formats;
+  private final IntSupplier namespaceCount;
+  private final Random random = new SecureRandom();
+
+  public NamespaceEditor(NamespaceStore store, FormatGate formats, IntSupplier namespaceCount) {
+    this.namespaceCount = namespaceCount;
+    this.formats = formats;
+    this.store = store;
+  }
+
+  /** Creates a namespace. Idempotent: returns the stored definition if it matches the request. */
+  public CompletableFuture<NamespaceDefinition> create(NamespaceDefinition wanted) {
+    NameChecks.check("namespace.name", wanted.getName());
+    NamespaceDefinition.Builder definition =
+        TimeZones.complete(wanted).toBuilder()
+            .setUid(random.nextLong(Long.MAX_VALUE) + 1)
+            .setRevision(1)
+            .clearReplacesUid()
+            .clearFormerUids()
+            .clearDeletedMetrics()
+            .clearWebhooks()
+            .addAllWebhooks(WebhookVersions.created(wanted.getWebhooksList()));
+    if (definition.getMetricsCount() == 0) {
+      definition.addMetrics(MetricDefinition.newBuilder().setName(DEFAULT_METRIC));
+    }
+    if (!wanted.hasEventIdHorizonMillis()) {
+      definition.setEventIdHorizonMillis(Namespaces.NEW_EVENT_ID_HORIZON_MILLIS);
+    }
+    check(definition.build());
+    formats.require(definition.build());
+    wanted.getWebhooksList().forEach(webhook -> WebhookChecks.checkRules(webhook, wanted));
+    LimitChecks.checkMetricLimit(definition.build());
+    checkSize(definition.build());
+    if (isFull()) {
+      return existing(wanted, definition.build());
+    }
+    return Calls.mapStoreFailure(store.compareAndSet(Versioned.ABSENT, definition.build()))
+        .thenApply(Versioned::value)
+        .exceptionallyCompose(
+            failure ->
+                Errors.unwrap(failure) instanceof ConflictException
+                    ? existing(wanted, definition.build())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private boolean isFull() {
+    return namespaceCount.getAsInt() >= MAX_NAMESPACES;
+  }
+
+  private static void checkSize(NamespaceDefinition definition) {
+    if (definition.getSerializedSize() > MAX_DEFINITION_BYTES) {
+      throw LimitErrors.fixed(
+          "definition_bytes",
+          "the definition of namespace %s would exceed %d bytes, including the names of its deleted metrics. Use a new namespace"
+              .formatted(definition.getName(), MAX_DEFINITION_BYTES));
+    }
+  }
+
+  /** Validates a complete definition. */
+  public static void check(NamespaceDefinition definition) {
+    NameChecks.check("namespace.name", definition.getName());
+    MetricChecks.check(definition.getMetricsList());
+    RuleChecks.check(definition);
+    WebhookChecks.check(definition);
+    DurationChecks.check(definition);
+    LimitChecks.check(definition.getLimits());
+  }
+
+  private CompletableFuture<NamespaceDefinition> existing(
+      NamespaceDefinition wanted, NamespaceDefinition completed) {
+    return Calls.mapStoreFailure(store.read(wanted.getName()))
+        .thenCompose(
+            stored -> {
+              if (stored.version() == Versioned.ABSENT) {
+                if (isFull()) {
+                  throw LimitErrors.fixed(
+                      "namespaces",
+                      "cannot create namespace %s: the cluster has reached its limit of %d namespaces. Delete one, or use another cluster"
+                          .formatted(wanted.getName(), MAX_NAMESPACES));
+                }
+                // Deleted since the conflict.
+                return create(wanted);
+              }
+              NamespaceDefinition comparable =
+                  withoutOmittedSettings(stored.value(), wanted, completed);
+              comparable = withoutAdditions(TimeZones.inZoneOf(comparable, completed), completed);
+              if (!userFields(comparable).equals(userFields(completed))) {
+                throw Errors.of(
+                    Code.ALREADY_EXISTS,
+                    ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+                    "namespace "
+                        + wanted.getName()
+                        + " already exists with another definition. Use another name, or"
+                        + " change its settings with `tally namespace set`");
+              }
+              return CompletableFuture.completedFuture(stored.value());
+            });
+  }
+
+  /**
+   * Strips the settings that the create request omits from a stored definition. Operators change
+   * those, and a service that creates its namespace at every start must still start afterwards.
+   */
+  private static NamespaceDefinition withoutOmittedSettings(
+      NamespaceDefinition stored, NamespaceDefinition wanted, NamespaceDefinition completed) {
+    NamespaceDefinition.Builder stripped = stored.toBuilder();
+    if (!wanted.hasEventIdHorizonMillis()) {
+      stripped.setEventIdHorizonMillis(completed.getEventIdHorizonMillis());
+    }
+    if (!wanted.hasLatenessMillis()) {
+      stripped.clearLatenessMillis();
+    }
+    if (!wanted.hasRetention()) {
+      stripped.clearRetention();
+    }
+    if (!wanted.hasKeyTtlMillis()) {
+      stripped.clearKeyTtlMillis();
+    }
+    if (!wanted.hasLimits()) {
+      stripped.clearLimits();
+    }
+    return stripped.build();
+  }
+
+  /**
+   * Strips metrics, rules and webhooks that were added after creation from a stored definition.
+   * Otherwise a service that creates its namespace at every start would fail once an operator had
+   * added a threshold rule.
+   */
+  private static NamespaceDefinition withoutAdditions(
+      NamespaceDefinition stored, NamespaceDefinition wanted) {
+    for (MetricDefinition metric : wanted.getMetricsList()) {
+      int index = metricIndex(stored, metric.getName());
+      if (index < 0) {
+        throw Errors.of(
+            Code.ALREADY_EXISTS,
+            ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+            "namespace "
+                + stored.getName()
+                + " already exists without the metric "
+                + metric.getName()
+                + ". Use another name, or add the metric with `tally metric create`");
+      }
+      MetricChecks.checkSame(stored.getMetrics(index), metric);
+    }
+    NamespaceDefinition.Builder rest =
+        stored.toBuilder().clearMetrics().addAllMetrics(wanted.getMetricsList());
+    if (wanted.getRulesCount() == 0) {
+      rest.clearRules();
+    }
+    if (wanted.getWebhooksCount() == 0) {
+      rest.clearWebhooks();
+    }
+    return rest.build();
+  }
+
+  /** Clears the server-managed fields, leaving those that users set. */
+  private static NamespaceDefinition userFields(NamespaceDefinition definition) {
+    return definition.toBuilder()
+        .clearUid()
+        .clearRevision()
+        .clearReplacesUid()
+        .clearFormerUids()
+        .clearDeletedMetrics()
+        .clearWebhooks()
+        .addAllWebhooks(WebhookVersions.userFields(definition.getWebhooksList()))
+        .build();
+  }
+
+  /** Deletes a namespace. The range owners then drop its counts. */
+  public CompletableFuture<Void> delete(String name) {
+    NameChecks.check("name", name);
+    if (name.equals(Namespaces.DEFAULT)) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_NAMESPACE_PROTECTED,
+          "namespace " + name + " is built in and cannot be deleted");
+    }
+    return Calls.mapStoreFailure(store.read(name))
+        .thenCompose(
+            stored -> {
+              if (stored.version() == Versioned.ABSENT) {
+                throw NamespaceDirectory.namespaceNotFound(name);
+              }
+              return Calls.mapStoreFailure(store.delete(stored));
+            })
+        .exceptionallyCompose(
+            failure ->
+                Errors.unwrap(failure) instanceof ConflictException
+                    ? delete(name)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Adds a metric unless it already exists. */
+  public CompletableFuture<NamespaceDefinition> addMetric(String name, MetricDefinition metric) {
+    String namespace = checkedOrDefault(name);
+    NameChecks.check("metric.name", metric.getName());
+    MetricChecks.checkStrategy(metric);
+    return change(
+        namespace,
+        stored -> {
+          int index = metricIndex(stored, metric.getName());
+          if (index >= 0) {
+            MetricChecks.checkSame(stored.getMetrics(index), metric);
+            return stored;
+          }
+          NamespaceDefinition changed = stored.toBuilder().addMetrics(metric).build();
+          MetricChecks.check(changed.getMetricsList());
+          formats.require(changed);
+          DurationChecks.checkKeyTtl(changed);
+          LimitChecks.checkMetricLimit(changed);
+          return changed;
+        });
+  }
+
+  /** Changes a metric's strategy; does nothing if it already has that strategy. */
+  public CompletableFuture<NamespaceDefinition> swapMetric(String name, MetricDefinition metric) {
+    String namespace = checkedOrDefault(name);
+    NameChecks.check("metric.name", metric.getName());
+    MetricChecks.checkStrategy(metric);
+    if (metric.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET) {
+      // No default here: a swap that omitted its strategy by mistake would drop counts.
+      throw MetricChecks.badStrategy("strategy: none (expected: the strategy to swap to)");
+    }
+    return change(
+        namespace,
+        stored -> {
+          int index = metricIndex(stored, metric.getName());
+          if (index < 0) {
+            throw NamespaceDirectory.metricNotFound(stored, metric.getName());
+          }
+          if (Strategy.of(stored.getMetrics(index)).equals(Strategy.of(metric))) {
+            return stored;
+          }
+          MetricChecks.checkSwap(stored.getMetrics(index), metric);
+          MetricDefinition swapped =
+              AmountChecks.carryOver(stored.getMetrics(index), metric).toBuilder()
+                  .setSampled(stored.getMetrics(index).getSampled())
+                  .clearWhenFull()
+                  .clearLabels()
+                  .addAllLabels(stored.getMetrics(index).getLabelsList())
+                  .build();
+          NamespaceDefinition changed = stored.toBuilder().setMetrics(index, swapped).build();
+          MetricChecks.check(changed.getMetricsList());
+          LabelChecks.checkSwap(stored.getMetrics(index), swapped);
+          formats.require(changed);
+          RuleChecks.check(changed);
+          return changed;
+        });
+  }
+
+  /**
+   * Applies one of the {@link DefinitionEdits}.
+   *
+   * @param dryRun whether to return the result without storing it
+   */
+  public CompletableFuture<NamespaceDefinition> edit(
+      String name, boolean dryRun, UnaryOperator<NamespaceDefinition> edit) {
+    String namespace = checkedOrDefault(name);
+    if (!dryRun) {
+      return change(namespace, edit);
+    }
+    return change(namespace, stored -> stored).thenApply(edit);
+  }
+
+  /**
+   * Sets or removes limits. A limit below the current usage is accepted.
+   *
+   * @param limits the limits to set
+   * @param removed the names of the limits to remove
+   */
+  public CompletableFuture<NamespaceDefinition> setLimits(
+      String name, NamespaceLimits limits, List<String> removed) {
+    String namespace = checkedOrDefault(name);
+    LimitChecks.check(limits);
+    formats.require(limits);
+    List<NamespaceLimit> toRemove = removed.stream().map(LimitChecks::named).toList();
+    return change(
+        namespace,
+        stored -> {
+          NamespaceLimits.Builder changed = stored.getLimits().toBuilder().mergeFrom(limits);
+          toRemove.forEach(limit -> limit.remove(changed));
+          NamespaceDefinition.Builder next = stored.toBuilder().clearLimits();
+          if (!changed.build().equals(NamespaceLimits.getDefaultInstance())) {
+            next.setLimits(changed);
+          }
+          return next.build();
+        });
+  }
+
+  /** Adds a threshold rule, or replaces the rule with the same name. */
+  public CompletableFuture<NamespaceDefinition> setRule(String name, ThresholdRule rule) {
+    formats.require(rule);
+    return changeRules(
+        name,
+        rules -> {
+          List<ThresholdRule> changed = new ArrayList<>(rules);
+          int index = indexOf(rules, rule.getName());
+          if (index < 0) {
+            changed.add(rule);
+          } else {
+            changed.set(index, rule);
+          }
+          return changed;
+        });
+  }
+
+  public CompletableFuture<NamespaceDefinition> deleteRule(String name, String rule) {
+    NameChecks.check("name", rule);
+    return changeRules(
+        name,
+        rules -> {
+          int index = indexOf(rules, rule);
+          if (index < 0) {
+            throw RuleChecks.notFound(rule);
+          }
+          List<ThresholdRule> changed = new ArrayList<>(rules);
+          changed.remove(index);
+          return changed;
+        });
+  }
+
+  private static int indexOf(List<ThresholdRule> rules, String name) {
+    return rules.stream().map(ThresholdRule::getName).toList().indexOf(name);
+  }
+
+  private CompletableFuture<NamespaceDefinition> changeRules(
+      String name, UnaryOperator<List<ThresholdRule>> change) {
+    String namespace = checkedOrDefault(name);
+    return change(
+        namespace,
+        stored -> {
+          NamespaceDefinition changed =
+              stored.toBuilder()
+                  .clearRules()
+                  .addAllRules(change.apply(stored.getRulesList()))
+                  .build();
+          if (!changed.equals(stored)) {
+            RuleChecks.check(changed);
+          }
+          return changed;
+        });
+  }
+
+  /**
+   * Applies a change and stores the result with the next revision, unless nothing has changed.
+   *
+   * @param change may throw an error for the client; is called again after a conflict
+   */
+  CompletableFuture<NamespaceDefinition> change(
+      String name, UnaryOperator<NamespaceDefinition> change) {
+    return Calls.mapStoreFailure(store.read(name))
+        .thenCompose(
+            stored -> {
+              if (stored.version() == Versioned.ABSENT) {
+                throw NamespaceDirectory.namespaceNotFound(name);
+              }
+              NamespaceDefinition changed = change.apply(stored.value());
+              if (changed.equals(stored.value())) {
+                return CompletableFuture.completedFuture(stored.value());
+              }
+              if (changed.getSerializedSize() > stored.value().getSerializedSize()) {
+                checkSize(changed);
+              }
+              NamespaceDefinition next =
+                  changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();
+              return Calls.mapStoreFailure(store.compareAndSet(stored.version(), next))
+                  .thenApply(Versioned::value);
+            })
+        .exceptionallyCompose(
+            failure ->
+                Errors.unwrap(failure) instanceof ConflictException
+                    ? change(name, change)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static String checkedOrDefault(String name) {
+    String namespace = name.isEmpty() ? Namespaces.DEFAULT : name;
+    NameChecks.check("namespace", namespace);
+    return namespace;
+  }
+
+  /** The index of a metric in a definition, or -1. */
+  static int metricIndex(NamespaceDefinition namespace, String metric) {
+    for (int i = 0; i < namespace.getMetricsCount(); i++) {
+      if (namespace.getMetrics(i).getName().equals(metric)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+}

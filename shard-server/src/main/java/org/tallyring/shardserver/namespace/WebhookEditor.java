@@ -1,0 +1,187 @@
+package org.tallyring.shardserver.namespace;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status.Code;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.RangeDeliveries;
+import org.tallyring.proto.internal.v1.WebhookDelivery;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.DeleteWebhookResponse;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.ListWebhooksRequest;
+import org.tallyring.proto.v1.ListWebhooksResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SetWebhookRequest;
+import org.tallyring.proto.v1.SetWebhookResponse;
+import org.tallyring.proto.v1.Webhook;
+import org.tallyring.proto.v1.WebhookState;
+import org.tallyring.shardserver.alert.WebhookSecret;
+import org.tallyring.shardserver.alert.WebhookVersions;
+import org.tallyring.shardserver.coordination.DeliveryStore;
+import org.tallyring.shardserver.peer.Calls;
+
+/** Sets, deletes and lists the webhooks of namespaces. */
+public final class WebhookEditor {
+
+  private final NamespaceEditor namespaces;
+  private final NamespaceDirectory directory;
+  private final DeliveryStore deliveries;
+  private final InstantSource clock;
+
+  public WebhookEditor(
+      NamespaceEditor namespaces,
+      NamespaceDirectory directory,
+      DeliveryStore deliveries,
+      InstantSource clock) {
+    this.namespaces = namespaces;
+    this.directory = directory;
+    this.deliveries = deliveries;
+    this.clock = clock;
+  }
+
+  /** Adds a webhook, or replaces the webhook with the same name. */
+  public CompletableFuture<SetWebhookResponse> set(SetWebhookRequest request) {
+    WebhookChecks.checkSecret(request);
+    return Calls.mapStoreFailure(deliveries.signingKey())
+        .thenCompose(
+            key ->
+                namespaces
+                    .change(
+                        nameOf(request.getNamespace()), stored -> withWebhook(stored, request, key))
+                    .thenApply(
+                        stored -> {
+                          Webhook webhook =
+                              stored.getWebhooks(indexOf(stored, request.getWebhook().getName()));
+                          return SetWebhookResponse.newBuilder()
+                              .setNamespace(stored)
+                              .setSecret(WebhookSecret.of(key, stored.getUid(), webhook).text())
+                              .build();
+                        }));
+  }
+
+  private NamespaceDefinition withWebhook(
+      NamespaceDefinition stored, SetWebhookRequest request, ByteString key) {
+    int index = indexOf(stored, request.getWebhook().getName());
+    Webhook before = index < 0 ? null : stored.getWebhooks(index);
+    Optional<WebhookSecret> supplied =
+        WebhookSecret.parse(request.getSecret())
+            .filter(
+                secret ->
+                    before == null
+                        || !secret
+                            .text()
+                            .equals(WebhookSecret.of(key, stored.getUid(), before).text()));
+    Webhook next =
+        supplied.isEmpty()
+            ? WebhookVersions.set(request, before, clock.millis())
+            : WebhookVersions.set(
+                    request.toBuilder().setNewSecret(true).build(), before, clock.millis())
+                .toBuilder()
+                .setEncryptedSecret(supplied.get().encrypt(key))
+                .build();
+    NamespaceDefinition changed =
+        (before == null
+                ? stored.toBuilder().addWebhooks(next)
+                : stored.toBuilder().setWebhooks(index, next))
+            .build();
+    WebhookChecks.check(changed);
+    if (before == null || !before.getRulesList().equals(next.getRulesList())) {
+      WebhookChecks.checkRules(next, stored);
+    }
+    return changed;
+  }
+
+  public CompletableFuture<DeleteWebhookResponse> delete(String namespace, String name) {
+    return namespaces
+        .change(
+            nameOf(namespace),
+            stored -> {
+              int index = indexOf(stored, name);
+              if (index < 0) {
+                throw Errors.of(
+                    Code.NOT_FOUND,
+                    ErrorReason.ERROR_REASON_BAD_WEBHOOK,
+                    "webhook " + name + " does not exist in the namespace");
+              }
+              return stored.toBuilder().removeWebhooks(index).build();
+            })
+        .thenApply(stored -> DeleteWebhookResponse.newBuilder().setNamespace(stored).build());
+  }
+
+  /** Lists a namespace's webhooks with their delivery status. */
+  public CompletableFuture<ListWebhooksResponse> list(ListWebhooksRequest request) {
+    return directory
+        .find(request.getNamespace(), List.of())
+        .thenCompose(
+            found ->
+                Calls.mapStoreFailure(
+                    progress(request)
+                        .thenCombine(
+                            deliveries.signingKey(),
+                            (ranges, key) -> {
+                              ListWebhooksResponse.Builder response =
+                                  ListWebhooksResponse.newBuilder();
+                              for (Webhook webhook : found.getWebhooksList()) {
+                                WebhookState.Builder state =
+                                    state(webhook, ofWebhook(ranges, found.getUid(), webhook));
+                                if (request.getWithSecrets()) {
+                                  state.setSecret(
+                                      WebhookSecret.of(key, found.getUid(), webhook).text());
+                                  WebhookSecret.previous(
+                                          key, found.getUid(), webhook, clock.millis())
+                                      .ifPresent(
+                                          previous -> state.setPreviousSecret(previous.text()));
+                                }
+                                response.addWebhooks(state);
+                              }
+                              return response.build();
+                            })));
+  }
+
+  private CompletableFuture<List<RangeDeliveries>> progress(ListWebhooksRequest request) {
+    return request.getWithoutStatus()
+        ? CompletableFuture.completedFuture(List.of())
+        : deliveries.all();
+  }
+
+  private static List<WebhookDelivery> ofWebhook(
+      List<RangeDeliveries> ranges, long namespaceUid, Webhook webhook) {
+    List<WebhookDelivery> found = new ArrayList<>();
+    for (RangeDeliveries range : ranges) {
+      for (WebhookDelivery each : range.getWebhooksList()) {
+        if (each.getNamespaceUid() == WebhookSecret.originUid(namespaceUid, webhook)
+            && each.getWebhook().equals(webhook.getName())) {
+          found.add(each);
+        }
+      }
+    }
+    return found;
+  }
+
+  private static WebhookState.Builder state(Webhook webhook, List<WebhookDelivery> ranges) {
+    WebhookState.Builder state = WebhookState.newBuilder().setWebhook(webhook);
+    for (WebhookDelivery range : ranges) {
+      state.setDelivered(state.getDelivered() + range.getDelivered());
+      state.setGivenUp(state.getGivenUp() + range.getGivenUp());
+      long since = range.getFailingSinceMillis();
+      if (since > 0
+          && (state.getFailingSinceMillis() == 0 || since < state.getFailingSinceMillis())) {
+        state.setFailingSinceMillis(since).setFailure(range.getFailure());
+      }
+    }
+    return state;
+  }
+
+  private static String nameOf(String namespace) {
+    return namespace.isEmpty() ? Namespaces.DEFAULT : namespace;
+  }
+
+  private static int indexOf(NamespaceDefinition namespace, String webhook) {
+    return namespace.getWebhooksList().stream().map(Webhook::getName).toList().indexOf(webhook);
+  }
+}

@@ -1,0 +1,150 @@
+package org.tallyring.shardserver.peer;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.Status.Code;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceFutureStub;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+
+/**
+ * Calls range owners, including this shard, and retries while a range moves or recovers. The
+ * methods block, so they need dedicated threads.
+ */
+public final class OwnerCalls {
+
+  /**
+   * How long a snapshot or restore may make no progress. A failover with many ids takes a minute.
+   */
+  public static final Duration STALL_LIMIT = Duration.ofMinutes(2);
+
+  private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /**
+   * After a second, the pause before a retry is this fraction of the time since the first failure.
+   */
+  private static final int BACKOFF_DIVISOR = 10;
+
+  /** Enough to keep the bookies busy without starving the write path. */
+  private static final int PARALLELISM = 8;
+
+  private final ClusterWatch watch;
+  private final PeerChannels peers;
+  private final Executor executor;
+
+  /**
+   * Creates the caller. From now on, every call on these channels fails when its shard does.
+   *
+   * @param executor must provide a thread per task
+   */
+  public OwnerCalls(ClusterWatch watch, PeerChannels peers, Executor executor) {
+    this.watch = watch;
+    this.peers = peers;
+    this.executor = executor;
+    peers.abortCallsToFailedShards(watch);
+  }
+
+  /** Calls the owner of a range. The RPC must be idempotent. */
+  public <T> T call(int rangeId, Function<RangeServiceFutureStub, ListenableFuture<T>> rpc) {
+    return retry(
+        rangeId,
+        CALL_LIMIT,
+        stub -> rpc.apply(stub.withDeadlineAfter(CALL_LIMIT.toNanos(), TimeUnit.NANOSECONDS)));
+  }
+
+  /**
+   * As {@link #call}, for work whose duration depends on the data. The owner bounds each of its
+   * waits for a bookie, and keepalive pings detect an owner that has stopped.
+   */
+  public <T> T callWithoutDeadline(
+      int rangeId, Function<RangeServiceFutureStub, ListenableFuture<T>> rpc) {
+    return retry(rangeId, STALL_LIMIT, rpc);
+  }
+
+  /** The limit counts from the first failure, so that a long attempt is retried too. */
+  private <T> T retry(
+      int rangeId, Duration limit, Function<RangeServiceFutureStub, ListenableFuture<T>> rpc) {
+    long firstFailureNanos = 0;
+    for (boolean first = true; ; first = false) {
+      RuntimeException failure = RangeOwners.unavailable(rangeId);
+      Optional<Member> owner = RangeOwners.serving(watch.view(), rangeId);
+      if (owner.isPresent()) {
+        try {
+          return Calls.toFuture(rpc.apply(peers.ranges(owner.get().getAddress()))).join();
+        } catch (CompletionException e) {
+          failure = Errors.fromProto(Errors.toProto(Errors.unwrap(e)));
+          if (!isRetryable(failure)) {
+            throw failure;
+          }
+        }
+      }
+      if (first) {
+        firstFailureNanos = System.nanoTime();
+      }
+      long failingNanos = System.nanoTime() - firstFailureNanos;
+      if (failingNanos >= limit.toNanos()
+          || Context.current().isCancelled()
+          || Thread.currentThread().isInterrupted()) {
+        throw failure;
+      }
+      LockSupport.parkNanos(Math.max(RETRY_NANOS, failingNanos / BACKOFF_DIVISOR));
+    }
+  }
+
+  private static boolean isRetryable(RuntimeException failure) {
+    Code code = Status.fromThrowable(failure).getCode();
+    return code == Code.UNAVAILABLE
+        || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NOT_OWNER;
+  }
+
+  /**
+   * Runs a task for every range, several at once. The first failure cancels the calls in flight,
+   * and is thrown when the tasks have ended. Cancelling the current gRPC context cancels them too.
+   */
+  public void forEach(int rangeCount, IntConsumer task) {
+    AtomicInteger next = new AtomicInteger();
+    AtomicReference<RuntimeException> failure = new AtomicReference<>();
+    List<CompletableFuture<Void>> workers = new ArrayList<>();
+    try (Context.CancellableContext calls = Context.current().withCancellation()) {
+      for (int worker = 0; worker < Math.min(PARALLELISM, rangeCount); worker++) {
+        workers.add(
+            CompletableFuture.runAsync(
+                () -> {
+                  for (int range = next.getAndIncrement();
+                      range < rangeCount && failure.get() == null;
+                      range = next.getAndIncrement()) {
+                    try {
+                      task.accept(range);
+                    } catch (RuntimeException e) {
+                      failure.compareAndSet(null, e);
+                      calls.cancel(e);
+                    }
+                  }
+                },
+                calls.fixedContextExecutor(executor)));
+      }
+      CompletableFuture.allOf(workers.toArray(CompletableFuture[]::new)).join();
+    }
+    RuntimeException first = failure.get();
+    if (first != null) {
+      throw first;
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package org.tallyring.shardserver.peer;
+
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.tallyring.proto.channel.ChannelCache;
+import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceFutureStub;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceFutureStub;
+import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+
+/** The channels to other shards. {@link ChannelCache} replaces those that fail. Thread-safe. */
+public final class PeerChannels implements AutoCloseable {
+
+  /** A starting shard may treat its predecessor as dead after this long without a response. */
+  private static final long PROBE_TIMEOUT_SECONDS = 2;
+
+  private final ChannelCache channels;
+
+  /**
+   * Creates an empty cache.
+   *
+   * @param builders returns the channel builder for an address
+   */
+  public PeerChannels(Function<String, ManagedChannelBuilder<?>> builders) {
+    channels = new ChannelCache(builders);
+  }
+
+  /** Creates a cache of network channels. */
+  public static PeerChannels overNetwork(Credentials credentials) {
+    return new PeerChannels(
+        address ->
+            Grpc.newChannelBuilder(address, credentials.forChannel())
+                .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES));
+  }
+
+  /**
+   * From now on, fails the calls to a shard with UNAVAILABLE when it drops out of the cluster view,
+   * so that callers retry at the new owner instead of waiting for a paused process. A shard that
+   * leaves after a drain still completes its calls.
+   */
+  void abortCallsToFailedShards(ClusterWatch watch) {
+    AtomicReference<ClusterView> last = new AtomicReference<>(watch.view());
+    watch.listen(
+        view -> {
+          ClusterView previous = last.getAndSet(view);
+          for (Member member : previous.members().values()) {
+            String id = member.getId();
+            if (!view.members().containsKey(id)
+                && (!previous.draining().contains(id) || view.rangesOwnedOrAssigned(id) > 0)) {
+              channels.abort(member.getAddress());
+            }
+          }
+        });
+  }
+
+  /** Starts connecting if the channel is idle. */
+  void connectTo(String address) {
+    channel(address).getState(true);
+  }
+
+  public RangeServiceFutureStub ranges(String address) {
+    return RangeServiceGrpc.newFutureStub(channel(address));
+  }
+
+  public RangeServiceStub rangeStreams(String address) {
+    return RangeServiceGrpc.newStub(channel(address));
+  }
+
+  public AdminServiceFutureStub admin(String address) {
+    return AdminServiceGrpc.newFutureStub(channel(address));
+  }
+
+  public AdminServiceStub adminStreams(String address) {
+    return AdminServiceGrpc.newStub(channel(address));
+  }
+
+  /** The health service name that identifies a specific shard. */
+  public static String healthName(String shardId) {
+    return "tallyring.shard/" + shardId;
+  }
+
+  /** Whether the shard with this id is running at the address. Blocks for up to 2 s. */
+  public boolean isRunning(String shardId, String address) {
+    try {
+      HealthCheckRequest request =
+          HealthCheckRequest.newBuilder().setService(healthName(shardId)).build();
+      return HealthGrpc.newBlockingStub(channel(address))
+              .withDeadlineAfter(PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .check(request)
+              .getStatus()
+          == ServingStatus.SERVING;
+    } catch (StatusRuntimeException unreachableOrOtherShard) {
+      return false;
+    }
+  }
+
+  public ManagedChannel channel(String address) {
+    return channels.channel(address);
+  }
+
+  @Override
+  public void close() {
+    channels.close();
+  }
+}

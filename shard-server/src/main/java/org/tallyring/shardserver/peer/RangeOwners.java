@@ -1,0 +1,76 @@
+package org.tallyring.shardserver.peer;
+
+import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+
+/** Finds range owners in the latest cluster view, and builds routing errors. */
+public final class RangeOwners {
+
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  private final String shardId;
+  private final ClusterWatch watch;
+
+  public RangeOwners(String shardId, ClusterWatch watch) {
+    this.shardId = shardId;
+    this.watch = watch;
+  }
+
+  /** Returns the live shard that serves a range; empty if there is none or it is this shard. */
+  public Optional<Member> peerServing(int rangeId) {
+    return serving(watch.view(), rangeId).filter(owner -> !owner.getId().equals(shardId));
+  }
+
+  /** Returns the live shard that serves a range in the view, if any. */
+  public static Optional<Member> serving(ClusterView view, int rangeId) {
+    RangeRecord record = view.ranges().get(rangeId);
+    return record.getServing()
+        ? Optional.ofNullable(view.members().get(record.getOwner()))
+        : Optional.empty();
+  }
+
+  /** The error for a request for a range that this shard does not own. */
+  public StatusRuntimeException notOwner(int rangeId) {
+    RangeRecord record = watch.view().ranges().get(rangeId);
+    String address = peerServing(rangeId).map(Member::getAddress).orElse("");
+    return Errors.of(
+        Code.ABORTED,
+        ErrorReason.ERROR_REASON_NOT_OWNER,
+        "range " + rangeId + " is not owned by " + shardId + " (owner: " + record.getOwner() + ")",
+        Map.of(
+            "rangeId", Integer.toString(rangeId),
+            "owner", record.getOwner(),
+            "ownerAddress", address,
+            "epoch", Long.toString(record.getEpoch())));
+  }
+
+  /** The error for a range id that is out of bounds. */
+  public static StatusRuntimeException noSuchRange(int rangeId, int rangeCount) {
+    return Errors.of(
+        Code.NOT_FOUND,
+        ErrorReason.ERROR_REASON_RANGE_NOT_FOUND,
+        "range_id: "
+            + Integer.toUnsignedString(rangeId)
+            + " (expected: 0.."
+            + (rangeCount - 1)
+            + ")");
+  }
+
+  /** The retryable error for a range that no shard currently serves. */
+  public static StatusRuntimeException unavailable(int rangeId) {
+    return Errors.retryable(
+        Code.UNAVAILABLE,
+        ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
+        "range " + rangeId + " has no live owner. Retry",
+        RETRY_DELAY);
+  }
+}

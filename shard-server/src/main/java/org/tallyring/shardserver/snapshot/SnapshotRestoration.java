@@ -1,0 +1,334 @@
+package org.tallyring.shardserver.snapshot;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Status.Code;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.InlineNamespace;
+import org.tallyring.proto.internal.v1.NamedSnapshot;
+import org.tallyring.proto.internal.v1.NamedSnapshotPart;
+import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RestoreSnapshotRequest;
+import org.tallyring.proto.v1.RestoreSnapshotResponse;
+import org.tallyring.shardserver.alert.WebhookVersions;
+import org.tallyring.shardserver.coordination.NamespaceStore;
+import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
+import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.namespace.FormatGate;
+import org.tallyring.shardserver.namespace.NamespaceEditor;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.OwnerCalls;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.topology.name.NameRules;
+import org.tallyring.topology.range.RangeTable;
+
+/**
+ * Restores named snapshots, and small namespaces that a request contains. Blocks.
+ *
+ * <ol>
+ *   <li><b>Stage.</b> Each key is sent to its current range, which journals it under a new
+ *       namespace uid that is not served yet.
+ *   <li><b>Switch.</b> One compare-and-set of the definition points the name to the new uid. It
+ *       fails if the definition has changed since the restore started.
+ *   <li><b>Settle.</b> Each range journals the definition, which atomically replaces the old uid
+ *       with the new one. An unreachable range does so on its first batch or next cluster view.
+ * </ol>
+ *
+ * <p>A failure before the switch leaves the namespace unchanged, and a retry uses another uid.
+ * Staged data is discarded immediately or, if a range is unreachable, with the next definition of
+ * the name.
+ */
+public final class SnapshotRestoration {
+
+  private static final Logger log = LoggerFactory.getLogger(SnapshotRestoration.class);
+
+  private static final int MAX_FORMER_UIDS = 64;
+
+  private final RangeTable table;
+  private final NamedSnapshots snapshots;
+  private final NamespaceStore namespaces;
+  private final OwnerCalls owners;
+  private final FormatGate formats;
+  private final InstantSource clock;
+  private final Random random = new SecureRandom();
+
+  public SnapshotRestoration(
+      RangeTable table,
+      NamedSnapshots snapshots,
+      NamespaceStore namespaces,
+      OwnerCalls owners,
+      FormatGate formats,
+      InstantSource clock) {
+    this.clock = clock;
+    this.table = table;
+    this.snapshots = snapshots;
+    this.namespaces = namespaces;
+    this.owners = owners;
+    this.formats = formats;
+  }
+
+  /** Restores a snapshot and reports progress. */
+  void restore(RestoreSnapshotRequest request, Consumer<RestoreSnapshotResponse> progress) {
+    InlineNamespace inline = request.getContent().isEmpty() ? null : checkedContent(request);
+    NamedSnapshot snapshot =
+        inline == null
+            ? snapshots.find(request.getName())
+            : NamedSnapshot.newBuilder()
+                .setName(request.getName())
+                .setNamespace(inline.getDefinition())
+                .build();
+    String name =
+        request.getNamespace().isEmpty()
+            ? snapshot.getNamespace().getName()
+            : request.getNamespace();
+    String violation = NameRules.violation("namespace", name);
+    if (violation != null) {
+      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
+    }
+    Versioned<NamespaceDefinition> stored = Calls.mapStoreFailure(namespaces.read(name)).join();
+    NamespaceDefinition wanted = wanted(snapshot.getNamespace(), name, stored);
+    formats.require(wanted);
+    long keys;
+    try {
+      SnapshotStaging staging =
+          new SnapshotStaging(
+              table,
+              owners,
+              snapshot.getName(),
+              // Slots and buckets follow the definition under which the snapshot was taken.
+              wanted,
+              stored.version() == Versioned.ABSENT ? 0 : stored.value().getRevision());
+      if (inline == null) {
+        keys = stage(snapshot, name, staging, progress);
+      } else {
+        staging.sendWhole(inline.getStatesList());
+        keys = inline.getKeys();
+      }
+      change(stored, wanted);
+    } catch (RuntimeException e) {
+      discardUnlessStored(wanted);
+      throw e;
+    }
+    log.info("namespace {}: restored from snapshot {}", name, snapshot.getName());
+    settle(wanted);
+    progress.accept(
+        RestoreSnapshotResponse.newBuilder()
+            .setPartsDone(snapshot.getPartsCount())
+            .setPartsTotal(snapshot.getPartsCount())
+            .setNamespace(name)
+            .setKeys(keys)
+            .build());
+  }
+
+  /** The keys of an inline namespace are not redistributed, so each must stay in its range. */
+  private InlineNamespace checkedContent(RestoreSnapshotRequest request) {
+    NamedSnapshots.checkName(request.getName());
+    formats.require(StorageFormat.V6, "a restore without an upload");
+    InlineNamespace content;
+    try {
+      content = InlineNamespace.parseFrom(request.getContent());
+    } catch (InvalidProtocolBufferException e) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
+          "content",
+          "content: malformed (expected: a namespace of a backup)");
+    }
+    NamespaceEditor.check(content.getDefinition());
+    String name = content.getDefinition().getName();
+    if (content.getStatesCount() != table.rangeCount()
+        || !(request.getNamespace().isEmpty() || request.getNamespace().equals(name))) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
+          "the content fits only namespace %s in a cluster of %d ranges. Import it as a snapshot"
+              .formatted(name, content.getStatesCount()));
+    }
+    return content;
+  }
+
+  /**
+   * Builds the target definition. An existing namespace keeps its own, which must match the
+   * snapshot's strategies, labels, time zone and scales.
+   */
+  private NamespaceDefinition wanted(
+      NamespaceDefinition ofSnapshot, String name, Versioned<NamespaceDefinition> stored) {
+    long uid = random.nextLong(Long.MAX_VALUE) + 1;
+    if (stored.version() == Versioned.ABSENT) {
+      return ofSnapshot.toBuilder()
+          .setName(name)
+          .setUid(uid)
+          .setRevision(1)
+          .setReplacesUid(0)
+          .clearFormerUids()
+          .clearWebhooks()
+          .addAllWebhooks(WebhookVersions.restoredAs(name, ofSnapshot, clock.millis()))
+          .build();
+    }
+    NamespaceDefinition present = stored.value();
+    if (!strategies(present).equals(strategies(ofSnapshot))) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
+          "namespace "
+              + name
+              + " has the metrics "
+              + strategies(present)
+              + ", but the snapshot has "
+              + strategies(ofSnapshot)
+              + ". Restore into a new namespace");
+    }
+    if (!labels(present).equals(labels(ofSnapshot))
+        || !present.getTimeZone().getName().equals(ofSnapshot.getTimeZone().getName())) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
+          "namespace "
+              + name
+              + " differs from the snapshot in its labels or time"
+              + " zone. Restore into a new namespace");
+    }
+    for (MetricDefinition metric : ofSnapshot.getMetricsList()) {
+      int scale = Namespaces.scale(present, metric.getName());
+      if (scale != metric.getScale()) {
+        throw Errors.of(
+            Code.FAILED_PRECONDITION,
+            ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
+            "metric %s has scale %d in namespace %s and scale %d in the snapshot. Restore into a new namespace"
+                .formatted(metric.getName(), scale, name, metric.getScale()));
+      }
+    }
+    return present.toBuilder()
+        .setUid(uid)
+        .setRevision(present.getRevision() + 1)
+        .setReplacesUid(present.getUid())
+        .clearFormerUids()
+        .addAllFormerUids(formerUids(present))
+        .clearWebhooks()
+        .addAllWebhooks(WebhookVersions.restoredInPlace(present))
+        .build();
+  }
+
+  private List<Long> formerUids(NamespaceDefinition replaced) {
+    List<Long> uids = new ArrayList<>(replaced.getFormerUidsList());
+    if (formats.allows(StorageFormat.V6)) {
+      uids.add(replaced.getUid());
+    }
+    if (uids.size() > MAX_FORMER_UIDS) {
+      // The first one stays, because session ids are derived from it.
+      uids.remove(1);
+    }
+    return uids;
+  }
+
+  private static Map<String, Strategy> strategies(NamespaceDefinition namespace) {
+    Map<String, Strategy> strategies = new HashMap<>();
+    for (MetricDefinition metric : namespace.getMetricsList()) {
+      strategies.put(metric.getName(), Strategy.of(metric));
+    }
+    return strategies;
+  }
+
+  private static Map<String, List<String>> labels(NamespaceDefinition namespace) {
+    return namespace.getMetricsList().stream()
+        .collect(Collectors.toMap(MetricDefinition::getName, MetricDefinition::getLabelsList));
+  }
+
+  private long stage(
+      NamedSnapshot snapshot,
+      String name,
+      SnapshotStaging staging,
+      Consumer<RestoreSnapshotResponse> progress) {
+    NamespaceSplit split = new NamespaceSplit(name, table, staging);
+    int done = 0;
+    for (NamedSnapshotPart part : snapshot.getPartsList()) {
+      if (part.hasLedger()) {
+        split.begin(part.getRangeId(), snapshot.getRangeCount());
+        try {
+          snapshots.archive().read(part.getLedger(), split::add);
+        } catch (IllegalArgumentException damaged) {
+          throw Errors.of(
+              Code.DATA_LOSS,
+              ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
+              "cannot restore a corrupt snapshot: " + damaged.getMessage());
+        }
+      }
+      done++;
+      progress.accept(
+          RestoreSnapshotResponse.newBuilder()
+              .setPartsDone(done)
+              .setPartsTotal(snapshot.getPartsCount())
+              .build());
+    }
+    staging.flushAll();
+    return split.keys();
+  }
+
+  /** Points the namespace name to the new uid. */
+  private void change(Versioned<NamespaceDefinition> stored, NamespaceDefinition wanted) {
+    Calls.mapStoreFailure(
+            namespaces
+                .compareAndSet(stored.version(), wanted)
+                .exceptionallyCompose(
+                    failure ->
+                        namespaces
+                            .read(wanted.getName())
+                            .thenApply(
+                                now -> {
+                                  if (now.value().getUid() != wanted.getUid()) {
+                                    throw NamedSnapshots.conflict("namespace " + wanted.getName());
+                                  }
+                                  return now;
+                                })))
+        .join();
+  }
+
+  private void settle(NamespaceDefinition wanted) {
+    owners.forEach(
+        table.rangeCount(),
+        range -> {
+          SettleNamespaceRequest settle =
+              SettleNamespaceRequest.newBuilder().setRangeId(range).setNamespace(wanted).build();
+          owners.callWithoutDeadline(range, stub -> stub.settleNamespace(settle));
+        });
+  }
+
+  /** Discards the staged data, unless the switch succeeded and only its response was lost. */
+  private void discardUnlessStored(NamespaceDefinition wanted) {
+    try {
+      if (namespaces.read(wanted.getName()).join().value().getUid() == wanted.getUid()) {
+        return;
+      }
+      owners.forEach(
+          table.rangeCount(),
+          range -> {
+            SettleNamespaceRequest discard =
+                SettleNamespaceRequest.newBuilder()
+                    .setRangeId(range)
+                    .setGivenUpUid(wanted.getUid())
+                    .build();
+            owners.call(range, stub -> stub.settleNamespace(discard));
+          });
+    } catch (RuntimeException e) {
+      log.info(
+          "namespace {}: staged restore data remains in some"
+              + " ranges until the next restore ({})",
+          wanted.getName(),
+          e.toString());
+    }
+  }
+}
