@@ -1,5 +1,5 @@
 // Measures the Node.js client: acknowledged increments per second, and the latency of `record` during an outage.
-// Usage: node benchmarks/clients/node.mjs HOST:PORT [INCREMENTS]
+// Usage: benchmarks/run node HOST:PORT [INCREMENTS]
 // Build the client first, with integrations/node/check --tests. The increments go to the namespace `benchmark-node`.
 import { once } from "node:events";
 import { createServer } from "node:net";
@@ -7,8 +7,8 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import { Client } from "../../integrations/node/dist/index.js";
 
 const [servers, increments = 1_000_000] = process.argv.slice(2);
-if (servers === undefined) {
-  console.error("usage: node.mjs HOST:PORT [INCREMENTS]");
+if (servers === undefined || servers.startsWith("-")) {
+  console.error("usage: benchmarks/run node HOST:PORT [INCREMENTS]");
   process.exit(2);
 }
 const namespace = "benchmark-node";

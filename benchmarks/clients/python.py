@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures the Python client's throughput, and the latency of `record` during an outage.
 
-Usage: python.py HOST:PORT [INCREMENTS]
+Usage: benchmarks/run python HOST:PORT [INCREMENTS]
 It creates the namespace bench-python on that server.
 """
 
@@ -66,6 +66,6 @@ def main(server, increments="1000000"):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (2, 3):
+    if len(sys.argv) not in (2, 3) or sys.argv[1].startswith("-"):
         sys.exit(__doc__)
     main(*sys.argv[1:])

@@ -1,4 +1,4 @@
-// The Node.js writer of benchmarks/failover/run. Echoes each input line once it is counted.
+// The Node.js writer of benchmarks/run failover. Echoes each input line once it is counted.
 import { createInterface } from "node:readline";
 import { Client } from "../../integrations/node/dist/index.js";
 

@@ -1,4 +1,4 @@
-"""The Python writer of benchmarks/failover/run. Echoes each input line once it is counted."""
+"""The Python writer of benchmarks/run failover. Echoes each input line once it is counted."""
 
 import os
 import sys

@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 
 /** Sends days of events to a fresh server, kills it, restarts it and compares the counts. */
 @Command(
-    name = "benchmarks/aging/run",
+    name = "benchmarks/run aging",
     description = {
       "Ages a standalone with events of the past on 1,000,000 Zipf keys, kills it with SIGKILL,",
       "restarts it, fails a shard over, and compares its counts with those sent and with DuckDB.",
@@ -82,7 +82,7 @@ public final class AgingRun implements Callable<Integer> {
   @Option(
       names = "--keep",
       description =
-          "Keep that directory, for a standalone or benchmarks/aging/pauses, and skip the failover.")
+          "Keep that directory, for a standalone or benchmarks/run pauses, and skip the failover.")
   private boolean keep;
 
   @Mixin private LauncherOptions launcher = new LauncherOptions();

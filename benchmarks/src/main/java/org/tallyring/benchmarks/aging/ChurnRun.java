@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 
 /** Passes keys through a namespace with a key TTL, and reports the heap. */
 @Command(
-    name = "benchmarks/aging/churn",
+    name = "benchmarks/run churn",
     description = {
       "Sends 200,000 new keys a day to a standalone with a 1 GiB heap and a key TTL of 4 days.",
       "Exits with 1 unless exactly the last 1,000,000 keys remain."

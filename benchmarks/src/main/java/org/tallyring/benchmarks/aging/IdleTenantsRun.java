@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 
 /** Measures what idle namespaces cost, and prints a table with a column for each number of them. */
 @Command(
-    name = "benchmarks/aging/idle-tenants",
+    name = "benchmarks/run idle-tenants",
     showDefaultValues = true,
     description = {
       "Adds namespaces with 3 metrics and 50 keys to a standalone, and compares it with an empty",

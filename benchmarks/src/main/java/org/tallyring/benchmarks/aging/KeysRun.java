@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 
 /** Adds keys until they are rejected, and times a restart of the full server. */
 @Command(
-    name = "benchmarks/aging/keys",
+    name = "benchmarks/run keys",
     description = {
       "Sends 50,000 new keys a day in four metrics until a standalone rejects them, and kills it.",
       "Exits with 1 unless exactly the acknowledged increments are counted after the restart."

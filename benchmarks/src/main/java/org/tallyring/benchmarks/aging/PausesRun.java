@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 
 /** Measures the pauses that writers see in hand-offs and in a failover, on aged data. */
 @Command(
-    name = "benchmarks/aging/pauses",
+    name = "benchmarks/run pauses",
     description = {
       "Runs separate processes on aged data, restarts the shards in turn under 10,000",
       "increments per second, then kills one. No standalone can open the data afterwards."
@@ -28,7 +28,7 @@ public final class PausesRun implements Callable<Integer> {
 
   private static final long PROBE_EVERY_MILLIS = 100;
 
-  @Parameters(paramLabel = "DIR", description = "The directory of benchmarks/aging/run --keep.")
+  @Parameters(paramLabel = "DIR", description = "The directory of benchmarks/run aging --keep.")
   private Path directory = Path.of("");
 
   @Option(names = "--restarts", description = "The number of restarts. Default: ${DEFAULT-VALUE}.")

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 
 /** Times each {@link QueryShape} on a standalone and on DuckDB. */
 @Command(
-    name = "benchmarks/aging/queries",
+    name = "benchmarks/run queries",
     description = {
       "Sends 90 days of events on 1,000,000 Zipf keys to a standalone and to DuckDB,",
       "and times uncached queries on both. Exits with 1 if their results differ."

@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
  * them. The ranges store the same state. A round has one call for each key.
  */
 @Command(
-    name = "benchmarks/aging/requests",
+    name = "benchmarks/run requests",
     description = {
       "Sends quota calls (100 per month, 1,000 keys) with their own request ids to a standalone,",
       "kills it, and retries a sample. Exits with 1 if an outcome differs from the generator's."

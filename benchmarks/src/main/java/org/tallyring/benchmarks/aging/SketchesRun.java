@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 
 /** Ages a metric of an approximate strategy, and reports the heap and the latency of a ranking. */
 @Command(
-    name = "benchmarks/aging/sketches",
+    name = "benchmarks/run sketches",
     description = {
       "Sends days of events to a standalone with a 1 GiB heap, kills it, and restarts it.",
       "Exits with 1 if an estimate changed, or is outside its error of the generator's count."

@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 
 /** Ages tenants that are written every hour, then restarts, backs up and restores their server. */
 @Command(
-    name = "benchmarks/aging/tenants",
+    name = "benchmarks/run tenants",
     showDefaultValues = true,
     description = {
       "Ages namespaces with 3 metrics, 50 keys and 24 events an hour on a standalone. Then kills it,",

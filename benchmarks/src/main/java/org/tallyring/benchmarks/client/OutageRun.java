@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
  * loses its standalone, and another starts while it is down.
  */
 @Command(
-    name = "outage",
+    name = "benchmarks/run outage",
     mixinStandardHelpOptions = true,
     description = "Measures the latency of record during an outage, until the buffer is full.")
 public final class OutageRun implements Callable<Integer> {

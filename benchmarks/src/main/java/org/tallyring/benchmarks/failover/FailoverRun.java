@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 
 /** Measures how long each fault interrupts writes and reads, and prints a table. */
 @Command(
-    name = "benchmarks/failover/run",
+    name = "benchmarks/run failover",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
  * layouts never run together, because the background work of one would slow the other.
  */
 @Command(
-    name = "benchmarks/figures/run",
+    name = "benchmarks/run figures",
     sortOptions = false,
     showDefaultValues = true,
     mixinStandardHelpOptions = true,

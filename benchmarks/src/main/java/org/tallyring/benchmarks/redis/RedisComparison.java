@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 
 /** Runs the same load against Tallyring and Redis, alternating between them. */
 @Command(
-    name = "compare",
+    name = "benchmarks/run redis",
     sortOptions = false,
     mixinStandardHelpOptions = true,
     subcommands = {NewKeys.class, DecisionComparison.class},

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 
 /** Measures waiting callers on three new nodes, from their first second until they are warm. */
 @Command(
-    name = "benchmarks/scaling/callers",
+    name = "benchmarks/run callers",
     showDefaultValues = true,
     description =
         "Prints the throughput and the work of three new nodes under 50 waiting callers, every 30 s.")

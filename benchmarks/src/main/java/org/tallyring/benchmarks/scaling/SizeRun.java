@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
  * Operates a cluster whose heap is nearly full of keys, and checks its rankings after each step.
  */
 @Command(
-    name = "benchmarks/scaling/size",
+    name = "benchmarks/run size",
     showDefaultValues = true,
     description = {
       "Loads keys into four shards. Under Zipf traffic, it drains, adds and kills a shard,",

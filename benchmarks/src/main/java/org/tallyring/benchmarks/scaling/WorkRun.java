@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 
 /** Measures the work per increment of each role, at a fixed rate and several cluster sizes. */
 @Command(
-    name = "benchmarks/scaling/work",
+    name = "benchmarks/run work",
     showDefaultValues = true,
     description = {
       "Prints the work per increment by role, on a new cluster for each number of shards.",

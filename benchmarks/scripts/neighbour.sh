@@ -1,17 +1,14 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # What a namespace notices of another one: acknowledgements and rankings of the first are measured alone,
 # while the other sends ten times what it may, and while 10,000 follow the other's ranking. One
 # `tally standalone` on loopback, in a directory that is deleted afterwards.
 #
-#   benchmarks/neighbour/run
+#   benchmarks/run neighbour
 #
 #   TALLYRING_BENCH_DATA   where that directory is made, for the disk is measured too; otherwise that for
 #                          temporary files
 #   TALLYRING_BENCH_PORT   its port, of which it takes the next twenty, too; 17600 otherwise
 #   TALLYRING_BENCH_RATE   what each may send, in increments a second; 10000 otherwise
-set -euo pipefail
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-tally=$root/deploy/bin/tally
 port=${TALLYRING_BENCH_PORT:-17600}
 rate=${TALLYRING_BENCH_RATE:-10000}
 export TALLY_SERVER=127.0.0.1:$port

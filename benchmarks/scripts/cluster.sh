@@ -5,7 +5,6 @@
 #   TALLYRING_BENCH_DATA    the parent of that directory, which selects the disk; default: $TMPDIR
 #   TALLYRING_BENCH_PORT    the first of eleven consecutive ports; default: 17600
 #   TALLYRING_BENCH_TALLY   the `tally` of another build
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 tally=${TALLYRING_BENCH_TALLY:-$root/deploy/bin/tally}
 base=${TALLYRING_BENCH_PORT:-17600}
 zookeeper=127.0.0.1:$base

@@ -1,9 +1,8 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # How long a range is unavailable during a hand-off between new processes (cluster.sh has their
 # settings). After a minute of load the shards are restarted one after the other, as for an upgrade.
 #
-#   benchmarks/processes/hand-offs [INCREMENTS A SECOND]
-set -euo pipefail
+#   benchmarks/run hand-offs [INCREMENTS A SECOND]
 rate=${1:-100000}
 if [[ ! $rate =~ ^[1-9][0-9]*$ ]]; then
   echo "hand-offs: rate: $rate (expected: increments a second, for example 100000)" >&2

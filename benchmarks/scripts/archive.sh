@@ -1,9 +1,7 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Measures `tally export --events` on a standalone, relative to the import of the same increments.
 # Each has its own event id and time, so none is merged. Both times include the start of the command.
-# usage: benchmarks/archive/run [INCREMENTS [PORT]]
-set -euo pipefail
-tally=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/deploy/bin/tally
+# usage: benchmarks/run archive [INCREMENTS [PORT]]
 increments=${1:-5000000}
 port=${2:-17070}
 export TALLY_SERVER=127.0.0.1:$port

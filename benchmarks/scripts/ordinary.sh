@@ -1,20 +1,15 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Measures a standalone from idle to peak throughput: one line per row and build, each from a fresh start on
 # loopback. A machine's speed changes by the hour, so another build is measured in turn with this one.
-set -euo pipefail
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+#
+#   benchmarks/run ordinary [--beside TALLY] [ROW...]
+#
+#   --beside TALLY   bin/tally of another build
+#   ROW              first-minute, 10000, 10000-async, 100000, single-calls, top-rate, cached-reads or rest.
+#                    All of them take about 20 minutes per build
+#
+# "rest" needs Linux, and the ports from TALLYRING_BENCH_PORT (17600) to twenty above it.
 all=(first-minute 10000 10000-async 100000 single-calls top-rate cached-reads rest)
-
-usage() {
-  cat <<TEXT
-Usage: benchmarks/ordinary/run [--beside TALLY] [ROW...]
-
-  --beside TALLY   bin/tally of another build
-  ROW              ${all[*]}; all of them take about 20 minutes per build
-
-"rest" needs Linux, and the ports from TALLYRING_BENCH_PORT (17600) to twenty above it.
-TEXT
-}
 
 refuse() {
   echo "run: $1" >&2
@@ -26,7 +21,6 @@ this=$root/deploy/bin/tally
 rows=()
 while (($# > 0)); do
   case $1 in
-    -h | --help) usage && exit ;;
     --beside)
       [[ -f ${2:-} && -x $2 ]] || refuse "--beside: ${2:-nothing} (expected: bin/tally of another build)"
       builds=(other this) other=$2
