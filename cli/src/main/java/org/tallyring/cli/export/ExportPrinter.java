@@ -15,11 +15,15 @@ import org.tallyring.export.Series;
 /** Prints the progress and the summary of an export. */
 final class ExportPrinter implements ExportListener, AutoCloseable {
 
+  /** Without a terminal, a line stands in for the progress bar after this many windows. */
+  private static final int WINDOWS_PER_LINE = 500;
+
   private final Console console;
   private final OutputFormat format;
   private final boolean timeGiven;
   private final TaskProgress progress;
   private boolean caughtUp;
+  private long probed;
 
   /**
    * Creates a printer.
@@ -35,8 +39,22 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
 
   @Override
   public void progress(long done, long total) {
-    if (!caughtUp) {
-      progress.at(done, total);
+    report(done, total, "wrote " + done + " of " + total + " windows");
+  }
+
+  @Override
+  public void probed() {
+    probed++;
+    report(probed, -1, "checked " + probed + " windows");
+  }
+
+  private void report(long done, long total, String line) {
+    if (caughtUp) {
+      return;
+    }
+    progress.at(done, total);
+    if (!console.terminal().err() && done % WINDOWS_PER_LINE == 0) {
+      console.note(line);
     }
   }
 

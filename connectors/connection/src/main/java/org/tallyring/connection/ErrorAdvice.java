@@ -1,11 +1,15 @@
 package org.tallyring.connection;
 
+import com.google.common.base.Throwables;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.ErrorReason;
@@ -36,13 +40,29 @@ public final class ErrorAdvice {
 
   /** The endpoint accepts TCP connections, but the TLS or gRPC handshake fails. */
   static ConnectorException notTallyring(
-      HostPort server, boolean encrypted, String certificateError) {
+      HostPort server, boolean encrypted, @Nullable Throwable certificateError) {
     String prefix = "cannot connect to " + server + ": ";
-    if (!certificateError.isEmpty()) {
+    if (certificateError != null) {
+      Throwable cause = Throwables.getRootCause(certificateError);
+      if (cause instanceof CertificateExpiredException) {
+        return ConnectorException.failed(
+            prefix
+                + "its certificate has expired ("
+                + cause.getMessage()
+                + "). "
+                + CertificateFiles.RENEWAL_ADVICE);
+      }
+      if (cause instanceof CertificateNotYetValidException) {
+        return ConnectorException.failed(
+            prefix
+                + "its certificate is not valid yet ("
+                + cause.getMessage()
+                + "); check this machine's clock");
+      }
       return ConnectorException.failed(
           prefix
               + "its certificate is not trusted ("
-              + certificateError
+              + certificateError.getMessage()
               + "); pass its CA certificate with --ca");
     }
     return ConnectorException.failed(
@@ -83,7 +103,7 @@ public final class ErrorAdvice {
           ConnectorException.failed(
               server
                   + " does not implement this call; check that --server is an aggregator,"
-                  + " not a shard",
+                  + " not a shard, and that its release is as new as this command",
               failure);
       default -> ConnectorException.failed(status.getCode() + ": " + description, failure);
     };

@@ -1,5 +1,6 @@
 package org.tallyring.connection;
 
+import com.google.common.base.Throwables;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
@@ -20,6 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
@@ -301,20 +303,18 @@ public final class ServerConnection implements AutoCloseable {
     }
   }
 
-  /** Probes the channel for a certificate error; empty if it fails for another reason. */
-  private static String certificateError(Channel channel) {
+  /** Probes the channel for a certificate error; null if it fails for another reason. */
+  private static @Nullable Throwable certificateError(Channel channel) {
     try {
       HealthGrpc.newBlockingStub(channel)
           .withDeadlineAfter(MIN_ATTEMPT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
           .check(HealthCheckRequest.getDefaultInstance());
-      return "";
+      return null;
     } catch (StatusRuntimeException failure) {
-      for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-        if (cause instanceof GeneralSecurityException) {
-          return String.valueOf(cause.getMessage());
-        }
-      }
-      return "";
+      return Throwables.getCausalChain(failure).stream()
+          .filter(GeneralSecurityException.class::isInstance)
+          .findFirst()
+          .orElse(null);
     }
   }
 

@@ -200,6 +200,7 @@ final class Export {
     MetricWindow window = series.last();
     @Nullable GetTopKResponse response = latest;
     long firstStart = boundaries.start(window.level(), from);
+    CountedWindows counted = new CountedWindows(rankings, boundaries, firstStart);
     while (response != null && window.startMillis() >= firstStart) {
       // A key whose count is 0 can still have counts per label value, which cancel out.
       boolean isEmpty = response.getItemsCount() == 0 && !hasLabeledRows(window);
@@ -217,10 +218,19 @@ final class Export {
         series.missing().add(new Series.MissingWindow(window, revision));
       }
       visited.add(window);
+      listener.probed();
       if (!response.hasPreviousStartTime()) {
         break;
       }
       window = window.at(ProtoTimes.millis(response.getPreviousStartTime()));
+      while (window.startMillis() >= firstStart
+          && !target.revisions().containsKey(window)
+          && counted.contains(window)) {
+        // A new window is written whatever its revision is, so it needs no probe.
+        series.countNonEmpty(window);
+        series.missing().add(new Series.MissingWindow(window, 0));
+        window = window.at(boundaries.start(window.level(), window.startMillis() - 1));
+      }
       if (window.startMillis() >= firstStart) {
         response = rankings.probe(window);
       }

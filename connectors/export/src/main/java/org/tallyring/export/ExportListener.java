@@ -9,6 +9,9 @@ public interface ExportListener {
   /** Reports that {@code done} of {@code total} windows are processed. */
   void progress(long done, long total);
 
+  /** Reports that one more window has been checked for changes, before any is written. */
+  void probed();
+
   void written(MetricWindow window, long revision, long keys);
 
   /**

@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
@@ -120,6 +122,37 @@ final class Rankings {
         return null;
       }
       throw failure;
+    }
+  }
+
+  /**
+   * The starts of windows that certainly have rows, from one query for all from {@code startMillis}
+   * up to a window. Empty if the metric has no totals.
+   */
+  Set<Long> withCounts(long startMillis, MetricWindow last) {
+    QueryRequest series =
+        QueryRequest.newBuilder()
+            .setNamespace(namespace)
+            .setMetric(last.metric())
+            .setStep(Windows.window(last.level()))
+            .setRequireComplete(true)
+            .setWindow(
+                WindowSelector.newBuilder()
+                    .setStartTime(ProtoTimes.timestamp(startMillis))
+                    .setEndTime(ProtoTimes.timestamp(last.endMillis())))
+            .build();
+    try {
+      return connection
+          .call(QueryServiceGrpc.newBlockingStub(connection.channel()), rpc -> rpc.query(series))
+          .getTotal()
+          .getRowsList()
+          .stream()
+          .filter(step -> step.getCount() != 0)
+          .map(step -> ProtoTimes.millis(step.getStartTime()))
+          .collect(Collectors.toSet());
+    } catch (ConnectorException unsupported) {
+      // The caller then probes each window, which reports a failure that lasts.
+      return Set.of();
     }
   }
 

@@ -40,6 +40,7 @@ final class ExportRunTest {
   private FakeRankings rankings;
 
   private final List<String> notifications = new ArrayList<>();
+  private int probes;
 
   @BeforeEach
   void start() throws IOException {
@@ -56,6 +57,11 @@ final class ExportRunTest {
         new ExportListener() {
           @Override
           public void progress(long done, long total) {}
+
+          @Override
+          public void probed() {
+            probes++;
+          }
 
           @Override
           public void written(MetricWindow window, long revision, long keys) {
@@ -109,7 +115,7 @@ final class ExportRunTest {
         keys.put(
             file.getFileName().toString(),
             Files.readAllLines(file).stream()
-                .map(line -> line.replaceAll(".*\"key\":\"(.*)\",\"count\":(\\d+),.*", "$1=$2"))
+                .map(line -> line.replaceAll(".*\"key\":\"(.*)\",\"count\":(-?\\d+),.*", "$1=$2"))
                 .toList());
       }
     }
@@ -133,6 +139,19 @@ final class ExportRunTest {
     assertThat(files())
         .isEqualTo(
             Map.of("2023-11-13T16.jsonl", List.of("c=1"), "2023-11-14T21.jsonl", List.of("a=5")));
+  }
+
+  @Test
+  void probesANewWindowOnlyIfItsTotalIsZero() throws IOException {
+    IntStream.rangeClosed(1, 20).forEach(before -> rankings.count(before, 0, Map.of("a", 1L)));
+    rankings.count(7, 0, new TreeMap<>(Map.of("a", 5L, "b", -5L)));
+
+    assertThat(export(Scope.ALL).written()).isEqualTo(20);
+
+    assertThat(files()).containsValue(List.of("a=5", "b=-5"));
+    assertThat(probes)
+        .as("the latest hour, the seventh, and the one before the first")
+        .isEqualTo(3);
   }
 
   @Test

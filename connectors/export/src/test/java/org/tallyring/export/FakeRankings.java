@@ -161,6 +161,22 @@ final class FakeRankings implements AutoCloseable {
   private final class Filtered extends QueryServiceGrpc.QueryServiceImplBase {
     @Override
     public void query(QueryRequest request, StreamObserver<QueryResponse> observer) {
+      if (request.getStepValue() != 0) {
+        QueryResponse.Builder series = QueryResponse.newBuilder();
+        hours
+            .subMap(
+                ProtoTimes.millis(request.getWindow().getStartTime()),
+                ProtoTimes.millis(request.getWindow().getEndTime()))
+            .forEach(
+                (start, hour) ->
+                    series
+                        .getTotalBuilder()
+                        .addRowsBuilder()
+                        .setStartTime(ProtoTimes.timestamp(start))
+                        .setCount(hour.rows().stream().mapToLong(RankedRow::getCount).sum()));
+        reply(observer, series.build());
+        return;
+      }
       long start = ProtoTimes.millis(request.getWindow().getTime());
       Hour hour = hours.getOrDefault(start, new Hour(0, List.of()));
       List<RankedRow> rows =
