@@ -4,8 +4,8 @@
 #   http://127.0.0.1:9090    Prometheus
 #   http://127.0.0.1:3000    Grafana, with the dashboard
 #
-# docker compose exec aggregator-1 tally shards    shows the status of the shards.
-# docker compose exec aggregator-1 cat /etc/tallyring/security/admin.token
+# docker compose exec aggregator-1 tally status    shows the health of the cluster.
+# docker compose run --rm --no-deps --entrypoint cat security /var/lib/tallyring/admin.token
 #                                                  prints the token for the web UI.
 #
 # TLS and token authentication are enabled. Certificates and tokens are generated at the first start.
@@ -75,14 +75,14 @@ x-shard: &shard
 
 x-aggregator: &aggregator
   <<: [*tls, *callers]
-  # Credentials for tally commands run in this container.
+  # Read-only credentials for tally commands run in this container.
   TALLY_CA: *authority
-  TALLY_TOKEN_FILE: /etc/tallyring/security/admin.token
+  TALLY_TOKEN_FILE: /etc/tallyring/security/metrics.token
   TALLY_AGGREGATOR_HOST: 0.0.0.0
   TALLY_AGGREGATOR_SEEDS: shard-1:7071,shard-2:7071,shard-3:7071
 
 x-after-security: &after-security
-  security: {condition: service_completed_successfully}
+  admin-security: {condition: service_completed_successfully}
 
 x-after-zookeeper: &after-zookeeper
   zookeeper-1: {condition: service_healthy}
@@ -101,7 +101,7 @@ x-after-shards: &after-shards
 
 services:
   # Generates any missing certificates and tokens. The certificate lists all hosts, so adding a host here
-  # issues a new one.
+  # issues a new one. It also runs admin commands: docker compose run --rm --no-deps security COMMAND
   security:
     <<: *process
     restart: "no"
@@ -111,8 +111,35 @@ services:
       - /var/lib/tallyring
       - --hosts
       - "zookeeper-1,zookeeper-2,zookeeper-3,bookie-1,bookie-2,bookie-3,shard-1,shard-2,shard-3,aggregator-1,aggregator-2"
+    environment:
+      TALLY_SERVER: aggregator-1:7070
+      TALLY_CA: /var/lib/tallyring/ca.pem
+      TALLY_TOKEN_FILE: /var/lib/tallyring/admin.token
     mem_limit: 512m
-    volumes: ["security:/var/lib/tallyring"]
+    volumes: ["security:/var/lib/tallyring", "admin-security:/etc/tallyring/admin:ro"]
+
+  # Moves the CA's key and the admin token to a volume that no server mounts. The links that it leaves resolve
+  # only in the service above. Unlike with a copy for the servers, a change of the callers reaches them at once.
+  admin-security:
+    <<: *process
+    restart: "no"
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        for file in ca.key admin.token; do
+          if [ -f "$$1/$$file" ] && [ ! -L "$$1/$$file" ]; then
+            cp -p "$$1/$$file" "$$2"
+            sync "$$2/$$file" "$$2"
+            ln -sf "$$3/$$file" "$$1"
+          fi
+        done
+      - sh
+    command: [/etc/tallyring/security, /var/lib/tallyring, /etc/tallyring/admin]
+    depends_on:
+      security: {condition: service_completed_successfully}
+    mem_limit: 64m
+    volumes: ["security:/etc/tallyring/security", "admin-security:/var/lib/tallyring", "admin-security:/etc/tallyring/admin:ro"]
 
   # Prometheus runs as another user. It gets a copy of only the CA certificate and the metrics token.
   prometheus-security:
@@ -284,6 +311,7 @@ services:
 
 volumes:
   security:
+  admin-security:
   prometheus-security:
   zookeeper-1:
   zookeeper-2:

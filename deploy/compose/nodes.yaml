@@ -30,9 +30,9 @@ x-settings: &settings
   TALLY_TLS_CA: &authority /etc/tallyring/security/ca.pem
   TALLY_AUTH_CALLERS: /etc/tallyring/security/callers
   TALLY_AUDIT_FILE: /var/lib/tallyring/audit.log
-  # Credentials for tally commands run in this container.
+  # Read-only credentials for tally commands run in this container.
   TALLY_CA: *authority
-  TALLY_TOKEN_FILE: /etc/tallyring/security/admin.token
+  TALLY_TOKEN_FILE: /etc/tallyring/security/metrics.token
 
 x-node: &node
   <<: *process
@@ -43,14 +43,14 @@ x-node: &node
     timeout: 5s
     retries: 45
   depends_on: &after-security
-    security: {condition: service_completed_successfully}
+    admin-security: {condition: service_completed_successfully}
   mem_limit: 2g
   # The node drains for up to 30 s before it stops.
   stop_grace_period: 50s
 
 services:
   # Generates any missing certificates and tokens. The certificate lists all hosts, so adding a host here
-  # issues a new one.
+  # issues a new one. It also runs admin commands: docker compose run --rm --no-deps security COMMAND
   security:
     <<: *process
     restart: "no"
@@ -60,8 +60,35 @@ services:
       - /var/lib/tallyring
       - --hosts
       - "node-1,node-2,node-3"
+    environment:
+      TALLY_SERVER: node-1:7070
+      TALLY_CA: /var/lib/tallyring/ca.pem
+      TALLY_TOKEN_FILE: /var/lib/tallyring/admin.token
     mem_limit: 512m
-    volumes: ["security:/var/lib/tallyring"]
+    volumes: ["security:/var/lib/tallyring", "admin-security:/etc/tallyring/admin:ro"]
+
+  # Moves the CA's key and the admin token to a volume that no server mounts. The links that it leaves resolve
+  # only in the service above. Unlike with a copy for the servers, a change of the callers reaches them at once.
+  admin-security:
+    <<: *process
+    restart: "no"
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        for file in ca.key admin.token; do
+          if [ -f "$$1/$$file" ] && [ ! -L "$$1/$$file" ]; then
+            cp -p "$$1/$$file" "$$2"
+            sync "$$2/$$file" "$$2"
+            ln -sf "$$3/$$file" "$$1"
+          fi
+        done
+      - sh
+    command: [/etc/tallyring/security, /var/lib/tallyring, /etc/tallyring/admin]
+    depends_on:
+      security: {condition: service_completed_successfully}
+    mem_limit: 64m
+    volumes: ["security:/etc/tallyring/security", "admin-security:/var/lib/tallyring", "admin-security:/etc/tallyring/admin:ro"]
 
   # Prometheus runs as another user. It gets a copy of only the CA certificate and the metrics token.
   prometheus-security:
@@ -132,6 +159,7 @@ services:
 
 volumes:
   security:
+  admin-security:
   prometheus-security:
   node-1:
   node-2:

@@ -34,6 +34,10 @@ x-aggregator: &aggregator
     test: [CMD, curl, --fail, --silent, "http://127.0.0.1:7070/readyz"]
 
 services:
+  security:
+    environment:
+      TALLY_CA: ""
+      TALLY_TOKEN_FILE: ""
   zookeeper-1: *zookeeper
   zookeeper-2: *zookeeper
   zookeeper-3: *zookeeper

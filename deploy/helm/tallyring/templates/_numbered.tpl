@@ -1,7 +1,6 @@
 {{/*
 The headless Service, StatefulSet and PodDisruptionBudget of a role whose pods are numbered from 1.
-Takes the arguments of tallyring.pod, and:
-  pause     seconds that a pod must be ready before the next one is restarted
+Takes the arguments of tallyring.pod.
 */}}
 {{- define "tallyring.numbered" -}}
 # Pods get DNS names before they are ready, because they must find each other to start.
@@ -36,7 +35,6 @@ spec:
     start: 1
   # The pods need each other to become ready. Rolling updates still restart one pod at a time.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ .pause }}
   selector:
     matchLabels:
       {{- include "tallyring.selector" . | nindent 6 }}

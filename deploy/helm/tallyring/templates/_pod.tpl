@@ -8,6 +8,7 @@ The pod of a process. Called with a dict:
   ports     port numbers by name; probes use metrics, or else http
   data      whether the pod has a persistent volume
   stop      the termination grace period in seconds, including preStop
+  pause     optional: seconds that the process must be ready before its pod is
   preStop   optional: seconds that the pod keeps serving before it receives SIGTERM
 */}}
 {{- define "tallyring.pod" -}}
@@ -82,6 +83,10 @@ spec:
         httpGet: {path: /readyz, port: {{ include "tallyring.probed" . }}, scheme: {{ include "tallyring.probedBy" . }}}
         periodSeconds: 5
         timeoutSeconds: 5
+        {{- with .pause }}
+        # Kubernetes before 1.34 ignores minReadySeconds when it updates Parallel pods (its issue 119234).
+        successThreshold: {{ div . 5 | add1 }}
+        {{- end }}
       resources:
         {{- toYaml .values.resources | nindent 8 }}
       volumeMounts:

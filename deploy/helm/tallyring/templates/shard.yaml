@@ -14,7 +14,6 @@ constant, because a value that followed shard.replicas would restart all shards 
   "values" .Values.shard
   "ports" (dict "grpc" 7071 "metrics" 7300)
   "data" false
-  "pause" 0
   "stop" (add .Values.shard.drainSeconds 20)
   "settings" (dict
     "shard.id" "shard-$(POD_NUMBER)"

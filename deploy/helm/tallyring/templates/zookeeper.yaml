@@ -12,7 +12,6 @@
   "values" .Values.zookeeper
   "ports" (dict "client" 7090 "quorum" 7190 "election" 7191 "metrics" 7300)
   "data" true
-  "pause" 0
   "stop" 30
   "settings" (dict
     "zookeeper.id" "$(POD_NUMBER)"

@@ -154,6 +154,13 @@ final class ChartIT {
 
   /** The grace period covers the drain timeout plus the time to shut down. */
   @Test
+  void readinessAloneSpacesTheRestartsOfBookies() {
+    JsonNode probe = Chart.with().object("StatefulSet", "bookie").findPath("readinessProbe");
+    assertThat((probe.path("successThreshold").asInt() - 1) * probe.path("periodSeconds").asInt())
+        .isEqualTo(30);
+  }
+
+  @Test
   void shardGracePeriodCoversTheDrainTimeout() {
     JsonNode set = Chart.with("shard.drainSeconds=600").object("StatefulSet", "shard");
 

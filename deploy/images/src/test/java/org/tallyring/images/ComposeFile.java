@@ -119,7 +119,7 @@ final class ComposeFile {
     JsonNode check = service.path("healthcheck").path("test");
     return new Container(
         name,
-        texts(service.path("entrypoint")),
+        texts(service.path("entrypoint")).stream().map(word -> word.replace("$$", "$")).toList(),
         texts(service.path("command")),
         environment,
         bytes(service.path("mem_limit").asText()),

@@ -28,6 +28,7 @@ final class ComposeFileTest {
     assertThat(file.services().keySet())
         .containsExactlyInAnyOrder(
             "security",
+            "admin-security",
             "prometheus-security",
             "zookeeper-1",
             "zookeeper-2",
@@ -42,7 +43,7 @@ final class ComposeFileTest {
             "aggregator-2",
             "prometheus",
             "grafana");
-    assertThat(file.containers()).hasSize(13);
+    assertThat(file.containers()).hasSize(14);
   }
 
   @ParameterizedTest
@@ -83,9 +84,25 @@ final class ComposeFileTest {
         }
       }
     }
+    // The two jobs that prepare this volume run in turn.
+    volumes.remove("security");
     assertThat(volumes)
         .doesNotHaveDuplicates()
         .containsExactlyInAnyOrderElementsOf(file.volumes().keySet());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"nodes.yaml", "compose.yaml"})
+  void onlyTheJobsMountTheAdminSecrets(String name) {
+    ComposeFile file = ComposeFile.read(name);
+    assertThat(file.services().keySet())
+        .filteredOn(service -> file.mounts(service).containsValue("admin-security"))
+        .containsExactly("admin-security", "security");
+    assertThat(file.services().keySet())
+        .filteredOn(service -> file.dependencies(service).contains("security"))
+        .containsExactly("admin-security");
+    assertThat(file.container("admin-security"))
+        .isEqualTo(ComposeFile.read().container("admin-security"));
   }
 
   /** Each service waits for its dependencies, so a cycle would block start-up. */
@@ -118,9 +135,7 @@ final class ComposeFileTest {
         .isEqualTo("shard-1:7071,shard-2:7071,shard-3:7071");
     assertThat(chartSettings.remove("TALLY_AGGREGATOR_SEEDS"))
         .isEqualTo("shop-shard.counting.svc.cluster.local:7071");
-    // Only the chart keeps the admin's token out of the servers.
-    assertThat(composeSettings.remove("TALLY_TOKEN_FILE")).endsWith("/admin.token");
-    assertThat(chartSettings.remove("TALLY_TOKEN_FILE")).endsWith("/metrics.token");
+
     assertThat(composeSettings).isEqualTo(chartSettings);
   }
 

@@ -137,6 +137,14 @@ final class ImageIT {
   private void createSecurityFiles() throws Exception {
     Container ofCompose = compose.container("security");
     runJob(ofCompose);
+    // Twice, as after a restart. The chart's job then has to issue a certificate through the link.
+    runJob(compose.container("admin-security"));
+    runJob(compose.container("admin-security"));
+    for (String secret : List.of("ca.key", "admin.token")) {
+      assertThat(Files.readSymbolicLink(directory.resolve("security").resolve(secret)))
+          .hasParentRaw(directory.resolve("admin-security"))
+          .isNotEmptyFile();
+    }
     runJob(compose.container("prometheus-security"));
 
     // The certificate must cover the host names of both deployments.
