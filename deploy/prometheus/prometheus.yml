@@ -1,5 +1,4 @@
-# Prometheus configuration. The targets are those of `tally init cluster` with its defaults, on one machine.
-# For nodes or a standalone, keep only the first job, with each node as a target: that port has all metrics.
+# Prometheus configuration, for the default ports of `tally init cluster`.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -8,22 +7,26 @@ rule_files:
   - tallyring.rules.yml
 
 scrape_configs:
-  - job_name: tallyring-aggregator
+  # List every node, or the standalone. Its one port has the metrics of all its roles.
+  - job_name: tallyring-node
+    # For a secured cluster:
+    # scheme: https
+    # tls_config: {ca_file: ca.pem}
+    # authorization: {credentials_file: metrics.token}
     static_configs:
       - targets: ["127.0.0.1:7070"]
         labels: {cluster: tallyring}
 
-  # metrics.host and metrics.port of each shard's configuration.
-  - job_name: tallyring-shard
-    static_configs:
-      - targets: ["127.0.0.1:7371", "127.0.0.1:7372", "127.0.0.1:7373"]
-        labels: {cluster: tallyring}
-
-  # metrics.host and metrics.port of each bookie's and each ZooKeeper server's configuration.
-  - job_name: tallyring-storage
-    static_configs:
-      - targets: ["127.0.0.1:7470", "127.0.0.1:7471", "127.0.0.1:7472", "127.0.0.1:7210"]
-        labels: {cluster: tallyring}
+  # With separate processes, list the aggregators above, and add the metrics.port of the others.
+  # Shards need the same TLS settings; bookies and ZooKeeper servers need none.
+  # - job_name: tallyring-shard
+  #   static_configs:
+  #     - targets: ["127.0.0.1:7371", "127.0.0.1:7372", "127.0.0.1:7373"]
+  #       labels: {cluster: tallyring}
+  # - job_name: tallyring-storage
+  #   static_configs:
+  #     - targets: ["127.0.0.1:7470", "127.0.0.1:7471", "127.0.0.1:7472", "127.0.0.1:7210"]
+  #       labels: {cluster: tallyring}
 
 # alerting:
 #   alertmanagers:

@@ -370,14 +370,14 @@ tests:
     interval: 15s
     input_series:
       - {series: 'tallyring_certificate_left_seconds{instance="a"}', values: '1728000-15x200'}
-      - {series: 'tallyring_certificate_left_seconds{instance="b"}', values: '2592000-15x200'}
+      - {series: 'tallyring_certificate_left_seconds{instance="b"}', values: '2678400-15x200'}
     alert_rule_test:
       - eval_time: 30m
         alertname: TallyringCertificateExpiresSoon
         exp_alerts:
           - exp_labels: {instance: "a", severity: "warning"}
             exp_annotations:
-              summary: "The TLS certificate of a expires within 21 days."
+              summary: "The TLS certificate of a expires within 30 days."
               runbook: docs/guides/runbooks.md#tallyringcertificateexpiressoon
 
   - name: TallyringDiskRunsFull

@@ -182,11 +182,11 @@ groups:
           runbook: docs/guides/runbooks.md#tallyringdiskrunsfull
 
       - alert: TallyringCertificateExpiresSoon
-        expr: tallyring_certificate_left_seconds < 21 * 86400
+        expr: tallyring_certificate_left_seconds < 30 * 86400
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The TLS certificate of {{ $labels.instance }} expires within 21 days."
+          summary: "The TLS certificate of {{ $labels.instance }} expires within 30 days."
           runbook: docs/guides/runbooks.md#tallyringcertificateexpiressoon
 
       - alert: TallyringClockIsWrong

@@ -89,6 +89,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getRecordTaskSuccessMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getCountReplicasMethod(), CHANGE_CLUSTER);
 
+    put(AdminServiceGrpc.getGetStatusMethod(), SEE_CLUSTER);
     put(AdminServiceGrpc.getListRangesMethod(), SEE_CLUSTER);
     put(AdminServiceGrpc.getListBookiesMethod(), SEE_CLUSTER);
     put(AdminServiceGrpc.getRemoveBookieMethod(), CHANGE_CLUSTER);

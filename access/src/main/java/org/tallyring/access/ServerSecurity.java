@@ -64,6 +64,11 @@ public record ServerSecurity(
     return certificates == null ? Optional.empty() : certificates.end();
   }
 
+  /** Returns a warning if the server's certificate has expired, or will soon. */
+  public Optional<String> certificateWarning() {
+    return certificates == null ? Optional.empty() : certificates.expiryWarning();
+  }
+
   /** Returns whether there may be files to reload. */
   public boolean isFromFiles() {
     return certificates != null || !authenticator.isOpen() || peers.isFromFiles();

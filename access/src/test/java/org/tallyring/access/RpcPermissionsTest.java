@@ -72,6 +72,7 @@ final class RpcPermissionsTest {
       AdminService/GetMetricStats: read:shop admin:shop read:* admin:* peer
       AdminService/GetNamespace: read:shop ingest:shop write:shop admin:shop read:* write:* admin:* peer
       AdminService/GetNamespaceUse: read:shop admin:shop read:* admin:* peer
+      AdminService/GetStatus: read:* admin:* peer
       AdminService/GetUsage: read:other admin:other read:shop admin:shop read:* admin:* peer
       AdminService/HoldJournal: admin:* peer
       AdminService/ImportSnapshot: admin:* peer

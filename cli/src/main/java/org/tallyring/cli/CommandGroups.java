@@ -14,7 +14,7 @@ final class CommandGroups {
           "top", "Query",
           "namespace", "Define",
           "snapshot", "Back up",
-          "events", "Operate",
+          "status", "Operate",
           "token", "Deploy",
           "completion", "Other");
 

@@ -29,6 +29,7 @@ import org.tallyring.cli.cluster.DrainCommand;
 import org.tallyring.cli.cluster.RangesCommand;
 import org.tallyring.cli.cluster.RebalanceCommand;
 import org.tallyring.cli.cluster.ShardsCommand;
+import org.tallyring.cli.cluster.StatusCommand;
 import org.tallyring.cli.cluster.UsageCommand;
 import org.tallyring.cli.export.ExportCommand;
 import org.tallyring.cli.ingest.KafkaCommand;
@@ -242,6 +243,7 @@ public final class Tally {
     commands.put("backup", () -> new BackupCommand(console));
     commands.put("backups", () -> BackupsCommand.commandLine(console));
     commands.put("restore", () -> new RestoreCommand(console));
+    commands.put("status", () -> new StatusCommand(console));
     commands.put("events", () -> new EventsCommand(console));
     commands.put("shards", () -> new ShardsCommand(console));
     commands.put("ranges", () -> new RangesCommand(console));

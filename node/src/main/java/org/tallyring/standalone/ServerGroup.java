@@ -66,6 +66,7 @@ public final class ServerGroup implements AutoCloseable {
   private final CompletableFuture<PrometheusMeterRegistry> metrics;
   private @Nullable CompletableFuture<AggregatorServer> aggregator;
   private volatile @Nullable Exception closeFailure;
+  private volatile BooleanSupplier repairing = () -> false;
 
   /** Creates the registry in the background. */
   public ServerGroup(Supplier<PrometheusMeterRegistry> registry) {
@@ -120,6 +121,7 @@ public final class ServerGroup implements AutoCloseable {
   public JournalBookie startBookie(BookieSettings settings) {
     createChroot(settings.zooKeeper());
     JournalBookie bookie = closeOnStop(JournalBookie.start(settings));
+    repairing = bookie::isRepairing;
     failWith(bookie.stopped());
     failWith(metrics.thenAccept(bookie::register));
     checks.add(() -> StorageHealth.of(bookie.status()));
@@ -206,6 +208,11 @@ public final class ServerGroup implements AutoCloseable {
 
   public PrometheusMeterRegistry metrics() {
     return metrics.join();
+  }
+
+  /** See {@link JournalBookie#isRepairing}. */
+  public boolean isRepairing() {
+    return repairing.getAsBoolean();
   }
 
   /** Returns the first problem in start order. */

@@ -16,6 +16,7 @@ import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
 import org.tallyring.shardserver.coordination.CuratorCoordination;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
@@ -177,7 +178,9 @@ public final class StandaloneCluster implements AutoCloseable {
         /* failureTimeout= */ Duration.ZERO,
         settings.security(),
         ServerLimits.DEFAULT,
-        settings.maxExportedMetrics());
+        settings.maxExportedMetrics(),
+        StorageFormat.LATEST,
+        ShardServerSettings.NodeRoles.NONE);
   }
 
   /** The shards share the cores, so together they have about one event loop per core. */

@@ -60,7 +60,10 @@ final class ArchitectureTest {
               "org.tallyring.shardserver.ownership..",
               "org.tallyring.shardserver.controller..",
               "org.tallyring.shardserver.alert..",
-              "org.tallyring.shardserver.grpc..", "org.tallyring.shardserver.namespace..", "org.tallyring.shardserver.snapshot..", "org.tallyring.shardserver.peer..",
+              "org.tallyring.shardserver.grpc..",
+              "org.tallyring.shardserver.namespace..",
+              "org.tallyring.shardserver.snapshot..",
+              "org.tallyring.shardserver.peer..",
               "org.tallyring.shardserver.server..");
 
   /** They lose their data with the process, and serve only tests and {@code tallyring-test}. */
@@ -84,6 +87,17 @@ final class ArchitectureTest {
               target(
                   fullNameMatching(
                       ".*(Executors.new\\w*Scheduled|ScheduledThreadPoolExecutor.<init>).*")));
+
+  @ArchTest
+  static final ArchRule theDiagnosisIsPure =
+      noClasses()
+          .that()
+          .resideInAPackage("..shardserver.status..")
+          .and()
+          .haveNameNotMatching(".*StatusReports.*")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching("(java.util.concurrent|java.io|java.net|io.grpc)\\..*|.*InstantSource");
 
   /** Admission decides from the engine's state alone; ownership does the I/O. */
   @ArchTest
@@ -109,7 +123,10 @@ final class ArchitectureTest {
           .resideInAnyPackage(
               "org.tallyring.shardserver.journal..",
               "org.tallyring.shardserver.controller..",
-              "org.tallyring.shardserver.grpc..", "org.tallyring.shardserver.namespace..", "org.tallyring.shardserver.snapshot..", "org.tallyring.shardserver.peer..",
+              "org.tallyring.shardserver.grpc..",
+              "org.tallyring.shardserver.namespace..",
+              "org.tallyring.shardserver.snapshot..",
+              "org.tallyring.shardserver.peer..",
               "org.tallyring.shardserver.server..");
 
   @ArchTest
@@ -121,7 +138,10 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               "org.tallyring.shardserver.alert..",
-              "org.tallyring.shardserver.grpc..", "org.tallyring.shardserver.namespace..", "org.tallyring.shardserver.snapshot..", "org.tallyring.shardserver.peer..",
+              "org.tallyring.shardserver.grpc..",
+              "org.tallyring.shardserver.namespace..",
+              "org.tallyring.shardserver.snapshot..",
+              "org.tallyring.shardserver.peer..",
               "org.tallyring.shardserver.server..");
 
   /** Lists the users of each package behind the gRPC services, which a change to it can affect. */

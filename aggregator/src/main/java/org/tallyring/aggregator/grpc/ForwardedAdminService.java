@@ -17,6 +17,7 @@ import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
+import org.tallyring.aggregator.collect.StatusCall;
 import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -50,6 +51,9 @@ public final class ForwardedAdminService implements BindableService {
     this.cluster = cluster;
     this.calls = calls;
     this.changes = changes;
+    override(
+        AdminServiceGrpc.getGetStatusMethod(),
+        request -> StatusCall.start(calls, cluster.topology().topology().getCluster()));
     override(
         AdminServiceGrpc.getDeleteNamespaceMethod(),
         request -> changes.delete(request, UnaryReply.timeout()));

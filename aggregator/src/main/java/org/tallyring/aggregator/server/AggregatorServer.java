@@ -138,7 +138,12 @@ public final class AggregatorServer implements AutoCloseable {
     Optional<String> securityWarning = security.warning(config.host());
     securityWarning.ifPresent(logger::warn);
     builder.decorator(
-        "/healthz", new HealthWarning(() -> joinWarnings(warning.get(), securityWarning)));
+        "/healthz",
+        new HealthWarning(
+            () ->
+                joinWarnings(
+                    joinWarnings(warning.get(), securityWarning), security.certificateWarning()),
+            () -> security.certificateWarning().isPresent()));
     builder.decorator(
         "/readyz",
         (next, context, request) ->

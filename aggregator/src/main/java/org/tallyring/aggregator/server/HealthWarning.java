@@ -13,11 +13,12 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Adds the process's warnings to the {@code /healthz} response, as {@code warning}. The status is
- * unchanged, because a restart would not fix them.
+ * Adds the process's warnings to the {@code /healthz} response, as {@code warning}. The HTTP status
+ * is unchanged, because a restart would not fix them.
  */
 final class HealthWarning implements DecoratingHttpServiceFunction {
 
@@ -25,7 +26,11 @@ final class HealthWarning implements DecoratingHttpServiceFunction {
 
   private final Supplier<Optional<String>> warning;
 
-  HealthWarning(Supplier<Optional<String>> warning) {
+  /** Whether the warning also turns {@code serving} into {@code degraded}. */
+  private final BooleanSupplier degrades;
+
+  HealthWarning(Supplier<Optional<String>> warning, BooleanSupplier degrades) {
+    this.degrades = degrades;
     this.warning = warning;
   }
 
@@ -40,11 +45,14 @@ final class HealthWarning implements DecoratingHttpServiceFunction {
             response.aggregate().thenApply(original -> withWarning(original, text.get())));
   }
 
-  private static HttpResponse withWarning(AggregatedHttpResponse original, String text) {
+  private HttpResponse withWarning(AggregatedHttpResponse original, String text) {
     try {
       JsonNode document = MAPPER.readTree(original.content().array());
       if (!(document instanceof ObjectNode fields)) {
         return original.toHttpResponse();
+      }
+      if (degrades.getAsBoolean() && fields.path("status").asText().equals("serving")) {
+        fields.put("status", "degraded");
       }
       return HttpResponse.of(
           original.status(),

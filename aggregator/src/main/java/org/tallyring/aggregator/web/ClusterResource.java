@@ -17,12 +17,14 @@ import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
+import org.tallyring.query.text.MessageDocument;
 
 /** The routes for the topology, range statistics and health probes. */
 final class ClusterResource {
@@ -39,6 +41,16 @@ final class ClusterResource {
     this.cluster = cluster;
     this.rankings = rankings;
     this.admin = admin;
+  }
+
+  /** The diagnosis of the cluster. Its verdict does not change the HTTP status. */
+  @Get("/v1/status")
+  @PermissionOf("AdminService/GetStatus")
+  public CompletableFuture<HttpResponse> status(ServiceRequestContext context) {
+    Parameters parameters = new Parameters(context, List.of());
+    return admin
+        .call(AdminServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance())
+        .thenApply(status -> parameters.reply().with(Json.of(MessageDocument.of(status))));
   }
 
   /** The shards, and the ranges with their owners. */

@@ -1,9 +1,5 @@
 package org.tallyring.aggregator.web;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Message;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
@@ -14,6 +10,7 @@ import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetUsageRequest;
+import org.tallyring.query.text.MessageDocument;
 
 /** The route of the usage report. Its fields are those of the RPC; unset ones are omitted. */
 final class UsageResource {
@@ -43,27 +40,8 @@ final class UsageResource {
         .call(
             AdminServiceGrpc.getGetUsageMethod(),
             UsageAccess.permitted(RestAuthorizer.callerOf(context), request.build()))
-        .thenApply(usage -> parameters.reply().with(document(usage).without("range_ids")));
-  }
-
-  private static ObjectNode document(Message message) {
-    ObjectNode document = Json.object();
-    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      Object value = message.getField(field);
-      if (value instanceof List<?> rows) {
-        ArrayNode array = document.putArray(field.getName());
-        rows.forEach(
-            row ->
-                array.add(
-                    row instanceof Message nested ? document(nested) : Json.text(row.toString())));
-      } else if (value instanceof String text) {
-        document.put(field.getName(), text);
-      } else if (value instanceof Integer number) {
-        document.put(field.getName(), number);
-      } else if (!field.hasPresence() || message.hasField(field)) {
-        document.put(field.getName(), (long) value);
-      }
-    }
-    return document;
+        .thenApply(
+            usage ->
+                parameters.reply().with(Json.of(MessageDocument.of(usage)).without("range_ids")));
   }
 }

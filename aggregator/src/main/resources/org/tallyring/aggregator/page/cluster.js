@@ -1,11 +1,12 @@
-// The cluster page: health, storage, shards, ranges and the controller's decisions.
+// The cluster page: the status, write charts, ranges, storage and the controller's decisions.
 
 import { request } from "./api/http.js";
 import { count } from "./format/numbers.js";
 import { formatTime } from "./format/times.js";
-import { describeOutages, isMoving, isServed, renderSummary } from "./panels/cluster-health.js";
+import { renderStatus } from "./panels/cluster-status.js";
 import { renderRing } from "./panels/ring.js";
 import { showStorage } from "./panels/storage.js";
+import { chartWrites } from "./panels/write-charts.js";
 import { numberCell, placeholder } from "./ui/cells.js";
 import { byId, element, patch } from "./ui/dom.js";
 import { poll } from "./ui/polling.js";
@@ -14,6 +15,7 @@ import { renderHeader, showWarning } from "./ui/shell.js";
 const TOPOLOGY_MILLIS = 2000;
 
 /** These requests reach every shard. */
+const STATUS_MILLIS = 3000;
 const STATISTICS_MILLIS = 10_000;
 const SHOWN_DECISIONS = 8;
 
@@ -22,18 +24,11 @@ let statistics = [];
 
 const figure = (value) => numberCell(value === undefined ? "–" : count(value));
 
-function shardRow(shard) {
-  const owned = statistics.filter(({ owner }) => owner === shard.id);
-  const sum = (field) => (owned.length > 0 ? owned.reduce((total, range) => total + range[field], 0) : undefined);
-  return element("tr", {},
-    element("th", { scope: "row" }, shard.id),
-    [shard.state.toLowerCase(), shard.address, shard.zone || "–"].map((text) => element("td", {}, text)),
-    [cluster.ranges.filter(({ owner }) => owner === shard.id).length, sum("keys"), sum("increments_per_second")].map(figure));
-}
+const isMoving = (range) => Boolean(range.assigned) && range.assigned !== range.owner;
 
 function rangeRow(range) {
   const { keys, increments_per_second: rate, copies } = statistics.find((each) => each.range === range.range_id) ?? {};
-  const state = isServed(range, cluster) ? (range.unwritable ? "read-only" : "serving") : "unavailable";
+  const state = range.serving ? (range.unwritable ? "read-only" : "serving") : "unavailable";
   return element("tr", {},
     element("th", { scope: "row" }, String(range.range_id)),
     element("td", {}, range.owner || "–"),
@@ -43,20 +38,29 @@ function rangeRow(range) {
 
 function render() {
   patch(byId("cluster-name"), cluster.cluster);
-  renderSummary(cluster, statistics);
   renderRing(cluster);
-  patch(byId("shard-rows"), cluster.shards.map(shardRow));
   patch(byId("range-rows"), cluster.ranges.map(rangeRow));
 }
 
 async function showTopology() {
   try {
     cluster = await request("/v1/cluster");
-    showWarning(describeOutages(cluster, statistics).map((outage) => element("p", {}, outage)));
+    showWarning(cluster.out_of_touch && "The shards are disconnected from ZooKeeper, so the ranges below show their last known state.");
     render();
   } catch (failure) {
     showWarning(`${failure.message} The state below may be stale. Retrying…`);
   }
+}
+
+async function showStatus() {
+  const status = await request("/v1/status").catch((failure) => {
+    patch(byId("verdict"), "The status is unknown");
+    throw failure;
+  });
+  patch(byId("status-error"));
+  byId("status-details").hidden = status.nodes.length === 0;
+  renderStatus(status);
+  chartWrites(status.nodes);
 }
 
 async function showRangeStatistics() {
@@ -76,15 +80,16 @@ async function showDecisions() {
 }
 
 /** Returns a function that refreshes the section at once. */
-function pollSection(show, errorId) {
+function pollSection(show, errorId, pauseMillis = STATISTICS_MILLIS) {
   const refresh = () => show().catch((failure) => patch(byId(errorId),
     failure.reason === "NOT_PERMITTED" ? "These details need the role read:*." : failure.message));
-  poll(refresh, STATISTICS_MILLIS);
+  poll(refresh, pauseMillis);
   return refresh;
 }
 
 renderHeader();
 poll(showTopology, TOPOLOGY_MILLIS);
+pollSection(showStatus, "status-error", STATUS_MILLIS);
 byId("storage-filter").addEventListener("change", pollSection(showStorage, "storage-error"));
 pollSection(showRangeStatistics, "ranges-error");
 pollSection(showDecisions, "decisions-error");

@@ -88,9 +88,10 @@ public final class UsageCommand extends AdminCommand {
       }
     }
     if (usage.getShardsCount() > 0) {
-      long minutes = usage.getBackupAgeSeconds() / 60;
-      String age = "%sh %sm ago".formatted(minutes / 60, minutes % 60);
-      out.println("last backup: " + (usage.hasBackupAgeSeconds() ? age : "never"));
+
+      out.println(
+          "last backup: "
+              + (usage.hasBackupAgeSeconds() ? age(usage.getBackupAgeSeconds()) : "never"));
     }
   }
 
@@ -135,7 +136,11 @@ public final class UsageCommand extends AdminCommand {
     return showsUnit(column) ? size((long) row.getField(column)) : row.getField(column);
   }
 
-  private static String size(long bytes) {
+  static String age(long seconds) {
+    return "%sh %sm ago".formatted(seconds / 3_600, seconds / 60 % 60);
+  }
+
+  static String size(long bytes) {
     int unit = (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes | 1)) / 10;
     double scaled = Math.scalb((double) bytes, -10 * unit);
     return String.format(Locale.ROOT, unit == 0 ? "%.0f %s" : "%.1f %s", scaled, UNITS.get(unit));

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.ServerLimits;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.shardserver.server.ShardServerSettings;
 import org.tallyring.topology.range.RangeTable;
@@ -22,6 +23,7 @@ import org.tallyring.topology.range.RangeTable;
  * @param sessionTimeout the ZooKeeper session timeout
  * @param failureTimeout how long a shard may not respond before its peers suspect it
  * @param standbys whether the shard keeps standbys of other shards' ranges
+ * @param maxFormat the storage format at which it holds the cluster
  * @param journalRollBytes the size above which a journal segment is closed
  * @param journalSnapshotBytes the amount of journal that triggers a snapshot
  * @param journalRetention the minimum time to retain journal entries that snapshots cover
@@ -50,6 +52,7 @@ public record ShardConfig(
     Duration sessionTimeout,
     Duration failureTimeout,
     boolean standbys,
+    int maxFormat,
     long journalRollBytes,
     long journalSnapshotBytes,
     Duration journalRetention,
@@ -87,6 +90,9 @@ public record ShardConfig(
       Setting.duration("shard.failure-timeout", Duration.ofMillis(600), Duration.ofMillis(100));
 
   private static final Setting<Boolean> STANDBYS = Setting.flag("shard.standbys", true);
+
+  private static final Setting<Integer> MAX_FORMAT =
+      Setting.integer("storage.max-format", 0, 0, StorageFormat.LATEST);
 
   /** Far too small for production, but lets short tests roll segments and take snapshots. */
   private static final long MIN_JOURNAL_BYTES = 16 << 10;
@@ -134,6 +140,7 @@ public record ShardConfig(
               ZONE,
               FAILURE_TIMEOUT,
               STANDBYS,
+              MAX_FORMAT,
               CLUSTER_NAME,
               RANGES,
               ConnectString.SETTING,
@@ -180,6 +187,7 @@ public record ShardConfig(
         settings.get(SESSION_TIMEOUT),
         settings.get(FAILURE_TIMEOUT),
         settings.get(STANDBYS),
+        maxFormat(settings),
         settings.get(ROLL_BYTES),
         settings.get(SNAPSHOT_BYTES),
         settings.get(RETENTION),
@@ -199,6 +207,14 @@ public record ShardConfig(
         LimitsConfig.of(settings),
         LoginFile.of(settings),
         StorageTls.ofShard(settings));
+  }
+
+  private static int maxFormat(Configuration settings) {
+    int format = settings.get(MAX_FORMAT);
+    if (format != 0 && format < StorageFormat.V5) {
+      settings.reject(MAX_FORMAT, format, "0 for the newest, or at least " + StorageFormat.V5);
+    }
+    return format == 0 ? StorageFormat.LATEST : format;
   }
 
   private static HistoryCacheSettings historyCache(Configuration settings) {

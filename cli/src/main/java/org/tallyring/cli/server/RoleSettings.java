@@ -16,6 +16,7 @@ import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.shardserver.server.ShardServerSettings;
+import org.tallyring.shardserver.server.ShardServerSettings.NodeRoles;
 import org.tallyring.standalone.ShardSettings;
 import org.tallyring.standalone.ZooKeeperPort;
 import org.tallyring.standalone.ZooKeeperSettings;
@@ -50,7 +51,7 @@ final class RoleSettings {
         config.zone());
   }
 
-  static ShardSettings of(ShardConfig config, ServerSecurity security) {
+  static ShardSettings of(ShardConfig config, ServerSecurity security, NodeRoles node) {
     return new ShardSettings(
         new CoordinationSettings(
             config.zookeeper().toString(),
@@ -84,7 +85,9 @@ final class RoleSettings {
             config.failureTimeout(),
             security,
             config.limits(),
-            config.maxExportedMetrics()));
+            config.maxExportedMetrics(),
+            config.maxFormat(),
+            node));
   }
 
   static AggregatorConfig of(

@@ -27,6 +27,7 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.node.Node;
 import org.tallyring.shardserver.server.MetricsServer;
 import org.tallyring.shardserver.server.ShardServer;
+import org.tallyring.shardserver.server.ShardServerSettings.NodeRoles;
 import org.tallyring.standalone.DirectoryLock;
 import org.tallyring.standalone.ProcessMetrics;
 import org.tallyring.standalone.QuorumTls;
@@ -131,7 +132,8 @@ public final class ServerRoles implements Roles {
                   servers,
                   voter,
                   RoleSettings.of(config.bookie()),
-                  RoleSettings.of(shard, security),
+                  RoleSettings.of(
+                      shard, security, new NodeRoles(config.bookie().id(), voter.isPresent())),
                   metrics -> RoleSettings.of(aggregator, security, metrics),
                   shard.drainTimeout());
           var unusedReady =
@@ -210,7 +212,13 @@ public final class ServerRoles implements Roles {
 
   private static void serveMetrics(ServerGroup servers, String host, int port) throws IOException {
     if (port != 0) {
-      servers.closeOnStop(MetricsServer.start(host, port, servers.metrics(), servers::health));
+      servers.closeOnStop(
+          MetricsServer.start(
+              host,
+              port,
+              servers.metrics(),
+              servers::health,
+              () -> servers.health().isServing() && !servers.isRepairing()));
     }
   }
 
@@ -224,7 +232,7 @@ public final class ServerRoles implements Roles {
         () -> {
           ServerSecurity security = SecuritySetup.of(config.security());
           StorageTlsSetup.ofClients(config.storageTls());
-          ShardSettings settings = RoleSettings.of(config, security);
+          ShardSettings settings = RoleSettings.of(config, security, NodeRoles.NONE);
           ShardServer shard =
               servers.startShard(settings, servers.connect(settings.coordination()));
           StartedParts started = new StartedParts();

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;
@@ -27,6 +28,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class CertificateFiles {
 
+  /** The remedy for a certificate that has expired, or will soon. */
+  public static final String RENEWAL_ADVICE =
+      "Renew it with `tally init certificate` or your CA, and copy it to every host. Servers reload it without a restart";
+
+  private static final Duration EXPIRY_NOTICE = Duration.ofDays(30);
   private static final byte[] EMPTY = {};
 
   private final @Nullable Path certificate;
@@ -41,6 +47,7 @@ public final class CertificateFiles {
   /** Whether {@link #lastRead} is invalid and this has not been logged yet. */
   private boolean warningPending;
 
+  private Optional<String> loggedExpiry = Optional.empty();
   private volatile @Nullable X509Certificate own;
 
   private CertificateFiles(
@@ -109,6 +116,25 @@ public final class CertificateFiles {
     return own().map(leaf -> leaf.getNotAfter().toInstant());
   }
 
+  /** Describes an expiry that is less than 30 days ahead, or past; empty for a later one. */
+  public static Optional<String> describeExpiry(Duration left) {
+    if (left.isNegative()) {
+      return Optional.of("the TLS certificate has expired, so new connections fail");
+    }
+    return left.compareTo(EXPIRY_NOTICE) < 0
+        ? Optional.of(
+            "the TLS certificate expires within "
+                + (left.toDays() == 0 ? "a day" : left.toDays() + 1 + " days"))
+        : Optional.empty();
+  }
+
+  /** Returns a warning with its remedy if the certificate has expired, or will soon. */
+  public Optional<String> expiryWarning() {
+    return end()
+        .flatMap(end -> describeExpiry(Duration.between(Instant.now(), end)))
+        .map(problem -> problem + ". " + RENEWAL_ADVICE);
+  }
+
   /** Returns this process's certificate; empty if there is none. */
   public Optional<X509Certificate> own() {
     return Optional.ofNullable(own);
@@ -119,6 +145,16 @@ public final class CertificateFiles {
    * second read, because files that are replaced one by one are briefly inconsistent.
    */
   public synchronized void reload() {
+    installChanges();
+    // The text changes once a day.
+    Optional<String> expiry = expiryWarning();
+    if (expiry.isPresent() && !expiry.equals(loggedExpiry)) {
+      log().warn("{}: {}", certificate, expiry.get());
+    }
+    loggedExpiry = expiry;
+  }
+
+  private void installChanges() {
     Contents current;
     try {
       current = read();

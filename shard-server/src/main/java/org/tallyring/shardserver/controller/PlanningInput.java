@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
@@ -19,6 +20,7 @@ import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.assignment.Shard;
 import org.tallyring.topology.planning.AssignmentPlan;
 import org.tallyring.topology.planning.AssignmentPlanner;
+import org.tallyring.topology.planning.Move;
 
 /**
  * The planner's input, derived from one cluster view. It depends only on stored state, so a new
@@ -126,6 +128,14 @@ public record PlanningInput(
 
   AssignmentPlan plan() {
     return AssignmentPlanner.plan(shards, draining, current);
+  }
+
+  /** The number of ranges that are moving, or that later steps of the plan will move. */
+  public int rangesToMove() {
+    return (int)
+        Stream.concat(moving.stream(), plan().moves().stream().map(Move::rangeId))
+            .distinct()
+            .count();
   }
 
   /** See {@link AssignmentPlanner#standbys}. */

@@ -155,6 +155,13 @@ public record ClusterView(
     return Math.min(Math.max(announced, StorageFormat.OLDEST_WRITTEN), StorageFormat.LATEST);
   }
 
+  /** The newest storage format that the cluster may have written, as far as its shards know. */
+  public int reachedFormat() {
+    return registered.values().stream()
+        .mapToInt(Member::getReachedFormat)
+        .reduce(readableFormat(), Math::max);
+  }
+
   /**
    * The ids of the live shards whose release is too old to run next to this one. They must get no
    * range: they could misread its journal, and would not wait for its read lease.

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination;
 
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -33,6 +34,9 @@ public interface Coordination extends AutoCloseable {
   TaskStore tasks();
 
   SessionState sessionState();
+
+  /** Checks whether each configured server is in a quorum. Needs no session, and never fails. */
+  CompletableFuture<Map<String, Boolean>> probeServers();
 
   /**
    * Reads a range's epoch linearizably: the result reflects every claim that completed before this

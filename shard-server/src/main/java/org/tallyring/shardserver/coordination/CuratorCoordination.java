@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.coordination;
 
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -162,6 +163,11 @@ public final class CuratorCoordination implements Coordination {
   @Override
   public SnapshotStore snapshots() {
     return new CuratorSnapshotStore(nodes, paths);
+  }
+
+  @Override
+  public CompletableFuture<Map<String, Boolean>> probeServers() {
+    return ServerProbe.checkAll(client.getZookeeperClient().getCurrentConnectionString());
   }
 
   @Override

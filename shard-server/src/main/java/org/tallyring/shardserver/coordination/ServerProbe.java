@@ -2,18 +2,22 @@ package org.tallyring.shardserver.coordination;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.common.collect.Maps;
+import com.google.common.net.HostAndPort;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.zookeeper.client.ConnectStringParser;
 
 /**
  * Checks a ZooKeeper server with the {@code srvr} command, which waits for no disk and no quorum.
@@ -60,6 +64,22 @@ final class ServerProbe {
           RECENT.remove(server);
         });
     return result.copy();
+  }
+
+  /** Whether each server of a connect string is serving, by address. */
+  static CompletableFuture<Map<String, Boolean>> checkAll(String connectString) {
+    Map<String, CompletableFuture<Status>> probes = new TreeMap<>();
+    for (InetSocketAddress server : new ConnectStringParser(connectString).getServerAddresses()) {
+      // The constructor resolves the name, which can block.
+      probes.put(
+          HostAndPort.fromParts(server.getHostString(), server.getPort()).toString(),
+          CompletableFuture.supplyAsync(
+                  () -> new InetSocketAddress(server.getHostString(), server.getPort()), THREADS)
+              .thenCompose(ServerProbe::check)
+              .completeOnTimeout(Status.SILENT, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS));
+    }
+    return CompletableFuture.allOf(probes.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> Maps.transformValues(probes, probe -> probe.join() == Status.SERVING));
   }
 
   /** A server that does not allow the command counts as serving. */

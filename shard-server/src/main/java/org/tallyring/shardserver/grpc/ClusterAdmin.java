@@ -10,9 +10,10 @@ import org.tallyring.shardserver.grpc.audit.CountedReads;
 import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.audit.JournalLogs;
 import org.tallyring.shardserver.grpc.audit.RangeVerifications;
-import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.status.StatusReports;
 
 /** Serves the admin methods that operate the cluster: placement, storage and audits of ranges. */
 public final class ClusterAdmin {
@@ -20,8 +21,14 @@ public final class ClusterAdmin {
   private final RangeListing listing;
   private final Rebalancer rebalancer;
   private final RegisteredBookies bookies;
+  private final StatusReports.Observer observer;
 
-  public ClusterAdmin(RangeListing listing, Rebalancer rebalancer, RegisteredBookies bookies) {
+  public ClusterAdmin(
+      RangeListing listing,
+      Rebalancer rebalancer,
+      RegisteredBookies bookies,
+      StatusReports.Observer observer) {
+    this.observer = observer;
     this.listing = listing;
     this.rebalancer = rebalancer;
     this.bookies = bookies;
@@ -54,6 +61,8 @@ public final class ClusterAdmin {
     var local = new LocalUsage(shardId, ranges.quotas(), routing.shard.meters(), routing.fanOut);
     var reports = new UsageReports(shardId, watch, local, peers, bookies, routing.clock());
     admin.unary(AdminServiceGrpc.getGetUsageMethod(), reports::read);
+    var status = new StatusReports(observer, routing.coordination, peers, bookies, routing.clock());
+    admin.unary(AdminServiceGrpc.getGetStatusMethod(), status::read);
 
     var verifications = new RangeVerifications(shardId, watch, ranges, peers);
     admin.observed(AdminServiceGrpc.getVerifyRangesMethod(), verifications::begin);

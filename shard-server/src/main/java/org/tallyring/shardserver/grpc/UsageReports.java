@@ -22,10 +22,10 @@ import org.tallyring.proto.v1.ShardUsage;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
+import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
-import org.tallyring.shardserver.journal.RegisteredBookies;
 
 /**
  * Builds the usage report in two rounds, which bounds every message: the shards first return one
@@ -159,7 +159,8 @@ final class UsageReports {
       storage.setBackupAgeSeconds(Math.max(0, clock.millis() - backupMillis) / 1_000);
     }
     return bookies
-        .disks()
+        .list()
+        .thenCompose(bookies::disks)
         .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .handle(
             (disks, failure) -> storage.addAllDisks(failure == null ? disks : List.of()).build());

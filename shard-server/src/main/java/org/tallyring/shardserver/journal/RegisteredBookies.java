@@ -47,8 +47,8 @@ public interface RegisteredBookies {
   /** Lists them by id. */
   CompletableFuture<List<Bookie>> list();
 
-  /** Queries the disk space of each bookie, by id. */
-  default CompletableFuture<List<DiskUsage>> disks() {
+  /** Queries the disk space of listed bookies. Never fails. */
+  default CompletableFuture<List<DiskUsage>> disks(List<Bookie> bookies) {
     return CompletableFuture.completedFuture(List.of());
   }
 

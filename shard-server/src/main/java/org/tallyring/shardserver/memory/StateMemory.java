@@ -403,6 +403,11 @@ public final class StateMemory {
     return nearlyFull ? Optional.of("new keys will soon be rejected: " + fill()) : Optional.empty();
   }
 
+  /** As {@link #warning}, without the general remedy. */
+  public Optional<String> problem() {
+    return warning().map(text -> text.replace(". " + REMEDY, ""));
+  }
+
   private String shortageMessage() {
     LongSummaryStatistics sizes =
         LongStream.concat(

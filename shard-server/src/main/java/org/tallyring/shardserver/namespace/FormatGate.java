@@ -36,7 +36,7 @@ public final class FormatGate {
           operation
               + " needs storage format "
               + format
-              + ", which some live shard cannot read. Upgrade every shard, then retry");
+              + ", which some live shard cannot read. Upgrade every shard and remove storage.max-format, then retry");
     }
   }
 

@@ -69,6 +69,9 @@ final class OwnershipTerm {
   /** Completes when the journal is open or opening has failed. */
   private CompletableFuture<Void> whenOpen = CompletableFuture.completedFuture(null);
 
+  private volatile int openedFormat;
+  private volatile @Nullable String openFailure;
+
   OwnershipTerm(
       int rangeId, ShardContext shard, RangeExecutors executors, Quotas quotas, Runnable onLost) {
     this.rangeId = rangeId;
@@ -291,6 +294,7 @@ final class OwnershipTerm {
   private void serve(RangeOpening.Opened opened) {
     RangeEngine engine = opened.engine();
     RangeJournal journal = opened.journal();
+    openedFormat = engine.history().format();
     ReadLease lease = new ReadLease(shard.leases(), rangeId, journal.epoch(), this::appendEmpty);
     RangeIntake intake =
         new RangeIntake(
@@ -364,7 +368,11 @@ final class OwnershipTerm {
     loop.execute(
         () -> {
           ServedRange open = serving();
-          if (open != null) {
+          if (open != null && open.journal().health().state() == JournalHealth.State.LOST) {
+            // Background work can lose the journal of an idle range. Backups and verifications
+            // would then fail until an append ends the term.
+            var unused = open.intake().appendEmpty();
+          } else if (open != null) {
             open.journal().cleanUp();
             open.intake().reportKeys();
             open.intake().retryDefinitions();
@@ -444,6 +452,16 @@ final class OwnershipTerm {
     whenOpen.whenComplete((done, failure) -> released.complete(Optional.empty()));
   }
 
+  /** The storage format in which the range was found; 0 until it is open. */
+  int openedFormat() {
+    return openedFormat;
+  }
+
+  /** Why the range did not open; null unless that ended the term. */
+  @Nullable String openFailure() {
+    return openFailure;
+  }
+
   /** Ends the term unless it has already ended. Call on the loop. */
   void lost(Throwable cause) {
     if (!state.next().contains(RangeState.LOST)) {
@@ -452,7 +470,10 @@ final class OwnershipTerm {
     meters.lost();
     ServedRange open = served;
     boolean wasOpening = state == RangeState.FOLLOWING || state == RangeState.RECOVERING;
-    if (state == RangeState.RECOVERING && !JournalLostException.isFenced(cause)) {
+    if (wasOpening && !JournalLostException.isFenced(cause)) {
+      openFailure = getRootCause(cause).toString();
+    }
+    if (state == RangeState.RECOVERING && openFailure != null) {
       log.warn(
           "range {}: cannot open its journal, and retries; if this lasts, see `tally bookies`, or restore a backup if its data is gone ({})",
           rangeId,

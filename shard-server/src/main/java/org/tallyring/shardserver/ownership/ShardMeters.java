@@ -20,6 +20,7 @@ import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.NodeStatus;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.BatchResponses;
@@ -210,6 +211,18 @@ public final class ShardMeters {
     return BatchResponses.isAfterMove(response)
         ? "RANGE_MOVED"
         : Errors.reasonOf(response.getError()).name().substring("ERROR_REASON_".length());
+  }
+
+  /** The totals from which a status client derives the write rate and latency. */
+  public NodeStatus.Builder writes() {
+    return NodeStatus.newBuilder()
+        .setIncrements((long) applied.count())
+        .setBatches(records.values().stream().mapToLong(Timer::count).sum())
+        .setBatchMicros(
+            (long)
+                records.values().stream()
+                    .mapToDouble(timer -> timer.totalTime(TimeUnit.MICROSECONDS))
+                    .sum());
   }
 
   /** The increments of rejected batches, by reason. */

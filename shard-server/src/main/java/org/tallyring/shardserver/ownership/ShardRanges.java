@@ -11,9 +11,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +85,11 @@ public final class ShardRanges {
 
   private final LostRanges lost;
 
+  /** Why assigned ranges did not open at their last attempt. */
+  private final ConcurrentSkipListMap<Integer, String> openFailures = new ConcurrentSkipListMap<>();
+
+  private final AtomicInteger storedFormat = new AtomicInteger();
+
   private @Nullable ClusterView latest;
   private boolean closed;
   private boolean memoryRetryScheduled;
@@ -147,6 +154,7 @@ public final class ShardRanges {
     }
     if (!assigned.equals(shardId)) {
       memory.notWanted(shardId, rangeId);
+      openFailures.remove(rangeId);
     }
     OwnedRange range = held.get(rangeId);
     if (range == null) {
@@ -318,6 +326,8 @@ public final class ShardRanges {
   private synchronized void opened(OwnedRange range) {
     arriving.remove(range);
     lost.opened();
+    openFailures.remove(range.rangeId());
+    storedFormat.accumulateAndGet(range.term().openedFormat(), Math::max);
     standbys.maintain();
     if (latest != null) {
       // The range missed the views that arrived while it was opening.
@@ -386,10 +396,20 @@ public final class ShardRanges {
 
   /** Schedules the reopening of a lost range. One that is still readable stays held until then. */
   private synchronized void afterLoss(OwnedRange range) {
+    boolean wasIncoming = incoming.values().removeIf(handOff -> handOff.range() == range);
+    String failure = range.term().openFailure();
+    if (failure != null && (wasIncoming || held.get(range.rangeId()) == range)) {
+      // One failed hand-off is normal when the owner stops meanwhile.
+      if (openFailures.put(range.rangeId(), failure) != null && wasIncoming) {
+        log.warn(
+            "range {}: cannot read its journal for a hand-off, and retries; see `tally status` ({})",
+            range.rangeId(),
+            failure);
+      }
+    }
     if (range.term().remainingQueries() == null || closed) {
       held.remove(range.rangeId(), range);
     }
-    incoming.values().removeIf(handOff -> handOff.range() == range);
     arriving.remove(range);
     if (!closed) {
       lost.add(range.rangeId(), range.state() == RangeState.FENCED);
@@ -428,6 +448,20 @@ public final class ShardRanges {
     all().forEach(range -> range.term().maintain());
     standbys.maintain();
     namespaceCleaner.maintain();
+  }
+
+  /** Describes the assigned ranges that did not open at their last attempt, if there are any. */
+  public Optional<String> openFailure() {
+    return Optional.ofNullable(openFailures.firstEntry())
+        .map(
+            first ->
+                "%s of its ranges cannot open; range %s: %s"
+                    .formatted(openFailures.size(), first.getKey(), first.getValue()));
+  }
+
+  /** The newest storage format in which this shard has found a range. */
+  public int storedFormat() {
+    return storedFormat.get();
   }
 
   /** Signals changes in this shard's ranges. */

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -86,6 +87,10 @@ final class ClockSkewMonitor {
   /** How far this clock was ahead at the last measurement; negative if behind. */
   Duration error() {
     return error;
+  }
+
+  Optional<String> warning() {
+    return isSkewed() ? Optional.of("the clock is " + describe(error)) : Optional.empty();
   }
 
   boolean isSkewed() {

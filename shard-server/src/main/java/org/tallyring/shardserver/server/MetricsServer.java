@@ -58,7 +58,7 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   /**
-   * Starts a server that is ready whenever it is healthy.
+   * Starts a server without TLS, for a bookie or ZooKeeper.
    *
    * @param port 0 for any free port
    * @param registry backs {@code /metrics}
@@ -66,9 +66,12 @@ public final class MetricsServer implements AutoCloseable {
    * @throws IOException if the port cannot be bound
    */
   public static MetricsServer start(
-      String host, int port, PrometheusMeterRegistry registry, Supplier<Health> health)
+      String host,
+      int port,
+      PrometheusMeterRegistry registry,
+      Supplier<Health> health,
+      BooleanSupplier ready)
       throws IOException {
-    BooleanSupplier ready = () -> health.get().isServing();
     return start(
         host, port, registry, health, ready, StateMemory.ofProcess()::warning, ServerSecurity.NONE);
   }
@@ -95,7 +98,10 @@ public final class MetricsServer implements AutoCloseable {
         registry,
         health,
         ready,
-        () -> joinWarnings(StateMemory.ofProcess().warning(), securityWarning),
+        () ->
+            joinWarnings(
+                joinWarnings(StateMemory.ofProcess().warning(), securityWarning),
+                security.certificateWarning()),
         security);
   }
 

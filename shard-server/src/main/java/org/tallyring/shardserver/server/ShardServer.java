@@ -23,6 +23,7 @@ import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.alert.Alerts;
@@ -34,12 +35,16 @@ import org.tallyring.shardserver.grpc.ClusterAdmin;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.grpc.ShardRouting;
 import org.tallyring.shardserver.grpc.ShardServices;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.UsageSampler;
+import org.tallyring.shardserver.status.Problem;
+import org.tallyring.shardserver.status.StatusReports;
 
 /** Serves a {@link Shard} over gRPC, and runs its webhooks and its clock and replica monitors. */
 public final class ShardServer implements AutoCloseable {
@@ -63,6 +68,7 @@ public final class ShardServer implements AutoCloseable {
   private final ClockSkewMonitor clocks;
   private final ReplicaMonitor replicas;
   private final ShardDrain drain;
+  private final FormatHold formats;
 
   private ShardServer(
       ShardServerSettings settings,
@@ -73,6 +79,7 @@ public final class ShardServer implements AutoCloseable {
       MeterRegistry registry) {
     this.settings = settings;
     this.coordination = coordination;
+    this.formats = new FormatHold(settings.maxFormat());
     this.peers =
         new GrpcPeers(settings.shardId(), coordination.watch(), settings.security().peers());
     this.shard =
@@ -94,7 +101,15 @@ public final class ShardServer implements AutoCloseable {
         new ShardServices(
             settings.cluster(),
             new ShardRouting(shard.context(), ranges, coordination, peers.channels(), scheduler),
-            new ClusterAdmin(shard.listing(), shard.controller(), journals.bookies()),
+            new ClusterAdmin(
+                shard.listing(),
+                shard.controller(),
+                journals.bookies(),
+                new StatusReports.Observer(
+                    settings.cluster(),
+                    settings.shardId(),
+                    settings.isSingleProcess(),
+                    this::localStatus)),
             archive,
             threads.others(),
             settings.security(),
@@ -193,6 +208,8 @@ public final class ShardServer implements AutoCloseable {
         Member.newBuilder()
             .setAddress(address)
             .setVersion(VERSION)
+            .setBookieId(settings.node().bookieId())
+            .setVoter(settings.node().voter())
             .setWarning(settings.security().warning(settings.host()).orElse(""))
             .build();
     shard.start(() -> withCurrentState(fixed));
@@ -201,6 +218,10 @@ public final class ShardServer implements AutoCloseable {
     usageSampler.start();
     clocks.start(shard.scheduler());
     watchSecurityFiles();
+    if (settings.maxFormat() < StorageFormat.LATEST) {
+      // A range may turn out to have a newer format, without a change of the view.
+      shard.repeat(shard::updateRegistration, Duration.ofSeconds(1));
+    }
     log.info("{} is listening on {}", settings.shardId(), address);
   }
 
@@ -211,6 +232,7 @@ public final class ShardServer implements AutoCloseable {
         .certificateExpiry()
         .ifPresent(end -> member.setCertificateEndMillis(end.toEpochMilli()));
     replicas.latest().ifPresent(member::setStoredReplicas);
+    formats.announce(member, shard.view(), shard.ranges().storedFormat());
     return member.build();
   }
 
@@ -237,6 +259,28 @@ public final class ShardServer implements AutoCloseable {
   /** Whether the shard serves its assigned ranges and can reach its dependencies. */
   public ShardHealth health() {
     return shard.health(clocks.isSkewed());
+  }
+
+  /** The part of a status that only this shard knows. */
+  private GetStatusResponse localStatus() {
+    StateMemory memory = shard.context().environment().memory();
+    GetStatusResponse.Builder status =
+        GetStatusResponse.newBuilder()
+            .addNodes(
+                shard
+                    .context()
+                    .meters()
+                    .writes()
+                    .setHeapBytes(memory.usedBytes())
+                    .setHeapLimitBytes(memory.limitBytes()));
+    memory.problem().map(Problem.HEAP_SHORT::of).ifPresent(status::addProblems);
+    clocks.warning().map(Problem.CLOCK_SKEW::of).ifPresent(status::addProblems);
+    shard.ranges().openFailure().map(Problem.RANGE_CANNOT_OPEN::of).ifPresent(status::addProblems);
+    if (!shard.isConnected()) {
+      status.addProblems(
+          Problem.NO_SESSION.of("disconnected from ZooKeeper, so it cannot take over ranges"));
+    }
+    return status.build();
   }
 
   /** See {@link Shard#isReady}. */

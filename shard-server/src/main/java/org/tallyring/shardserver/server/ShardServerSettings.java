@@ -3,6 +3,7 @@ package org.tallyring.shardserver.server;
 import java.time.Duration;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.RangeSettings;
 
 /**
@@ -26,6 +27,7 @@ import org.tallyring.shardserver.ownership.RangeSettings;
  * @param security TLS and authentication
  * @param limits limits on concurrent work
  * @param maxExportedMetrics the cap on metrics with their own Prometheus series; 0 for none
+ * @param maxFormat the storage format at which it holds the cluster
  */
 public record ShardServerSettings(
     String cluster,
@@ -43,7 +45,15 @@ public record ShardServerSettings(
     Duration failureTimeout,
     ServerSecurity security,
     ServerLimits limits,
-    int maxExportedMetrics) {
+    int maxExportedMetrics,
+    int maxFormat,
+    NodeRoles node) {
+
+  /** The storage servers in a shard's process, which stop with it. */
+  public record NodeRoles(String bookieId, boolean voter) {
+    /** For a shard that is not part of a node. */
+    public static final NodeRoles NONE = new NodeRoles("", false);
+  }
 
   public static final long DEFAULT_COPY_BYTES_PER_SECOND = 16 << 20;
 
@@ -76,7 +86,9 @@ public record ShardServerSettings(
         Duration.ZERO,
         ServerSecurity.NONE,
         ServerLimits.DEFAULT,
-        0);
+        0,
+        StorageFormat.LATEST,
+        NodeRoles.NONE);
   }
 
   boolean isSingleProcess() {

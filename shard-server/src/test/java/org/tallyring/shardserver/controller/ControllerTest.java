@@ -192,8 +192,7 @@ final class ControllerTest {
     time.runAll();
 
     assertThat(cluster.assignment().value().getDecidedBy()).isEqualTo("shard-1");
-    assertThat(cluster.assignment().value().getReason())
-        .isEqualTo("64 of 64 ranges move: 64 (it had no owner)");
+    assertThat(cluster.assignment().value().getReason()).isEqualTo("64 of 64 ranges get an owner");
   }
 
   @Test
@@ -424,7 +423,7 @@ final class ControllerTest {
     // The concurrent version 1 gave all ranges to shard-2, and half of them moved back.
     assertThat(version()).isEqualTo(2);
     assertThat(cluster.assignment().value().getReason())
-        .isEqualTo("32 of 64 ranges move: 32 (to even out the load)");
+        .isEqualTo("32 of 64 ranges move to even out the load");
     leader.releaseViews();
     time.runAll();
     assertThat(version()).isEqualTo(2);
@@ -566,7 +565,7 @@ final class ControllerTest {
     time.runAll();
     assertThat(moved(before)).hasSize(4);
     assertThat(cluster.assignment().value().getReason())
-        .isEqualTo("4 of 64 ranges move: 4 (to even out the load); 12 more will follow");
+        .isEqualTo("4 of 64 ranges move to even out the load; 12 more will follow");
 
     completeMoves(3);
     assertThat(moved(before)).hasSize(7);
@@ -727,7 +726,7 @@ final class ControllerTest {
     time.advance(Duration.ofSeconds(11));
     assertThat(moved(before)).hasSize(4);
     assertThat(cluster.assignment().value().getReason())
-        .isEqualTo("4 of 64 ranges move: 4 (to move heavy ranges apart)");
+        .isEqualTo("4 of 64 ranges move to separate heavy ranges");
     time.advance(Duration.ofSeconds(60));
     assertThat(moved(before)).as("while they are on the way").hasSize(4);
     assertThat(load().values()).allSatisfy(ranges -> assertThat(ranges).isIn(21, 22));

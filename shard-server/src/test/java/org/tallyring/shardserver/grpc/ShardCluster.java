@@ -34,6 +34,7 @@ import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.Decision;
+import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
@@ -45,8 +46,6 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.environment.SystemEnvironment;
-import org.tallyring.shardserver.peer.PeerChannels;
-import org.tallyring.shardserver.peer.PeerHandOffs;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
@@ -59,6 +58,9 @@ import org.tallyring.shardserver.ownership.ReadLeases;
 import org.tallyring.shardserver.ownership.ShardContext;
 import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.PeerHandOffs;
+import org.tallyring.shardserver.status.StatusReports;
 import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.planning.AssignmentPlan;
@@ -195,7 +197,9 @@ final class ShardCluster {
             new ClusterAdmin(
                 new RangeListing(id, connection, held, peer -> RangeListing.request(peers, peer)),
                 dryRun -> rebalance(id, dryRun),
-                RegisteredBookies.NONE),
+                RegisteredBookies.NONE,
+                new StatusReports.Observer(
+                    "test", id, false, GetStatusResponse::getDefaultInstance)),
             archive,
             Runnable::run,
             ServerSecurity.NONE,

@@ -380,6 +380,18 @@ final class OwnedRangeTest {
     assertThat(harness.lost).containsExactly(range);
   }
 
+  @Test
+  void anIdleRangeNoticesThatItsJournalIsLost() {
+    OwnedRange range = harness.open();
+    harness.open();
+    assertThat(harness.lost).isEmpty();
+
+    range.term().maintain();
+    harness.settle();
+
+    assertThat(harness.lost).containsExactly(range);
+  }
+
   /** An engine that applied a batch outside the journal cannot apply it again. */
   @Test
   void aFailedApplyLosesTheRangeAndItsWritesInFlight() {

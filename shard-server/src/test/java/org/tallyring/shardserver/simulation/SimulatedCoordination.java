@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
@@ -249,6 +250,11 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   @Override
   public DeliveryStore deliveries() {
     return remote(DeliveryStore.class, session.deliveries());
+  }
+
+  @Override
+  public CompletableFuture<Map<String, Boolean>> probeServers() {
+    return session.probeServers();
   }
 
   @Override

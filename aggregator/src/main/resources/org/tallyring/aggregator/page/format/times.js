@@ -36,7 +36,7 @@ export const addDays = (date, days) => new Date(Date.parse(date) + days * DAY_MI
 
 /** The name of the step of a series that starts at a time. */
 export const formatStep = (start, zone, step) => (step === "week" ? "Week of " : "")
-  + formatTime(start, zone, { day: "weekday", week: "dateAndYear", month: "month" }[step] ?? "dateAndClock");
+  + formatTime(start, zone, { second: "seconds", day: "weekday", week: "dateAndYear", month: "month" }[step] ?? "dateAndClock");
 
 /** Where a comparison ends a period in progress: a time of today, or else a date. */
 export function formatCutoff(end, now, zone) {

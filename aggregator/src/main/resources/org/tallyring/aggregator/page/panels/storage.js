@@ -1,4 +1,4 @@
-// Memory and disk per namespace, metric and kind, and the capacity of the cluster.
+// Memory and disk per namespace, metric and kind, and the rejected increments.
 
 import { ignoring, namespacePath, request, url } from "../api/http.js";
 import { describeGaps } from "../format/metadata.js";
@@ -6,7 +6,7 @@ import { bytes, count, fraction } from "../format/numbers.js";
 import { bar, numberCell } from "../ui/cells.js";
 import { byId, element, patch } from "../ui/dom.js";
 
-const sizeCells = (usage) => [usage.heap_bytes, usage.disk_bytes].map((size) => numberCell(bytes(size)));
+const sizeCells = (usage) => [usage.heap_bytes, usage.disk_bytes].map((size) => numberCell(size > 0 ? bytes(size) : "–"));
 
 const gauge = (used, limit) => bar(fraction(used, limit), `${bytes(used)} of ${bytes(limit)}`);
 
@@ -25,25 +25,18 @@ function namespaceRow(usage) {
     element("td", { colspan: 3 }, limit && gauge(charged, limit)), sizeCells(usage));
 }
 
-function renderCapacity({ shards, disks, rejections, missing_shards: missing, backup_age_seconds: age }) {
-  const row = (name, value) => element("tr", {}, element("th", { scope: "row" }, name), element("td", {}, value));
+function renderRejections({ rejections }) {
   const rejected = new Map();
   rejections.forEach(({ reason, increments }) => rejected.set(reason, (rejected.get(reason) ?? 0) + Number(increments)));
 
-  byId("capacity").hidden = shards.length === 0;
-  patch(byId("capacity-rows"),
-    shards.map((each) => row(`Memory of ${each.shard}`, gauge(each.heap_bytes, each.limit_bytes))),
-    missing.map((shard) => row(`Memory of ${shard}`, "unknown")),
-    disks.map(({ bookie, free_bytes: free, total_bytes: total }) =>
-      row(`Disk of ${bookie}`, total ? bar(fraction(total - free, total), `${bytes(free)} free`) : "unknown")),
-    row("Rejected increments", rejected.size === 0 ? "none" : [...rejected].map(([reason, sum]) => element("div", {}, `${count(sum)} ${reason}`))),
-    row("Last backup", age === undefined ? "never" : `${Math.floor(age / 3600)} h ${Math.floor(age / 60) % 60} min ago`));
+  byId("rejections").hidden = rejected.size === 0;
+  patch(byId("rejection-list"), [...rejected].map(([reason, sum]) => element("li", {}, element("code", {}, reason), count(sum))));
 }
 
 export async function showStorage() {
   const filter = byId("storage-filter").value;
   const whole = await request("/v1/usage");
-  renderCapacity(whole);
+  renderRejections(whole);
   const usage = filter ? await request(url("/v1/usage", { namespace: filter })) : whole;
 
   const rows = [];

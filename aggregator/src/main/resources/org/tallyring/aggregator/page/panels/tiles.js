@@ -84,7 +84,7 @@ function footnote(metric, figures, view) {
     return figures.total === null ? "no value in this period" : `no value ${cutoff}`;
   }
   return [changeBadge(current, earlier, metric),
-    element("span", { title }, current === figures.total ? versus : [` ${cutoff}: `, element("br"), count(current), versus])];
+    element("span", { title }, current === figures.total ? versus : " vs. the earlier period")];
 }
 
 function render({ totals }, view) {

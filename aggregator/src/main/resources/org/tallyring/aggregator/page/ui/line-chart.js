@@ -5,7 +5,7 @@ import { compact, count } from "../format/numbers.js";
 import { formatStep, formatTime } from "../format/times.js";
 import { element, patch } from "./dom.js";
 
-const TICK_STYLES = { minute: "clock", hour: "clock", day: "date", week: "date", month: "month" };
+const TICK_STYLES = { second: "seconds", minute: "clock", hour: "clock", day: "date", week: "date", month: "month" };
 const TICK_STRIDES = [1, 2, 3, 4, 6, 7, 12, 14, 24, 30, 60, 120, 240, 480, 960, 1920, 3840];
 
 /** A missing value is a gap in the line. */

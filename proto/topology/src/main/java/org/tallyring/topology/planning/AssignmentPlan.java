@@ -30,10 +30,11 @@ public record AssignmentPlan(Assignment target, List<Move> moves) {
       counts.merge(move.reason(), 1, Integer::sum);
     }
     return counts.entrySet().stream()
-        .map(count -> count.getValue() + " (" + count.getKey().because() + ")")
-        .collect(
-            Collectors.joining(
-                ", ", moves.size() + " of " + target.rangeCount() + " ranges move: ", ""));
+        .map(
+            count ->
+                "%s of %s ranges %s"
+                    .formatted(count.getValue(), target.rangeCount(), count.getKey().effect()))
+        .collect(Collectors.joining("; "));
   }
 
   /**

@@ -113,6 +113,11 @@ public final class JournalBookie implements AutoCloseable {
     return stopped.copy();
   }
 
+  /** Whether it is copying entries that its disk has lost. No other bookie may stop meanwhile. */
+  public boolean isRepairing() {
+    return Optional.ofNullable(replicas).filter(ReplicaCheck::isRepairing).isPresent();
+  }
+
   /** Returns its current state. Does not block. */
   public BookieStatus status() {
     Bookie running = bookie;

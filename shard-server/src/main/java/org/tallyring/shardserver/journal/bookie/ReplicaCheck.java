@@ -65,6 +65,7 @@ final class ReplicaCheck implements AutoCloseable {
 
   private final AtomicLong damageCount = new AtomicLong();
   private volatile String problem = "";
+  private volatile boolean repairing;
 
   /** The evidence that the disk has lost data; empty if there is none, or all is repaired. */
   private String damage = "";
@@ -132,6 +133,11 @@ final class ReplicaCheck implements AutoCloseable {
   /** What is wrong with the replicas, and what to do. */
   Optional<String> problem() {
     return Optional.of(problem).filter(text -> !text.isEmpty());
+  }
+
+  /** Whether the disk lacks entries that other bookies can supply. */
+  boolean isRepairing() {
+    return repairing;
   }
 
   void register(MeterRegistry registry) {
@@ -301,6 +307,7 @@ final class ReplicaCheck implements AutoCloseable {
     if (!current.equals(problem) && closed.getCount() > 0) {
       findings.put(ReplicaFindings.PROBLEM, current);
       problem = current;
+      repairing = !damage.isEmpty() && obstacle.isEmpty();
       if (!current.isEmpty()) {
         log.warn("Replica check: {}", current);
       }

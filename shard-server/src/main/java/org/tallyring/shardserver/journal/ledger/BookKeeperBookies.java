@@ -185,8 +185,8 @@ final class BookKeeperBookies implements RegisteredBookies {
   }
 
   @Override
-  public CompletableFuture<List<DiskUsage>> disks() {
-    return list().thenCompose(all -> FutureUtils.collect(all.stream().map(this::disk).toList()));
+  public CompletableFuture<List<DiskUsage>> disks(List<Bookie> bookies) {
+    return FutureUtils.collect(bookies.stream().map(this::disk).toList());
   }
 
   private CompletableFuture<DiskUsage> disk(Bookie bookie) {

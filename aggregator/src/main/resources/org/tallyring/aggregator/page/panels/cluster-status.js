@@ -1,0 +1,101 @@
+// Shows the server's diagnosis: the verdict, the problems, the key figures and the nodes.
+
+import { bytes, count, fraction } from "../format/numbers.js";
+import { bar, numberCell } from "../ui/cells.js";
+import { byId, element, patch } from "../ui/dom.js";
+
+/**
+ * @typedef {{ severity: string, code: string, nodes: string[], message: string, remedy: string }} Problem
+ * @typedef {Record<"id" | "state" | "address" | "zone" | "version" | "stop_blocker", string>
+ *   & Partial<Record<"ranges" | "heap_bytes" | "heap_limit_bytes" | "disk_free_bytes" | "disk_total_bytes"
+ *     | "certificate_left_seconds" | "increments" | "batches" | "batch_micros", number>>
+ *   & { can_stop: boolean }} ServerNode
+ * @typedef {{ verdict: string, problems: Problem[], nodes: ServerNode[] }
+ *   & Partial<Record<"storage_format" | "zookeeper_servers" | "zookeeper_serving" | "ranges_total" | "ranges_writable"
+ *     | "ranges_to_move" | "stored_replicas" | "backup_age_seconds", number>>} Status
+ */
+
+/** The most ranges that the current rebalance had left while this page was open. */
+let rebalanceSize = 0;
+
+/** @param {string} text with commands in backticks */
+const withCommands = (text) =>
+  text.split("`").map((part, index) => (index % 2 === 0 ? part : element("code", {}, part)));
+
+/** @param {Problem} problem */
+function problemItem({ severity, code, nodes, message, remedy }) {
+  return element(
+    "li",
+    { "data-code": code },
+    element("span", { class: `badge ${severity}` }, severity),
+    element(
+      "div",
+      {},
+      nodes.length > 0 && element("strong", {}, `${nodes.join(", ")}: `),
+      withCommands(message),
+      element("small", {}, withCommands(remedy)),
+    ),
+  );
+}
+
+function gaugeCell(used = 0, total = 0) {
+  const share = fraction(used, total);
+  return element("td", {}, total === 0 ? "–" : bar(share, `${count(Math.floor(100 * share))}% of ${bytes(total)}`));
+}
+
+/** @param {ServerNode} node */
+function nodeRow(node) {
+  const { disk_free_bytes: free = 0, disk_total_bytes: capacity = 0, certificate_left_seconds: left } = node;
+  const certificate = left !== undefined && (left < 0 ? "expired" : `${count(Math.floor(left / 86_400))} days`);
+  return element(
+    "tr",
+    {},
+    element("th", { scope: "row" }, node.id, element("small", {}, `${node.address} ${node.zone}`)),
+    element("td", { class: ["down", "unreachable"].includes(node.state) && "down" }, node.state),
+    element("td", {}, node.can_stop ? "yes" : "no", element("small", {}, node.stop_blocker)),
+    numberCell(count(node.ranges)),
+    gaugeCell(node.heap_bytes, node.heap_limit_bytes),
+    gaugeCell(capacity - free, capacity),
+    element("td", {}, node.version || "–"),
+    element("td", {}, certificate || "–"),
+  );
+}
+
+/** @param {Status} status */
+function figures(status) {
+  const age = status.backup_age_seconds;
+  return [
+    ["Ranges writable", `${count(status.ranges_writable)} of ${count(status.ranges_total)}`],
+    ["ZooKeeper quorum", `${count(status.zookeeper_serving)} of ${count(status.zookeeper_servers)}`],
+    ["Replicas", count(status.stored_replicas)],
+    ["Storage format", count(status.storage_format)],
+    [
+      "Last backup",
+      age === undefined ? "never" : `${count(Math.floor(age / 3600))} h ${count(Math.floor(age / 60) % 60)} min ago`,
+    ],
+  ].map(([name, value]) =>
+    element("li", {}, element("div", {}, element("span", { class: "name" }, name), element("strong", {}, value))),
+  );
+}
+
+/** @param {Status} status */
+export function renderStatus(status) {
+  const left = status.ranges_to_move ?? 0;
+  rebalanceSize = left === 0 ? 0 : Math.max(rebalanceSize, left);
+  const moved = rebalanceSize - left;
+
+  patch(byId("verdict"), "The cluster is ", element("span", { class: status.verdict }, status.verdict));
+  patch(byId("problems"), status.problems.map(problemItem));
+  patch(
+    byId("rebalance"),
+    left > 0 &&
+      element(
+        "label",
+        {},
+        `Rebalancing: ${count(moved)} of ${count(rebalanceSize)} ranges moved`,
+        element("progress", { max: rebalanceSize, value: moved }),
+      ),
+  );
+  patch(byId("summary"), figures(status));
+  patch(byId("node-rows"), status.nodes.map(nodeRow));
+}

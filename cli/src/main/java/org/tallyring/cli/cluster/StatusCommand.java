@@ -1,0 +1,143 @@
+package org.tallyring.cli.cluster;
+
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.JsonLine;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.connection.ServerConnection;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.proto.v1.GetStatusRequest;
+import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.proto.v1.NodeStatus;
+import org.tallyring.proto.v1.StatusProblem;
+import org.tallyring.query.text.MessageDocument;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "status",
+    description = {
+      "Shows the cluster's health: a verdict, each problem with its remedy, and the nodes.",
+      "Exits with 0 only if the cluster is healthy; notices do not count. TSV has only the problems."
+    },
+    footer = {"", "Examples:", "  tally status", "  tally status --output json"})
+public final class StatusCommand implements Callable<Integer> {
+
+  private final Console console;
+
+  @Mixin private ServerOption server = new ServerOption();
+  @Mixin private OutputOption output = new OutputOption();
+
+  public StatusCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    GetStatusResponse status;
+    try (ServerConnection connection = server.connection()) {
+      status = connection.admin(stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
+    }
+    switch (output.format()) {
+      case TABLE -> print(status, console.out());
+      case TSV -> problems(status).print(OutputFormat.TSV, console.out());
+      case JSON ->
+          JsonLine.print(
+              console.out(), json -> JsonLine.writeFields(json, MessageDocument.of(status)));
+    }
+    console.out().flush();
+    return status.getVerdict().equals("healthy") ? ExitCode.DONE : ExitCode.FAILED;
+  }
+
+  private static Listing problems(GetStatusResponse status) {
+    Listing problems = new Listing("problems", "severity", "code", "nodes", "message", "remedy");
+    for (StatusProblem problem : status.getProblemsList()) {
+      problems.add(
+          problem.getSeverity(),
+          problem.getCode(),
+          String.join(",", problem.getNodesList()),
+          TerminalText.of(problem.getMessage()),
+          problem.getRemedy());
+    }
+    return problems;
+  }
+
+  private static void print(GetStatusResponse status, PrintWriter out) {
+    out.printf(
+        "%s is %s%n",
+        ("cluster " + status.getCluster()).strip(), status.getVerdict().toUpperCase(Locale.ROOT));
+    if (status.getProblemsCount() > 0) {
+      out.println();
+    }
+    for (StatusProblem problem : status.getProblemsList()) {
+      String nodes =
+          problem.getNodesCount() == 0 ? "" : String.join(", ", problem.getNodesList()) + ": ";
+      out.printf(
+          "%-9s %s%s (%s)%n",
+          problem.getSeverity(), nodes, TerminalText.of(problem.getMessage()), problem.getCode());
+      out.printf("%-9s %s%n", "", problem.getRemedy());
+    }
+    if (status.getReportedBy().isEmpty()) {
+      return;
+    }
+
+    out.println();
+    Listing nodes =
+        new Listing(
+            "nodes",
+            "node",
+            "state",
+            "version",
+            "ranges",
+            "heap",
+            "disk",
+            "certificate",
+            "can_stop");
+    for (NodeStatus node : status.getNodesList()) {
+      nodes.add(
+          node.getId(),
+          node.getState(),
+          node.getVersion(),
+          node.hasRanges() ? node.getRanges() : Listing.UNKNOWN,
+          share(node.getHeapBytes(), node.getHeapLimitBytes()),
+          share(node.getDiskTotalBytes() - node.getDiskFreeBytes(), node.getDiskTotalBytes()),
+          certificate(node),
+          node.getCanStop() ? "yes" : "no: " + node.getStopBlocker());
+    }
+    nodes.print(OutputFormat.TABLE, out);
+
+    out.println();
+    out.printf(
+        "ZooKeeper:   %s of %s servers in the quorum%n",
+        status.getZookeeperServing(), status.getZookeeperServers());
+    out.printf(
+        "ranges:      %s of %s writable%n", status.getRangesWritable(), status.getRangesTotal());
+    out.printf(
+        "replicas:    %s%n",
+        status.hasStoredReplicas() ? status.getStoredReplicas() : "not counted");
+    out.printf("storage:     format %s%n", status.getStorageFormat());
+    out.printf(
+        "last backup: %s%n",
+        status.hasBackupAgeSeconds() ? UsageCommand.age(status.getBackupAgeSeconds()) : "never");
+  }
+
+  private static String share(long used, long total) {
+    return total == 0 ? "" : 100 * used / total + "% of " + UsageCommand.size(total);
+  }
+
+  private static String certificate(NodeStatus node) {
+    if (!node.hasCertificateLeftSeconds()) {
+      return "";
+    }
+    return node.getCertificateLeftSeconds() < 0
+        ? "expired"
+        : Duration.ofSeconds(node.getCertificateLeftSeconds()).toDays() + " days";
+  }
+}

@@ -1,0 +1,301 @@
+package org.tallyring.shardserver.status;
+
+import com.google.common.base.Enums;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Streams;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.StoredReplicas;
+import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.Bookie;
+import org.tallyring.proto.v1.BookieState;
+import org.tallyring.proto.v1.Decision;
+import org.tallyring.proto.v1.DiskUsage;
+import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.proto.v1.NodeStatus;
+import org.tallyring.proto.v1.StatusProblem;
+import org.tallyring.proto.v1.Task;
+import org.tallyring.shardserver.controller.PlanningInput;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.journal.record.JournalHolds;
+import org.tallyring.topology.planning.Reason;
+
+/** Derives the verdict and the problems of a cluster. Its limits are those of the alert rules. */
+final class Diagnosis {
+
+  private static final Duration MAX_BACKUP_AGE = Duration.ofHours(36);
+  private static final Duration RECENT_FAILURE = Duration.ofDays(1);
+  private static final double MAX_ARCHIVE_LAG = 0.5;
+  private static final int MAX_DISK_PERCENT = 90;
+
+  private final Observations seen;
+  private final ClusterView view;
+  private final GetStatusResponse.Builder status = GetStatusResponse.newBuilder();
+
+  /** The affected processes of each problem, which is listed once for all. */
+  private final Map<StatusProblem, Set<String>> problems = new LinkedHashMap<>();
+
+  private Diagnosis(Observations seen) {
+    this.seen = seen;
+    view = seen.view();
+  }
+
+  static GetStatusResponse of(String cluster, Observations seen) {
+    Diagnosis diagnosis = new Diagnosis(seen);
+    List<NodeStatus> nodes = NodeRows.of(seen);
+    nodes.forEach(diagnosis::checkNode);
+    diagnosis.checkZooKeeper();
+    diagnosis.addLocalProblems();
+    diagnosis.checkRanges();
+    // Without a session, the view has only the state from before the outage.
+    if (seen.connected()) {
+      diagnosis.checkBookies();
+      diagnosis.checkReplicas();
+    }
+    diagnosis.checkReleases();
+    diagnosis.checkTasks();
+    return diagnosis
+        .conclude()
+        .setCluster(cluster)
+        .addAllNodes(
+            nodes.stream()
+                .map(new StopCheck(seen, nodes, diagnosis.status.getRangesToMove())::decide)
+                .toList())
+        .build();
+  }
+
+  private void add(StatusProblem problem) {
+    problems
+        .computeIfAbsent(problem.toBuilder().clearNodes().build(), absent -> new TreeSet<>())
+        .addAll(problem.getNodesList());
+  }
+
+  private boolean has(Problem kind) {
+    return problems.keySet().stream().anyMatch(problem -> kindOf(problem) == kind);
+  }
+
+  /** An unknown code of a newer shard ranks as a warning. */
+  private static Problem kindOf(StatusProblem problem) {
+    return Enums.getIfPresent(Problem.class, problem.getCode()).or(Problem.STORAGE_UNKNOWN);
+  }
+
+  private GetStatusResponse.Builder conclude() {
+    problems.entrySet().stream()
+        .map(problem -> problem.getKey().toBuilder().addAllNodes(problem.getValue()).build())
+        .sorted(Comparator.comparing(Diagnosis::kindOf))
+        .forEach(status::addProblems);
+    Problem.Severity worst =
+        problems.isEmpty() ? Problem.Severity.NOTICE : kindOf(status.getProblems(0)).severity;
+    return status.setVerdict(worst.verdict).setReportedBy(seen.observer());
+  }
+
+  private void checkNode(NodeStatus node) {
+    String id = node.getId();
+    if (node.getState().equals(NodeRows.UNREACHABLE)) {
+      add(Problem.NODE_UNREACHABLE.of("no response", id));
+    } else if (node.getState().equals(NodeRows.DOWN)
+        && node.getRolesList().contains(NodeRows.BOOKIE)) {
+      add(Problem.NODE_DOWN.of("stopped, or cut off from the cluster", id));
+    } else if (node.getState().equals(NodeRows.DRAINED)) {
+      add(Problem.NODE_DRAINED.of("drained, so it owns no ranges", id));
+    }
+    if (node.hasCertificateLeftSeconds()) {
+      Duration left = Duration.ofSeconds(node.getCertificateLeftSeconds());
+      Problem kind = left.isNegative() ? Problem.CERTIFICATE_EXPIRED : Problem.CERTIFICATE_EXPIRING;
+      CertificateFiles.describeExpiry(left).ifPresent(message -> add(kind.of(message, id)));
+    }
+  }
+
+  private void checkZooKeeper() {
+    status
+        .setZookeeperServers(seen.zooKeeper().size())
+        .setZookeeperServing(seen.zooKeeperServing());
+    if (!seen.connected() && seen.zooKeeperServing() == 0) {
+      add(
+          Problem.NO_QUORUM.of(
+              "%s reaches no ZooKeeper quorum at %s, so no range can fail over"
+                  .formatted(seen.observer(), String.join(", ", seen.zooKeeper().keySet()))));
+    } else {
+      Maps.filterValues(seen.zooKeeper(), serving -> !serving)
+          .keySet()
+          .forEach(
+              address ->
+                  add(
+                      Problem.ZOOKEEPER_DOWN.of(
+                          "the ZooKeeper server is not in the quorum", address)));
+    }
+  }
+
+  private void addLocalProblems() {
+    for (Member shard : view.registered().values()) {
+      String node = seen.nodeOf(shard.getId());
+      for (StatusProblem problem :
+          seen.reports()
+              .getOrDefault(shard.getId(), GetStatusResponse.getDefaultInstance())
+              .getProblemsList()) {
+        Problem kind = kindOf(problem);
+        boolean redundant =
+            (kind == Problem.NO_SESSION && has(Problem.NO_QUORUM))
+                || (seen.standalone() && has(kind));
+        if (!redundant) {
+          add(problem.toBuilder().addNodes(node).build());
+        }
+      }
+      if (!shard.getWarning().isEmpty()) {
+        add(Problem.INSECURE.of(shard.getWarning(), node));
+      }
+    }
+  }
+
+  private void checkRanges() {
+    int total = view.ranges().size();
+    List<Integer> unwritable = seen.unwritableRanges();
+    int toMove = PlanningInput.of(view).rangesToMove();
+    status
+        .setRangesTotal(total)
+        .setRangesWritable(total - unwritable.size())
+        .setRangesToMove(toMove);
+    if (!unwritable.isEmpty()) {
+      add(
+          Problem.RANGES_UNAVAILABLE.of(
+              "%s of %s ranges accept no writes".formatted(unwritable.size(), total),
+              unwritable.stream()
+                  .map(view::assigned)
+                  .filter(id -> !id.isEmpty())
+                  .map(seen::nodeOf)
+                  .toArray(String[]::new)));
+    } else if (toMove > 0) {
+      add(Problem.REBALANCING.of("%s of %s ranges have yet to move".formatted(toMove, total)));
+    }
+
+    // A separate shard has no disk, so this decision is all that remains of it.
+    Decision last =
+        Streams.findLast(view.assignment().value().getDecisionsList().stream())
+            .orElse(Decision.getDefaultInstance());
+    long decidedMillis = ProtoTimes.millis(last.getDecisionTime());
+    boolean separate =
+        !seen.standalone()
+            && view.members().values().stream().allMatch(shard -> shard.getBookieId().isEmpty());
+    if (separate
+        && last.getReason().contains(Reason.OWNER_DEAD.effect())
+        && seen.nowMillis() - decidedMillis < RECENT_FAILURE.toMillis()) {
+      add(
+          Problem.SHARD_FAILED.of(
+              "a shard failed at "
+                  + Instant.ofEpochSecond(decidedMillis / 1_000)
+                  + ", and the others took its ranges"));
+    }
+  }
+
+  private void checkBookies() {
+    int writable = seen.writableBookies().size();
+    if (seen.bookies().isEmpty() && !seen.standalone()) {
+      add(Problem.STORAGE_UNKNOWN.of("no bookie can be listed", seen.observer()));
+    } else if (seen.lacksBookies()) {
+
+      add(
+          Problem.TOO_FEW_BOOKIES.of(
+              "%s of %s bookies are writable, and a write needs %s"
+                  .formatted(writable, seen.bookies().size(), seen.requiredBookies())));
+    }
+    for (Bookie bookie : seen.bookies()) {
+      DiskUsage disk = seen.disks().getOrDefault(bookie.getId(), DiskUsage.getDefaultInstance());
+      long percent =
+          100 * (disk.getTotalBytes() - disk.getFreeBytes()) / Math.max(1, disk.getTotalBytes());
+      if (bookie.getState() == BookieState.BOOKIE_STATE_READ_ONLY) {
+        add(
+            Problem.DISK_FULL.of(
+                "the disk has run full, so the bookie is read-only", seen.nodeOf(bookie)));
+      } else if (percent >= MAX_DISK_PERCENT) {
+        add(Problem.DISK_LOW.of("the disk is " + percent + "% full", seen.nodeOf(bookie)));
+      }
+      if (!bookie.getProblem().isEmpty()) {
+        add(Problem.DISK_DAMAGED.of(bookie.getProblem(), seen.nodeOf(bookie)));
+      }
+    }
+  }
+
+  private void checkReplicas() {
+    StoredReplicas replicas = view.storedReplicas();
+    replicas.getByRangeMap().values().stream()
+        .min(Integer::compare)
+        .ifPresent(status::setStoredReplicas);
+    if (replicas.getUnderReplicatedLedgers() > 0) {
+      add(
+          Problem.UNDER_REPLICATED.of(
+              "stored data has too few replicas, in "
+                  + replicas.getUnderReplicatedLedgers()
+                  + " of its ledgers"));
+    }
+    if (replicas.getCountFailed()) {
+      add(
+          Problem.STORAGE_UNKNOWN.of(
+              "the replicas of stored data cannot be counted", seen.nodeOf(view.controller())));
+    }
+  }
+
+  private void checkReleases() {
+    int format = view.reachedFormat();
+    status.setStorageFormat(format);
+    int newest =
+        view.registered().values().stream().mapToInt(Member::getStorageFormat).max().orElse(0);
+    List<String> versions =
+        view.registered().values().stream().map(Member::getVersion).distinct().sorted().toList();
+    if (versions.size() > 1) {
+      add(Problem.MIXED_VERSIONS.of("the shards run the releases " + String.join(", ", versions)));
+    }
+    for (Member shard : view.registered().values()) {
+      if (shard.getStorageFormat() == format && format < newest) {
+        add(
+            Problem.POINT_OF_NO_RETURN.of(
+                "once stopped or failed, nothing holds storage format "
+                    + format
+                    + ", and no rollback is possible",
+                shard.getId()));
+      }
+      // A range that is not open yet may have the newer format.
+      if (shard.getHoldsFormat() && !has(Problem.RANGES_UNAVAILABLE)) {
+        add(
+            Problem.FORMAT_HELD.of(
+                "the storage format is held at "
+                    + shard.getStorageFormat()
+                    + ", so newer features are off",
+                shard.getId()));
+      } else if (!shard.getHoldsFormat() && shard.getStorageFormat() < format) {
+        add(
+            Problem.RELEASE_TOO_OLD.of(
+                "its release cannot read storage format " + format, shard.getId()));
+      }
+    }
+  }
+
+  private void checkTasks() {
+    long backupMillis = view.tasks().getLastMillisOrDefault(Task.TASK_BACKUP_VALUE, 0);
+    if (backupMillis == 0) {
+      add(Problem.NO_BACKUP.of("the cluster has never been backed up"));
+    } else {
+      Duration age = Duration.ofMillis(Math.max(0, seen.nowMillis() - backupMillis));
+      status.setBackupAgeSeconds(age.toSeconds());
+      if (age.compareTo(MAX_BACKUP_AGE) > 0) {
+        add(Problem.BACKUP_OLD.of("the last backup is " + age.toHours() + " hours old"));
+      }
+    }
+    for (RangeRecord range : view.ranges()) {
+      if (range.getHoldsMap().values().stream()
+          .anyMatch(hold -> JournalHolds.used(range, hold, seen.nowMillis()) > MAX_ARCHIVE_LAG)) {
+        add(
+            Problem.ARCHIVE_LAGS.of(
+                "an event archive has used over half of its --retain, after which it gets a gap"));
+      }
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package org.tallyring.shardserver.status;
+
+import java.util.List;
+import java.util.Locale;
+import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.proto.v1.StatusProblem;
+
+/** The findings of a status, in the order of their display: causes precede their effects. */
+public enum Problem {
+  NO_QUORUM(
+      Severity.CRITICAL,
+      "Start the stopped nodes or ZooKeeper servers, and check the network between them. Stop no others"),
+  CERTIFICATE_EXPIRED(Severity.CRITICAL, CertificateFiles.RENEWAL_ADVICE),
+  TOO_FEW_BOOKIES(
+      Severity.CRITICAL, "Start the stopped nodes or bookies, or free space on their disks"),
+  RANGES_UNAVAILABLE(
+      Severity.CRITICAL,
+      "Fix the other problems first. Without any, wait for the failover, or read the logs of these shards"),
+  NODE_DOWN(
+      Severity.WARNING,
+      "Start it. If its disk is lost, run `tally node remove`, or `tally bookie remove` for a separate bookie"),
+  NODE_UNREACHABLE(
+      Severity.WARNING,
+      "Check its machine and the network, and restart it if it has ended or hangs"),
+  ZOOKEEPER_DOWN(
+      Severity.WARNING,
+      "Start the node or ZooKeeper server at that address, or check its network and log"),
+  NO_SESSION(Severity.WARNING, "Check the network between it and the servers in zookeeper.connect"),
+  DISK_FULL(Severity.WARNING, "Free space or enlarge the disk. It resumes without a restart"),
+  DISK_LOW(
+      Severity.WARNING, "Free space, enlarge the disk, or shorten a retention; see `tally usage`"),
+  DISK_DAMAGED(
+      Severity.WARNING,
+      "Stop no other node, and see \"Stale or damaged disks\" in docs/guides/bookies.md"),
+  HEAP_SHORT(
+      Severity.WARNING,
+      "Raise TALLY_HEAP, add a node, or delete keys or namespaces; `tally usage` shows the largest"),
+  RANGE_CANNOT_OPEN(
+      Severity.WARNING,
+      "Start the missing bookies. For damaged history, run `tally repair`. If the data is gone, restore a backup"),
+  UNDER_REPLICATED(
+      Severity.WARNING,
+      "Start or replace the missing nodes, then wait with `tally bookies --wait 1h`"),
+  STORAGE_UNKNOWN(Severity.WARNING, "Check ZooKeeper, and read the log of this shard"),
+  CLOCK_SKEW(Severity.WARNING, "Synchronize its clock with NTP"),
+  CERTIFICATE_EXPIRING(Severity.WARNING, CertificateFiles.RENEWAL_ADVICE),
+  NODE_DRAINED(Severity.WARNING, "Restart it to give it ranges again, or stop and remove it"),
+  RELEASE_TOO_OLD(Severity.WARNING, "Stop it now, and upgrade it"),
+  ARCHIVE_LAGS(
+      Severity.WARNING,
+      "Run `tally export --events` again, or end the archive with its option --retain 0s"),
+  BACKUP_OLD(Severity.WARNING, "Run `tally backup`, and check its schedule"),
+  REBALANCING(Severity.NOTICE, "Wait: the ranges move automatically"),
+  SHARD_FAILED(Severity.NOTICE, "Start it again, unless it is removed"),
+  MIXED_VERSIONS(Severity.NOTICE, "Finish the upgrade; see docs/guides/upgrades.md"),
+  POINT_OF_NO_RETURN(
+      Severity.NOTICE,
+      "To keep a rollback possible, first restart the others with storage.max-format"),
+  FORMAT_HELD(
+      Severity.NOTICE,
+      "To finalize, once all nodes are upgraded, remove storage.max-format and restart one node at a time"),
+  INSECURE(Severity.NOTICE, "Enable TLS and tokens"),
+  NO_BACKUP(Severity.NOTICE, "Schedule `tally backup --to DIR`");
+
+  /** Declared from the most to the least severe. */
+  enum Severity {
+    CRITICAL("unavailable"),
+    WARNING("degraded"),
+    NOTICE("healthy");
+
+    final String verdict;
+
+    Severity(String verdict) {
+      this.verdict = verdict;
+    }
+  }
+
+  final Severity severity;
+  private final String remedy;
+
+  Problem(Severity severity, String remedy) {
+    this.severity = severity;
+    this.remedy = remedy;
+  }
+
+  /** Describes an occurrence on some processes, or without any on the whole cluster. */
+  public StatusProblem of(String message, String... nodes) {
+    return StatusProblem.newBuilder()
+        .setSeverity(severity.name().toLowerCase(Locale.ROOT))
+        .setCode(name())
+        .addAllNodes(List.of(nodes))
+        .setMessage(message)
+        .setRemedy(remedy)
+        .build();
+  }
+}

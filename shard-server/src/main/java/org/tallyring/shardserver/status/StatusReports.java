@@ -1,0 +1,135 @@
+package org.tallyring.shardserver.status;
+
+import io.grpc.Status;
+import io.grpc.Status.Code;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.Bookie;
+import org.tallyring.proto.v1.DiskUsage;
+import org.tallyring.proto.v1.GetStatusRequest;
+import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.coordination.SessionState;
+import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
+
+/**
+ * Collects the observations for a status. Each source may fail or hang, since that is when a status
+ * is needed. Thread-safe and non-blocking.
+ */
+public final class StatusReports {
+
+  private static final long TIMEOUT_SECONDS = 3;
+
+  /** The errors of a live shard that is of an earlier release, or at its call limit. */
+  private static final Set<Code> ALIVE = Set.of(Code.UNIMPLEMENTED, Code.RESOURCE_EXHAUSTED);
+
+  /** The shard that collects. */
+  public record Observer(
+      String cluster,
+      String shardId,
+      boolean standalone,
+      Supplier<GetStatusResponse> localStatus) {}
+
+  private final Observer observer;
+  private final Coordination coordination;
+  private final PeerChannels peers;
+  private final RegisteredBookies bookies;
+  private final InstantSource clock;
+
+  public StatusReports(
+      Observer observer,
+      Coordination coordination,
+      PeerChannels peers,
+      RegisteredBookies bookies,
+      InstantSource clock) {
+    this.observer = observer;
+    this.coordination = coordination;
+    this.peers = peers;
+    this.bookies = bookies;
+    this.clock = clock;
+  }
+
+  public CompletableFuture<GetStatusResponse> read(GetStatusRequest request) {
+    if (request.getLocalOnly()) {
+      return CompletableFuture.completedFuture(observer.localStatus.get());
+    }
+    ClusterView view = coordination.watch().view();
+    CompletableFuture<Map<String, GetStatusResponse>> reports = reports(view);
+    CompletableFuture<Map<String, Boolean>> zooKeeper = coordination.probeServers();
+    CompletableFuture<List<Bookie>> listed = listBookies();
+    CompletableFuture<List<DiskUsage>> disks = listed.thenCompose(bookies::disks);
+    return CompletableFuture.allOf(reports, zooKeeper, disks)
+        .thenApply(
+            done ->
+                Diagnosis.of(
+                    observer.cluster,
+                    new Observations(
+                        observer.shardId,
+                        observer.standalone,
+                        clock.millis(),
+                        view,
+                        isConnected(),
+                        reports.join(),
+                        listed.join(),
+                        disks.join().stream()
+                            .filter(DiskUsage::hasTotalBytes)
+                            .collect(Collectors.toMap(DiskUsage::getBookie, disk -> disk)),
+                        zooKeeper.join())));
+  }
+
+  private boolean isConnected() {
+    return coordination.sessionState() == SessionState.CONNECTED;
+  }
+
+  private CompletableFuture<List<Bookie>> listBookies() {
+    return isConnected()
+        ? bookies
+            .list()
+            .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .exceptionally(failure -> List.of())
+        : CompletableFuture.completedFuture(List.of());
+  }
+
+  private CompletableFuture<Map<String, GetStatusResponse>> reports(ClusterView view) {
+    Map<String, GetStatusResponse> reports = new ConcurrentHashMap<>();
+    return CompletableFuture.allOf(
+            view.members().values().stream()
+                .map(
+                    shard ->
+                        query(shard)
+                            .whenComplete(
+                                (report, failure) -> {
+                                  if (failure == null) {
+                                    reports.put(shard.getId(), report);
+                                  } else if (ALIVE.contains(
+                                      Status.fromThrowable(failure).getCode())) {
+                                    reports.put(
+                                        shard.getId(), GetStatusResponse.getDefaultInstance());
+                                  }
+                                }))
+                .toArray(CompletableFuture<?>[]::new))
+        .handle((done, anyFailure) -> reports);
+  }
+
+  private CompletableFuture<GetStatusResponse> query(Member shard) {
+    GetStatusRequest request = GetStatusRequest.newBuilder().setLocalOnly(true).build();
+    return shard.getId().equals(observer.shardId)
+        ? read(request)
+        : Calls.toFuture(
+            peers
+                .admin(shard.getAddress())
+                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .getStatus(request));
+  }
+}
