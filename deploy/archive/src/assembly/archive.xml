@@ -11,6 +11,12 @@
   <baseDirectory>tallyring-${project.version}</baseDirectory>
 
   <!-- Explicit modes, so that any user can run the files regardless of the builder's umask. -->
+  <files>
+    <file>
+      <source>src/assembly/README.txt</source>
+      <fileMode>0644</fileMode>
+    </file>
+  </files>
   <fileSets>
     <fileSet>
       <directory>../bin</directory>

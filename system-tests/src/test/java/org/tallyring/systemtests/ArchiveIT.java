@@ -152,6 +152,23 @@ final class ArchiveIT {
   }
 
   @Test
+  void itHasAReadmeAndNoDeadLink() throws IOException {
+    Path program = processes.directory().resolve("program");
+    assertThat(program.resolve("README.txt")).content().contains("bin/tally standalone");
+    try (Stream<Path> files = Files.walk(program)) {
+      for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+        assertThat(
+                Pattern.compile("]\\(([^)#:\\s]+)[)#]")
+                    .matcher(Files.readString(page))
+                    .results()
+                    .map(link -> page.resolveSibling(link.group(1))))
+            .as("links of %s", page)
+            .allMatch(Files::exists);
+      }
+    }
+  }
+
+  @Test
   void bashCompletesSubcommands() throws IOException {
     TallyProcess bash =
         script(

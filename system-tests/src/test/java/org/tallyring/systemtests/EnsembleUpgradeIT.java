@@ -47,7 +47,7 @@ final class EnsembleUpgradeIT {
       client.create().forPath(NODE, data(0));
       CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> write(client));
 
-      for (String tlsMode : new String[] {"plain", "optional", "required"}) {
+      for (String tlsMode : new String[] {"optional", "required"}) {
         for (int number : ensemble.numbers()) {
           ensemble.stop(number);
           awaitWritten("without server " + number + ", which becomes " + tlsMode);

@@ -4,16 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
-import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -30,8 +26,6 @@ import org.tallyring.testkit.Tier;
 @Tag(Tier.CLUSTERS)
 final class FullDiskIT {
 
-  private static final int CHUNK_BYTES = 4 << 10;
-
   @RegisterExtension static final Processes processes = new Processes();
 
   private final HttpClient http =
@@ -44,29 +38,29 @@ final class FullDiskIT {
         mounted.isPresent(), "mounting a file system needs Linux and its superuser");
     try (SmallDisk disk = mounted.get()) {
       Files.createSymbolicLink(processes.directory().resolve("data"), disk.directory());
-      Path ballast = disk.directory().resolve("ballast");
+
       try (Standalone cluster = Standalone.start(processes)) {
         record(cluster);
 
-        fill(ballast, 0.92);
+        disk.fillTo(0.92);
         awaitHealth(cluster, "free some space");
         record(cluster);
 
-        fill(ballast, 0.985);
+        disk.fillTo(0.985);
         awaitHealth(cluster, "the bookie is read-only");
         TallyProcess waiting = cluster.tally().begin("record", "lamp");
         await().during(Duration.ofSeconds(5)).until(waiting::isAlive);
-        Files.delete(ballast);
+        disk.empty();
         assertThat(waiting.awaitExit(TIMEOUT)).as(waiting.stderr()).isZero();
 
-        fill(ballast, 1);
+        disk.fillTo(1);
         // Enough to use up the space that the journal has preallocated.
         TallyProcess load = cluster.tally().begin("bench", "--namespace", "load");
         assertThat(cluster.process().awaitExit(TIMEOUT)).isEqualTo(1);
         assertThat(cluster.process().stderr()).contains("free space", "start it again");
         load.kill9();
 
-        Files.delete(ballast);
+        disk.empty();
         cluster.restart();
         record(cluster);
         assertThat(cluster.tally().run("count", "lamp", "--output", "tsv").stdout())
@@ -85,16 +79,5 @@ final class FullDiskIT {
     await()
         .untilAsserted(
             () -> assertThat(http.send(request, BodyHandlers.ofString()).body()).contains(text));
-  }
-
-  private static void fill(Path ballast, double share) throws IOException {
-    byte[] chunk = new byte[CHUNK_BYTES];
-    try (OutputStream out =
-        Files.newOutputStream(ballast, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-      File disk = ballast.toFile();
-      while (disk.getUsableSpace() > (1 - share) * disk.getTotalSpace()) {
-        out.write(chunk);
-      }
-    }
   }
 }

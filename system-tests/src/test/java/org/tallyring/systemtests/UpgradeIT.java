@@ -33,13 +33,12 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.process.PreviousRelease;
 import org.tallyring.systemtests.process.Processes;
-import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /**
- * Performs a rolling upgrade from an earlier release under load from that release's clients, then
- * kills some processes in turn, and finally all of them.
+ * Performs a rolling upgrade from the previous release under load from that release's clients, and
+ * a rollback.
  */
 @Tag(Tier.CLUSTERS)
 final class UpgradeIT {
@@ -55,11 +54,21 @@ final class UpgradeIT {
     void everyIncrementCountsOnce() throws IOException {
       Path jar = PreviousRelease.jar(processes);
       try (ProcessCluster cluster = ProcessCluster.startEarlier(processes, jar)) {
-        upgrade(
-            processes,
-            jar,
-            cluster,
-            List.of("shard-1", "bookie-1", "shard-2", "shard-3").subList(0, Tier.isSoak() ? 4 : 2));
+        Path sent = processes.directory().resolve("sent.tsv");
+        EarlierClients clients = upgradeUnderLoad(processes, jar, cluster, sent);
+        awaitFormat(cluster, StorageFormat.LATEST);
+        // The journals now hold entries of both releases. The topology shows a crash with a delay,
+        // so these outages overlap.
+        for (String name :
+            List.of("shard-1", "bookie-1", "shard-2", "shard-3")
+                .subList(0, Tier.isSoak() ? 4 : 2)) {
+          cluster.replace(List.of(name), null);
+        }
+        assertThat(clients.end()).as("exit code of the clients").isZero();
+        assertCountedExactlyOnce(cluster, sent);
+
+        cluster.replace(cluster.names(), null);
+        assertCountedExactlyOnce(cluster, sent);
       }
     }
   }
@@ -70,20 +79,37 @@ final class UpgradeIT {
     @RegisterExtension static final Processes processes = new Processes();
 
     @Test
-    void everyIncrementCountsOnce() throws IOException {
+    void aHeldFormatAllowsARollback() throws IOException {
       Path jar = PreviousRelease.jar(processes);
       try (ProcessCluster cluster = ProcessCluster.startEarlierNodes(processes, jar)) {
-        upgrade(processes, jar, cluster, List.of("node-1"));
+        Path sent = processes.directory().resolve("sent.tsv");
+        cluster.holdFormat(true);
+        EarlierClients clients = upgradeUnderLoad(processes, jar, cluster, sent);
+        awaitFormat(cluster, PreviousRelease.STORAGE_FORMAT);
+        await()
+            .until(
+                () -> cluster.tally().run("status").stdout(),
+                status -> status.contains("the storage format is held at 5"));
+        assertThat(cluster.tally().run("metric", "create", "new", "--sampled").stderr())
+            .contains("storage.max-format");
+        assertThat(clients.end()).as("exit code of the clients").isZero();
+
+        cluster.replace(cluster.names(), jar);
+        awaitVersion(cluster, PreviousRelease.VERSION);
+        assertCountedExactlyOnce(cluster, sent);
+
+        cluster.holdFormat(false);
+        cluster.replace(cluster.names(), null);
+        assertThat(cluster.tally().run("metric", "create", "new", "--sampled").exitCode()).isZero();
+        assertCountedExactlyOnce(cluster, sent);
       }
     }
   }
 
-  private static void upgrade(
-      Processes processes, Path jar, ProcessCluster cluster, List<String> killed)
-      throws IOException {
+  private static EarlierClients upgradeUnderLoad(
+      Processes processes, Path jar, ProcessCluster cluster, Path sent) throws IOException {
     long seed = Seed.get();
     int rate = Integer.getInteger("chaos.rate", Tier.isSoak() ? 1_000 : 200);
-    Path sent = processes.directory().resolve("sent.tsv");
     EarlierClients clients =
         EarlierClients.start(processes, jar, cluster, NAMESPACE, sent, seed, rate);
     awaitVersion(cluster, PreviousRelease.VERSION);
@@ -97,18 +123,7 @@ final class UpgradeIT {
       clients.printGap(name);
     }
     awaitVersion(cluster, System.getProperty("tally.version"));
-    awaitFormat(cluster, StorageFormat.LATEST);
-    // The journals now hold entries of both releases. The topology shows a crash with a delay, so
-    // these outages overlap.
-    for (String name : killed) {
-      cluster.role(name).kill9();
-      cluster.startAll();
-    }
-    assertThat(clients.end()).as("exit code of the clients (seed %d)", seed).isZero();
-    assertCountedExactlyOnce(cluster, sent);
-    cluster.names().stream().map(cluster::role).forEach(TallyProcess::kill9);
-    cluster.startAll();
-    assertCountedExactlyOnce(cluster, sent);
+    return clients;
   }
 
   private static void awaitFormat(ProcessCluster cluster, int format) {
@@ -120,7 +135,7 @@ final class UpgradeIT {
     }
   }
 
-  /** Reads the format from the head of a backup, because no API reports it. */
+  /** Reads the format from the head of a backup, which shows what a range really stores. */
   private static int formatOf(ClusterApi api, int range) throws IOException {
     NamespaceDefinition namespace =
         api

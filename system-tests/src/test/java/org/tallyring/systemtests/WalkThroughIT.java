@@ -22,12 +22,15 @@ final class WalkThroughIT {
   void everyBlockPrintsTheDocumentedOutput() throws IOException {
     Scenes scenes = Scenes.of("getting-started/walk-through.md");
     assertThat(scenes.size()).isEqualTo(8);
-    scenes.run(
-        processes,
-        Map.of(
-            "PORT",
-            Integer.toString(Ports.base(0, 1, 2, 3, 20)),
-            "TALLY_JAVA_OPTS",
-            "-Xmx400m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 " + Processes.quickStart()));
+    String warnings =
+        scenes.run(
+            processes,
+            Map.of(
+                "PORT",
+                Integer.toString(Ports.base(0, 1, 2, 3, 20)),
+                "TALLY_JAVA_OPTS",
+                "-Xmx400m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 " + Processes.quickStart()));
+
+    assertThat(warnings).doesNotContain("tally: ");
   }
 }

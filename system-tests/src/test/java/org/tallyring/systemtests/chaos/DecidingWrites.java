@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Table;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -21,19 +23,25 @@ import org.tallyring.client.RecordResult;
 import org.tallyring.client.RecordedCount;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.proto.v1.WhenFull;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Sends returned counts, quotas, values, events with several amounts, late events of sketches, and
- * deletions from one metric. One client sends them, so each key's writes are applied in order, and
- * every outcome is known in advance.
+ * Sends returned counts, quotas, values, events with several amounts, late events of sketches,
+ * sampled events, keys that make a metric swap its strategy, and deletions from one metric. One
+ * client sends them, so each key's writes are applied in order, and every outcome is known in
+ * advance.
  */
 public final class DecidingWrites implements AutoCloseable {
   private static final String NAMESPACE = "decisions";
+  private static final String SEARCHES = "searches";
   private static final int KEYS = 8;
+  private static final int TERMS = 160;
   private static final int USERS = 20;
   private static final long PAUSE_MILLIS = 50;
 
@@ -42,6 +50,7 @@ public final class DecidingWrites implements AutoCloseable {
 
   private final ClusterApi api;
   private final TallyringClient client;
+  private final TallyringClient searches;
   private final Random random;
   private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
   private final ScheduledFuture<?> running;
@@ -52,6 +61,7 @@ public final class DecidingWrites implements AutoCloseable {
   private CompletableFuture<?> outcomes = CompletableFuture.completedFuture(null);
   private CompletableFuture<?> deletion = CompletableFuture.completedFuture(null);
   private int cheaters;
+  private final Map<String, Long> terms = new HashMap<>();
 
   public DecidingWrites(ProcessCluster cluster, long seed) {
     api = cluster.api();
@@ -65,7 +75,17 @@ public final class DecidingWrites implements AutoCloseable {
     namespace.addMetricsBuilder().setName("last").getLastBuilder();
     namespace.addMetricsBuilder().setName("users").getDistinctBuilder();
     namespace.addMetricsBuilder().setName("frequent").getHeavyHittersBuilder();
+    namespace.addMetricsBuilder().setName("sampled").setSampled(true);
     api.createNamespace(namespace);
+    api.createNamespace(
+        NamespaceDefinition.newBuilder()
+            .setName(SEARCHES)
+            .setLimits(NamespaceLimits.newBuilder().setMaxKeys(TERMS / 2))
+            .addMetrics(
+                MetricDefinition.newBuilder()
+                    .setName("terms")
+                    .setWhenFull(WhenFull.WHEN_FULL_HEAVY_HITTERS)));
+    searches = Workload.client(Target.of(cluster), SEARCHES, DEADLINE);
     client = Workload.client(Target.of(cluster), NAMESPACE, DEADLINE);
     running = thread.scheduleWithFixedDelay(this::send, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -112,6 +132,18 @@ public final class DecidingWrites implements AutoCloseable {
                 System.currentTimeMillis() - TimeUnit.MINUTES.toMillis(random.nextInt(600)))
             .build();
     expect(key + " sketches", RecordResult.APPLIED, client.recordAsync(late));
+
+    add("sampled", key, 10);
+    expect(
+        key + " sample",
+        RecordResult.APPLIED,
+        client.recordAsync(Increment.builder("sampled", key).sampleWeight(10).build()));
+    if (ticket % 8 == 0) {
+      // The key limit is reached after about 40 s. The sketch is exact at this size.
+      String term = "term-" + random.nextInt(TERMS);
+      terms.merge(term, 1L, Long::sum);
+      expect(term, RecordResult.APPLIED, searches.recordAsync(Increment.of("terms", term)));
+    }
 
     add("units", key, 2);
     add("revenue", key, ticket);
@@ -172,6 +204,7 @@ public final class DecidingWrites implements AutoCloseable {
     assertThat(running.cancel(false)).as("the writes were still running").isTrue();
     CompletableFuture.runAsync(() -> outcomes.join(), thread).join();
     assertThat(differences.first()).isEmpty();
+    assertThat(api.counts(SEARCHES, "terms", List.copyOf(terms.keySet()))).isEqualTo(terms);
     expected
         .rowMap()
         .forEach(
@@ -185,6 +218,6 @@ public final class DecidingWrites implements AutoCloseable {
   public void close() {
     thread.shutdownNow();
     // After an aborted run, some writes never complete.
-    var unused = CompletableFuture.runAsync(client::close);
+    var unused = CompletableFuture.runAsync(client::close).thenRun(searches::close);
   }
 }

@@ -6,6 +6,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /** A small tmpfs that tests can fill completely. */
@@ -66,8 +67,21 @@ public final class SmallDisk implements AutoCloseable {
     }
   }
 
-  /** Frees the space that {@link #fill} used. */
-  void empty() {
+  /** Uses up the space up to a share of the disk. */
+  public void fillTo(double share) throws IOException {
+    File disk = directory.toFile();
+
+    try (OutputStream out =
+        Files.newOutputStream(ballast(), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+      byte[] page = new byte[4_096];
+      while (disk.getUsableSpace() > (1 - share) * disk.getTotalSpace()) {
+        out.write(page);
+      }
+    }
+  }
+
+  /** Frees the space that was used up. */
+  public void empty() {
     try {
       if (Files.deleteIfExists(ballast())) {
         resize(SIZE);

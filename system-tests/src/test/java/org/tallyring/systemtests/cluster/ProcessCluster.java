@@ -28,6 +28,7 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Ports;
+import org.tallyring.systemtests.process.PreviousRelease;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Prerequisites;
@@ -100,6 +101,7 @@ public final class ProcessCluster implements AutoCloseable {
   private String chroot = "";
 
   private boolean ofNodes;
+  private boolean holdsFormat;
 
   private ProcessCluster(
       Processes processes,
@@ -409,8 +411,12 @@ public final class ProcessCluster implements AutoCloseable {
       throw new IllegalArgumentException(
           "role: " + name + " (expected: one of " + roles.keySet() + ")");
     }
-    List<String> arguments = List.of(role.command(), "--config", role.config().toString());
+    List<String> arguments =
+        new ArrayList<>(List.of(role.command(), "--config", role.config().toString()));
     Path jar = earlier.get(name);
+    if (jar == null && holdsFormat) {
+      arguments.add("--set=storage.max-format=" + PreviousRelease.STORAGE_FORMAT);
+    }
     running.put(
         name,
         jar == null
@@ -434,6 +440,20 @@ public final class ProcessCluster implements AutoCloseable {
           .ignoreExceptionsInstanceOf(UncheckedIOException.class)
           .until(() -> Scrape.status(metrics, "/readyz") == 200);
     }
+  }
+
+  /** Sets whether the nodes of this build that start from now on hold the storage format. */
+  public void holdFormat(boolean held) {
+    holdsFormat = held;
+  }
+
+  /** Kills processes, and starts them from the jar of an earlier release, or else this build. */
+  public void replace(List<String> names, @Nullable Path jar) {
+    for (String name : names) {
+      role(name).kill9();
+      earlier.compute(name, (same, before) -> jar);
+    }
+    startAll();
   }
 
   /** Makes an upgraded shard write history files while older shards still run. */

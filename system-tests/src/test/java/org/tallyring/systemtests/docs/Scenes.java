@@ -35,7 +35,7 @@ public final class Scenes {
     this.page = page;
   }
 
-  /** Reads the blocks of a page under {@code docs/}. */
+  /** Reads the blocks of a page, whose path is relative to {@code docs/}. */
   public static Scenes of(String page) throws IOException {
     // Without it, a block that polls a server would never end.
     Prerequisites.programs("curl");
@@ -58,19 +58,22 @@ public final class Scenes {
     return scenes.size();
   }
 
-  /** Runs all blocks in one shell at the project root, and compares every output line. */
-  public void run(Processes processes, Map<String, String> environment) throws IOException {
-    run(processes, BuildPaths.root(), environment);
+  /**
+   * Runs all blocks in one shell at the project root, and compares every output line. Returns the
+   * standard error.
+   */
+  public String run(Processes processes, Map<String, String> environment) throws IOException {
+    return run(processes, BuildPaths.root(), environment);
   }
 
   /** Runs all blocks in one shell in the given directory, and compares every output line. */
-  void run(Processes processes, Path directory, Map<String, String> environment)
+  String run(Processes processes, Path directory, Map<String, String> environment)
       throws IOException {
     StringBuilder script =
         new StringBuilder("trap '[ -z \"$cluster\" ] || kill -9 $cluster 2>/dev/null' EXIT\n");
     scenes.forEach(
         scene -> script.append(scene.commands).append("printf '%s' '").append(END).append("'\n"));
-    Path file = processes.directory().resolve(page.replace('/', '-') + ".sh");
+    Path file = processes.directory().resolve(Path.of(page).getFileName() + ".sh");
     Files.writeString(file, script);
     Map<String, String> all = new HashMap<>(environment);
     all.put("TMPDIR", processes.directory().toString());
@@ -85,6 +88,7 @@ public final class Scenes {
           .as("%s%s", scenes.get(i).commands, bash.stderr())
           .isEqualTo(withoutTimestamps(scenes.get(i).output));
     }
+    return bash.stderr();
   }
 
   private static String withoutTimestamps(String text) {

@@ -2,6 +2,7 @@ package org.tallyring.systemtests.ui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -36,39 +37,63 @@ final class ClusterPageIT {
     assertThat(cells.nth(0)).hasText("2");
     assertThat(cells.nth(1)).hasText("3");
     assertThat(cells.nth(2)).hasText(Pattern.compile("^[1-9][0-9.]* (B|KiB)$"));
-    assertThat(cells.nth(3)).hasText("0 B");
+    assertThat(cells.nth(3)).hasText("–");
     assertThat(tab.find("#storage-rows .group")).hasCount(1);
     assertThat(tab.find("#storage-rows .bar")).containsText("of 200.0 MiB");
     assertThat(tab.find("#storage-rows [data-kind=keys]")).containsText("(shared)");
-    assertThat(tab.find("#capacity"))
-        .containsText(Pattern.compile("Memory of .*iB free.*Last backup"));
-    tab.assertRows("#summary li:not(:last-child)", "strong", List.of("3 live", "8 of 8", "8 of 8"));
     assertThat(tab.find("#warning")).isEmpty();
   }
 
   @Test
-  void warnsOfUnderReplicatedData() {
-    ObjectNode cluster = (ObjectNode) site.api().get("/v1/cluster").body();
-    cluster.put("under_replicated_ledgers", 64).put("replica_count_failed", true);
-    ((ObjectNode) cluster.path("ranges").path(2)).put("stored_replicas", 0);
-    tab.page()
-        .route(
-            "**/v1/cluster",
-            route -> route.fulfill(new Route.FulfillOptions().setBody(cluster.toString())));
+  void leadsWithTheNodesAndChartsTheWrites() {
+    site.define("{\"name\": \"ui-rate\", \"metrics\": [\"clicks\"]}");
 
     tab.open(site.url("/cluster"));
 
-    assertThat(tab.find("#warning")).containsText("under-replicated, in 64 of its ledgers");
-    assertThat(tab.find("#warning")).containsText("cannot be counted");
-    assertThat(tab.find("#range-rows td:last-child").nth(2)).hasText("0");
+    tab.assertRows("#summary li:not(:last-child)", "strong", List.of("8 of 8", "1 of 1", "1", "6"));
+    assertThat(tab.find("#node-rows tr"))
+        .hasText(Pattern.compile("^standalone.*it is the only process.*% of .*iB.*% of .*iB"));
+    await()
+        .pollInSameThread()
+        .untilAsserted(
+            () -> {
+              site.record("ui-rate", "clicks", "lamp", 1);
+              assertThat(tab.find("#rate, #latency").allTextContents().toString())
+                  .containsPattern("[1-9].* increments/s, .* ms");
+            });
   }
 
   @Test
-  void explainsAWriteOutage() {
+  void showsProblemsAsTextAndTheProgressOfARebalance() {
+    ObjectNode status = (ObjectNode) site.api().get("/v1/status").body();
+    status
+        .put("verdict", "degraded")
+        .put("ranges_to_move", 5)
+        .putArray("problems")
+        .addObject()
+        .put("severity", "warning")
+        .put("message", "<b>full</b>")
+        .put("remedy", "Run `tally usage`")
+        .putArray("nodes")
+        .add("node-2");
+    tab.page()
+        .route(
+            "**/v1/status",
+            route -> route.fulfill(new Route.FulfillOptions().setBody(status.toString())));
+
+    tab.open(site.url("/cluster"));
+
+    assertThat(tab.find("#verdict")).hasText("The cluster is degraded");
+    assertThat(tab.find("#problems div")).containsText("node-2: <b>full</b>");
+    assertThat(tab.find("#problems code")).hasText("tally usage");
+    status.put("ranges_to_move", 2);
+    assertThat(tab.find("#rebalance")).hasText("Rebalancing: 3 of 5 ranges moved");
+  }
+
+  @Test
+  void marksAReadOnlyRangeAndMissingReplicas() {
     JsonNode cluster = site.api().get("/v1/cluster").body();
-    ObjectNode range = (ObjectNode) cluster.path("ranges").path(2);
-    assertThat(range.path("unwritable").toString()).isEqualTo("false");
-    range.put("unwritable", true);
+    ((ObjectNode) cluster.path("ranges").path(2)).put("unwritable", true).put("stored_replicas", 0);
     tab.page()
         .route(
             "**/v1/cluster",
@@ -76,7 +101,7 @@ final class ClusterPageIT {
 
     tab.open(site.url("/cluster"));
 
-    assertThat(tab.find("#warning")).containsText("Write outage: 1 of 8 ranges reject writes");
     assertThat(tab.find("#range-rows tr").nth(2)).containsText("read-only");
+    assertThat(tab.find("#range-rows td:last-child").nth(2)).hasText("0");
   }
 }

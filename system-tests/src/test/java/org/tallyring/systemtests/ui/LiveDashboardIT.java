@@ -119,7 +119,8 @@ final class LiveDashboardIT {
     tab.open(site.url("/?namespace=ui-cutoff&days=7"));
 
     assertThat(tab.find("#tiles strong")).hasText("180");
-    assertThat(tab.find("#tiles small").textContent()).matches("−11.2% before .+: 166 vs. 187");
+    assertThat(tab.find("#tiles small").textContent()).isEqualTo("−11.2% vs. the earlier period");
+    assertThat(tab.find("#tiles .change")).hasAttribute("title", "166 compared with 187");
     assertThat(tab.find("#ranking-head")).containsText("Change before ");
   }
 

@@ -15,16 +15,16 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Tier;
 
-/** Runs the guide that grows a standalone to three nodes, loses them, and restores from S3. */
+/** Runs the drill that grows a standalone to three nodes, loses them, and restores from S3. */
 @Tag(Tier.CLUSTERS)
-final class GrowingPageIT {
+final class GrowingDrillIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
   void everyBlockPrintsTheDocumentedOutput() throws IOException {
     Prerequisites.loopbackNetwork();
-    Scenes scenes = Scenes.of("guides/growing.md");
+    Scenes scenes = Scenes.of("../system-tests/src/test/resources/drills/growing.md");
     assertThat(scenes.size()).isEqualTo(7);
     S3Server s3 = S3Server.start(processes);
     Map<String, String> environment = new HashMap<>(S3Server.CREDENTIALS);
