@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.simulation;
 
+import org.tallyring.shardserver.history.StorageFormat;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static java.util.Objects.requireNonNull;
@@ -100,7 +101,7 @@ final class SimulatedCluster {
                 /* failureTimeout= */ ofMillis(600),
                 ServerSecurity.NONE,
                 ServerLimits.DEFAULT,
-                /* maxExportedMetrics= */ 0));
+                /* maxExportedMetrics= */ 0, StorageFormat.LATEST, ShardServerSettings.NodeRoles.NONE));
     shards.put(id, shard);
     aggregator.connectTo(id);
     return shard;
