@@ -218,7 +218,7 @@ public final class ServerRoles implements Roles {
               port,
               servers.metrics(),
               servers::health,
-              () -> servers.health().isServing() && !servers.isRepairing()));
+              servers::isRepairing));
     }
   }
 

@@ -58,7 +58,7 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   /**
-   * Starts a server without TLS, for a bookie or ZooKeeper.
+   * Starts a server without TLS, which is ready while it is healthy and not busy.
    *
    * @param port 0 for any free port
    * @param registry backs {@code /metrics}
@@ -70,8 +70,9 @@ public final class MetricsServer implements AutoCloseable {
       int port,
       PrometheusMeterRegistry registry,
       Supplier<Health> health,
-      BooleanSupplier ready)
+      BooleanSupplier busy)
       throws IOException {
+    BooleanSupplier ready = () -> health.get().isServing() && !busy.getAsBoolean();
     return start(
         host, port, registry, health, ready, StateMemory.ofProcess()::warning, ServerSecurity.NONE);
   }
