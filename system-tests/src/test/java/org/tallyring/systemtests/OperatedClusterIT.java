@@ -19,7 +19,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -88,16 +87,19 @@ final class OperatedClusterIT {
     return outcome.stdout();
   }
 
-  /** Waits until the status fails with a problem, and returns its output. */
-  private static String awaitProblem(String cause, String code, String remedy) {
-    Pattern problem = Pattern.compile(cause + ".*\\(" + code + "\\)\n.*" + remedy);
-    return await(code)
+  /** Waits until the status fails with a problem, and has further lines. */
+  private static void awaitProblem(String cause, String code, String remedy, String... lines) {
+    await(code)
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(500))
-        .until(
-            () -> cluster.tally(OBSERVER).run("status"),
-            status -> status.exitCode() == 1 && problem.matcher(status.stdout()).find())
-        .stdout();
+        .untilAsserted(
+            () -> {
+              Tally.Outcome status = cluster.tally(OBSERVER).run("status");
+              assertThat(status.stdout())
+                  .containsPattern(cause + ".*\\(" + code + "\\)\n.*" + remedy);
+              Stream.of(lines).forEach(assertThat(status.stdout())::containsPattern);
+              assertThat(status.exitCode()).isEqualTo(1);
+            });
   }
 
   @Test
@@ -123,7 +125,11 @@ final class OperatedClusterIT {
         "node-1: the TLS certificate expires within 10 days",
         "CERTIFICATE_EXPIRING",
         "tally init certificate");
-    assertThat(cluster.node(1).stderr()).containsPattern("WARN.*expires within 10 days");
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(cluster.node(1).stderr())
+                    .containsPattern("WARN.*expires within 10 days"));
     try (ClusterApi api = new ClusterApi(cluster.address(1), cluster.security().credentials())) {
       assertThat(api.get("/healthz").body().toString()).contains("degraded", "expires within");
       assertThat(api.get("/v1/status").body().findValuesAsText("code"))
@@ -142,8 +148,8 @@ final class OperatedClusterIT {
     small.fillTo(0.92);
     awaitProblem("node-3: the disk is 9\\d% full", "DISK_LOW", "Free space");
     small.fillTo(0.985);
-    assertThat(awaitProblem("node-3: .*read-only", "DISK_FULL", "Free space"))
-        .containsPattern("node-1 .*no: writes need its bookie");
+    awaitProblem(
+        "node-3: .*read-only", "DISK_FULL", "Free space", "node-1 .*no: writes need its bookie");
 
     small.empty();
   }
@@ -152,7 +158,7 @@ final class OperatedClusterIT {
   @Order(4)
   void aStoppedArchive() {
     String archive = "--to=" + processes.directory().resolve("archive");
-    run("export", "--events", archive, "--retain=6s");
+    run("export", "--events", archive, "--retain=24s");
     awaitProblem("an event archive", "ARCHIVE_LAGS", "--retain 0s");
 
     run("export", "--events", archive, "--retain=0s", "--skip-gap");
@@ -190,8 +196,7 @@ final class OperatedClusterIT {
   @Order(6)
   void aFrozenNode() {
     cluster.node(3).pause();
-    assertThat(awaitProblem("node-3: ", "NODE_(UNREACHABLE|DOWN)", "tart it"))
-        .containsPattern("node-1 .*no: ");
+    awaitProblem("node-3: ", "NODE_(UNREACHABLE|DOWN)", "tart it", "node-1 .*no: ");
 
     cluster.node(3).resume();
   }
@@ -202,13 +207,16 @@ final class OperatedClusterIT {
     run("drain", "node-3");
     awaitProblem("node-3: drained", "NODE_DRAINED", "Restart it");
     cluster.node(3).terminate();
-    assertThat(awaitProblem("node-3: stopped", "NODE_DOWN", "Start it"))
-        .containsPattern("node-1 .*no: ZooKeeper needs its vote");
+    awaitProblem(
+        "node-3: stopped", "NODE_DOWN", "Start it", "node-1 .*no: ZooKeeper needs its vote");
     cluster.node(1).kill9();
-    assertThat(awaitProblem("no ZooKeeper quorum", "NO_QUORUM", "Start the stopped nodes"))
-        .startsWith("cluster main is UNAVAILABLE")
-        .containsPattern("node-1 +unreachable")
-        .containsPattern("node-2 +up");
+    awaitProblem(
+        "no ZooKeeper quorum",
+        "NO_QUORUM",
+        "Start the stopped nodes",
+        "cluster main is UNAVAILABLE",
+        "node-1 +unreachable",
+        "node-2 +up");
 
     cluster.startNodes(1, 3);
   }

@@ -136,8 +136,8 @@ public final class GeneratedCluster {
             () -> tally(node).run("status"),
             status ->
                 (status.exitCode() == 0 || blamesThisMachine(status.stdout()))
-                    && !status.stdout().contains("REBALANCING")
-                    && !status.stdout().contains("not counted"))
+                    && Stream.of("REBALANCING", "joining", "not counted")
+                        .noneMatch(status.stdout()::contains))
         .stdout();
   }
 
