@@ -4,9 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 
-/**
- * Measures the time to start the shared test cluster and count the first increment.
- */
+/** Measures the time to start the shared test cluster and count the first increment. */
 final class StartTime {
 
   private static final OperatingSystemMXBean PROCESS =

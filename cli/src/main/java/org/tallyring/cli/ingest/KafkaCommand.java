@@ -279,7 +279,8 @@ public final class KafkaCommand implements Callable<Integer> {
               "127.0.0.1",
               metricsPort,
               new KafkaMetrics(reader, topic).registry(),
-              () -> reader.problem().<Health>map(Health.Failing::new).orElse(ShardHealth.SERVING), /* busy= */ () -> false));
+              () -> reader.problem().<Health>map(Health.Failing::new).orElse(ShardHealth.SERVING),
+              /* busy= */ () -> false));
     }
     CompletableFuture<Void> end = new CompletableFuture<>();
     Thread thread =

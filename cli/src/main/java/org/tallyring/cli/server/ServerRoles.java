@@ -214,11 +214,7 @@ public final class ServerRoles implements Roles {
     if (port != 0) {
       servers.closeOnStop(
           MetricsServer.start(
-              host,
-              port,
-              servers.metrics(),
-              servers::health,
-              servers::isRepairing));
+              host, port, servers.metrics(), servers::health, servers::isRepairing));
     }
   }
 

@@ -19,11 +19,11 @@ import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.RecordStreamHandler;
 import org.tallyring.shardserver.grpc.record.RowRecorder;
 import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.shardserver.peer.Calls;
 
 /** CounterService on a shard; served through {@link CounterBinding}. */
 final class CounterEndpoint extends CounterServiceImplBase {

@@ -16,9 +16,9 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.ErrorInterceptor;
-import org.tallyring.shardserver.loop.Loop;
 
 /**
  * Serves {@code Record} to an aggregator in this process, with the limits and errors of the RPC.

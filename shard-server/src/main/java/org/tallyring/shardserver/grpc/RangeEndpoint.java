@@ -43,17 +43,17 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
-import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.namespace.NamespaceUsageReader;
-import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.HandOffCalls;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.ForwardedBatches;
 import org.tallyring.shardserver.grpc.scan.RangeScans;
-import org.tallyring.shardserver.snapshot.RangeSnapshots;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.namespace.NamespaceUsageReader;
 import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.HandOffCalls;
 import org.tallyring.shardserver.rule.RuleMonitor;
+import org.tallyring.shardserver.snapshot.RangeSnapshots;
 
 /** Serves RangeService: requests from aggregators and other shards for the local ranges. */
 final class RangeEndpoint extends RangeServiceImplBase {

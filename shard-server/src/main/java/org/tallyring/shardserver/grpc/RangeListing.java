@@ -17,10 +17,10 @@ import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.controller.LoadSource;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.topology.planning.RangeLoads;
 
 /** Collects the status of all ranges from their owners. */

@@ -6,14 +6,14 @@ import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.namespace.FormatGate;
-import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.peer.PeerChannels;
-import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.Forwarding;
+import org.tallyring.shardserver.namespace.FormatGate;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.ShardContext;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.RangeOwners;
 
 /**
  * Connects a shard's services to the ranges: resolves namespaces and owners, and reaches a range on

@@ -27,20 +27,20 @@ import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventWatches;
-import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.namespace.QuotaPoller;
-import org.tallyring.shardserver.peer.ErrorInterceptor;
-import org.tallyring.shardserver.peer.OwnerCalls;
-import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.RowRecorder;
 import org.tallyring.shardserver.grpc.scan.RangeScans;
+import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.namespace.QuotaPoller;
+import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.ErrorInterceptor;
+import org.tallyring.shardserver.peer.OwnerCalls;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.rule.RuleMonitor;
 import org.tallyring.shardserver.snapshot.AbandonedSnapshots;
 import org.tallyring.shardserver.snapshot.NamedSnapshots;
 import org.tallyring.shardserver.snapshot.RangeSnapshots;
-import org.tallyring.shardserver.journal.SnapshotArchive;
-import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.shardserver.rule.RuleMonitor;
 import org.tallyring.topology.range.RangeTable;
 
 /** Wires together a shard's gRPC services, independently of the transport. */

@@ -17,8 +17,8 @@ import org.tallyring.proto.v1.RemoveBookieResponse;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.TaskStore;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.peer.Calls;
 
 /** Serves the admin calls about bookies, replicas and scheduled tasks. */
 final class StorageCalls {

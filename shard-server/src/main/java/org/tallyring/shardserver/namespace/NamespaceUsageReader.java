@@ -13,10 +13,10 @@ import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
 
 /** Collects the quota usage of namespaces from this shard and its peers. */
 public final class NamespaceUsageReader {

@@ -27,8 +27,8 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.SnapshotStore;
 import org.tallyring.shardserver.coordination.Versioned;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.topology.name.NameRules;
 
 /**

@@ -20,18 +20,18 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceRevision;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
-import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.peer.PeerChannels;
-import org.tallyring.shardserver.peer.RangeOwners;
-import org.tallyring.shardserver.peer.StreamRelay;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.CapturedNamespace;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.RangeOwners;
+import org.tallyring.shardserver.peer.StreamRelay;
 import org.tallyring.topology.range.RangeTable;
 
 /**

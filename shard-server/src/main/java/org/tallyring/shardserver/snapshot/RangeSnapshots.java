@@ -22,13 +22,13 @@ import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.internal.v1.StageNamespaceResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
-import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.CapturedNamespace;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.RangeOwners;
 
 /** Implements the range owner's part of creating and restoring named snapshots. */
 public final class RangeSnapshots {

@@ -18,9 +18,9 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ImportSnapshotRequest;
 import org.tallyring.proto.v1.ImportSnapshotResponse;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
-import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.topology.range.RangeTable;
 
 /**

@@ -29,11 +29,11 @@ import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.OwnerCalls;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.range.RangeTable;
 

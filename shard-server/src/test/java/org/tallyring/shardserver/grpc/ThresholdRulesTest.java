@@ -23,10 +23,10 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.MapStore;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
-import org.tallyring.shardserver.history.StorageFormat;
 
 class ThresholdRulesTest {
 

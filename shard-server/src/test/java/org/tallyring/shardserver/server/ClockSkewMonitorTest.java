@@ -23,8 +23,8 @@ import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.internal.v1.TellTimeResponse;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.grpc.InProcessGrpc;
-import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.peer.PeerChannels;
 
 /** Tests the skew calculation. Each offset is how far this clock is ahead of another. */
 final class ClockSkewMonitorTest {

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.simulation;
 
-import org.tallyring.shardserver.history.StorageFormat;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static java.util.Objects.requireNonNull;
@@ -18,6 +17,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.shardserver.server.ShardServerSettings;
@@ -101,7 +101,9 @@ final class SimulatedCluster {
                 /* failureTimeout= */ ofMillis(600),
                 ServerSecurity.NONE,
                 ServerLimits.DEFAULT,
-                /* maxExportedMetrics= */ 0, StorageFormat.LATEST, ShardServerSettings.NodeRoles.NONE));
+                /* maxExportedMetrics= */ 0,
+                StorageFormat.LATEST,
+                ShardServerSettings.NodeRoles.NONE));
     shards.put(id, shard);
     aggregator.connectTo(id);
     return shard;

@@ -13,11 +13,11 @@ import org.tallyring.proto.v1.RepairHistoryResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.engine.state.StoredPart;
+import org.tallyring.shardserver.ownership.HistoryRepair;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.peer.StreamRelay;
-import org.tallyring.shardserver.ownership.HistoryRepair;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 

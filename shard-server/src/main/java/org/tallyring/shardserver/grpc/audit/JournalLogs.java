@@ -10,12 +10,12 @@ import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.peer.PeerChannels;
-import org.tallyring.shardserver.peer.RangeOwners;
-import org.tallyring.shardserver.peer.StreamRelay;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.RangeOwners;
+import org.tallyring.shardserver.peer.StreamRelay;
 
 /**
  * Serves ReadLog. Requests for remote ranges are forwarded, because only the owner knows the last

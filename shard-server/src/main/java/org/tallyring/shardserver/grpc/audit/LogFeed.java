@@ -21,11 +21,11 @@ import org.tallyring.proto.v1.LoggedBatches;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.ownership.AppliedJournal;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.RangeOwners;
 
 /**
  * Streams a local range's journal to one ReadLog call.

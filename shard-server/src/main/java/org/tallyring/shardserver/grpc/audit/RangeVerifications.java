@@ -21,10 +21,10 @@ import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.peer.PeerChannels;
-import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.RangeOwners;
 
 /**
  * Serves VerifyRanges: verifies local ranges and forwards the rest to their owners in parallel.

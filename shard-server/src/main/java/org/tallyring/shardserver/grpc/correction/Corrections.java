@@ -28,10 +28,10 @@ import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.KeyMatches;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.OwnerCalls;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 

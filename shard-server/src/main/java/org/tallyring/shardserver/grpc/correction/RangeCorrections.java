@@ -17,10 +17,10 @@ import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.RangeOwners;
 
 /** Journals corrections in the ranges that this shard owns. */
 public final class RangeCorrections {

@@ -24,9 +24,9 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.RangeOwners;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Serves one cluster-wide watch by merging a stream from each range owner, including this shard.

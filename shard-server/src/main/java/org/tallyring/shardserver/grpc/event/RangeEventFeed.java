@@ -18,8 +18,8 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.EventGap;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.ownership.EventSource;
+import org.tallyring.shardserver.peer.Calls;
 
 /**
  * Streams the events of this shard's ranges to one watcher.

@@ -15,12 +15,12 @@ import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.peer.RangeOwners;
 
 /**
  * Routes a batch to its range's owner: this shard, a neighbour (another shard in the same process)

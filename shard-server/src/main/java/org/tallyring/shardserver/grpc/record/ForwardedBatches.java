@@ -13,8 +13,8 @@ import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.shardserver.peer.Calls;
 
 /**
  * Handles the stream of batches that one peer forwards to this shard. Responses are sent in

@@ -20,9 +20,9 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.grpc.record.RowBatches.Part;
 import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
+import org.tallyring.shardserver.peer.Calls;
 
 /**
  * Sends the parts of one round of a request, sequentially per range, and records their outcomes.

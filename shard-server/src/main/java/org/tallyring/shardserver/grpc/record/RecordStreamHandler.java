@@ -19,8 +19,8 @@ import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.shardserver.peer.Calls;
 
 /**
  * Handles one producer's stream.

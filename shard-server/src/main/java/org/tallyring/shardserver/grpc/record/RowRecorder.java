@@ -25,11 +25,11 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.RowViolation;
+import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.range.RangeTable;
 
 /**
