@@ -3,6 +3,7 @@ package org.tallyring.systemtests;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.summingLong;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
@@ -74,7 +75,8 @@ final class StoredDataIT {
             {"metric":"sales","key":"key-1","time":"2025-03-01T05:30:00Z","delta":1000%s}"""
                 .formatted(format >= 2 ? ",\"labels\":{\"country\":\"DE\"}" : "");
         assertThat(cluster.api().post("/v1/namespaces/shop/events", late).status()).isEqualTo(200);
-        assertCounts(cluster.api(), events, format);
+        // The results from before that event stay cached for up to 1 s.
+        await().untilAsserted(() -> assertCounts(cluster.api(), events, format));
 
         Tally.Outcome verify = cluster.tally().run("verify");
         assertThat(verify.exitCode()).as(verify.stdout() + verify.stderr()).isZero();
