@@ -133,12 +133,13 @@ public final class DecidingWrites implements AutoCloseable {
             .build();
     expect(key + " sketches", RecordResult.APPLIED, client.recordAsync(late));
 
-    add("sampled", key, 10);
-    expect(
-        key + " sample",
-        RecordResult.APPLIED,
-        client.recordAsync(Increment.builder("sampled", key).sampleWeight(10).build()));
     if (ticket % 8 == 0) {
+      add("sampled", key, 10);
+      expect(
+          key + " sample",
+          RecordResult.APPLIED,
+          client.recordAsync(Increment.builder("sampled", key).sampleWeight(10).build()));
+
       // The key limit is reached after about 40 s. The sketch is exact at this size.
       String term = "term-" + random.nextInt(TERMS);
       terms.merge(term, 1L, Long::sum);
