@@ -2,7 +2,9 @@ package org.tallyring.client.channel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -54,7 +56,10 @@ final class ShardChannelsTest {
     }
     String address = "127.0.0.1:" + port;
     try (ShardChannels overNetwork = new ShardChannels()) {
-      assertThat(codeOfCall(overNetwork.channel(address))).isEqualTo(Status.Code.UNAVAILABLE);
+      ManagedChannel refused = overNetwork.channel(address);
+      assertThat(codeOfCall(refused)).isEqualTo(Status.Code.UNAVAILABLE);
+      // gRPC fails the call before it publishes the state.
+      await().until(() -> refused.getState(false) == ConnectivityState.TRANSIENT_FAILURE);
       Server server =
           NettyServerBuilder.forAddress(
                   new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
