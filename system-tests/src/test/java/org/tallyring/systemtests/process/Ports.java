@@ -10,10 +10,7 @@ import java.util.Random;
 /** Finds free loopback ports. */
 public final class Ports {
 
-  /**
-   * Below Linux's ephemeral range, where outgoing connections could take a chosen port. Lower ports
-   * are for the compatibility checks, which CI runs concurrently.
-   */
+  /** Below Linux's ephemeral range, where outgoing connections could take a chosen port. */
   private static final int LOWEST = 25_000;
 
   private static final int HIGHEST = 31_000;
