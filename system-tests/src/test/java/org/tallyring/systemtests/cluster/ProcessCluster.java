@@ -13,25 +13,22 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.ListBookiesRequest;
 import org.tallyring.proto.v1.Topology;
+import org.tallyring.systemtests.cluster.ClusterLayout.Kind;
+import org.tallyring.systemtests.cluster.ClusterLayout.Role;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.driver.Tally;
-import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.PreviousRelease;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
-import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Tier;
 
 /**
@@ -42,12 +39,6 @@ import org.tallyring.testkit.Tier;
  * {@code shard-N} and an aggregator.
  */
 public final class ProcessCluster implements AutoCloseable {
-
-  /**
-   * The shards' session timeout with an ensemble: below the default, so that more faults expire a
-   * session, but above the stalls of a saturated machine.
-   */
-  private static final String ENSEMBLE_SESSION_TIMEOUT = "4s";
 
   /** The initial number of shards. */
   public static final int SHARDS = 3;
@@ -62,78 +53,33 @@ public final class ProcessCluster implements AutoCloseable {
   /** The name of the directory in which the shards cache history files. */
   public static final String CACHES = "caches";
 
-  /**
-   * C1 only and a serial GC: otherwise the many freshly started JVMs would spend most of the few
-   * cores on JIT compilation. C1 alone would also shrink the code cache from 240 MB to 48 MB, which
-   * a node fills in 15 minutes of chaos.
-   */
-  private static final List<String> JVM_OPTIONS =
-      List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m");
-
-  private static final int[] AGGREGATOR_OFFSETS = {0, 7, 8};
-  private static final int ZOOKEEPER_OFFSET = 20;
-  private static final int FIRST_BOOKIE_OFFSET = 21;
-  private static final int METRICS_OFFSET = 30;
-  private static final int ENSEMBLE_OFFSET = 40;
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   /** On a saturated machine, a hand-off takes seconds, and a shard takes one range at a time. */
   private static final Duration BALANCE_TIMEOUT = Duration.ofMinutes(6);
 
-  /** The command line of a process, kept for restarts. */
-  private record Role(String command, List<String> jvmOptions, Path config) {}
-
   private final Processes processes;
-  private final int port;
-  private final List<ClusterApi> aggregators = new ArrayList<>();
-  private final @Nullable ClusterLinks links;
-  private final Map<String, Path> directories;
-  private final int ranges;
-  private final ClusterSecurity security;
+  private final ClusterLayout layout;
   private final EnsemblePorts zookeepers;
-  private final Map<String, Role> roles = new LinkedHashMap<>();
+  private final List<ClusterApi> aggregators;
+  private final Map<String, Role> roles;
   private final Map<String, TallyProcess> running = new LinkedHashMap<>();
 
   /** The jars of the processes that run an earlier release, by process name. */
   private final Map<String, Path> earlier = new HashMap<>();
 
-  /** Appended to {@code zookeeper.connect}. */
-  private String chroot = "";
-
-  private boolean ofNodes;
   private boolean holdsFormat;
 
   private ProcessCluster(
-      Processes processes,
-      int zookeeperServers,
-      boolean linked,
-      Map<String, Path> directories,
-      int ranges) {
-    if (linked) {
-      Prerequisites.loopbackNetwork();
-    }
+      Processes processes, Kind kind, Map<String, Path> directories, int ranges, String chroot) {
     this.processes = processes;
-    this.directories = Map.copyOf(directories);
-    this.ranges = ranges;
-    int[] offsets = {0, 1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 22, 23, 31, 32, 33, 34, 35, 36};
-    port =
-        Ports.base(
-            IntStream.concat(
-                    IntStream.of(offsets),
-                    IntStream.range(ENSEMBLE_OFFSET, ENSEMBLE_OFFSET + EnsemblePorts.OF_THREE))
-                .toArray());
-    zookeepers =
-        new EnsemblePorts(
-            port + (zookeeperServers == 1 ? ZOOKEEPER_OFFSET : ENSEMBLE_OFFSET), zookeeperServers);
-    security =
-        zookeeperServers > 1
-            ? ClusterSecurity.create(processes.directory().resolve("security"), hosts())
-            : ClusterSecurity.NONE;
-    Map<String, Integer> bookiePorts = new LinkedHashMap<>();
-    for (int i = 1; i <= BOOKIES; i++) {
-      bookiePorts.put("bookie-" + i, bookiePort(i));
-    }
-    links = linked ? new ClusterLinks(processes.directory(), zookeepers, bookiePorts) : null;
+    layout = new ClusterLayout(processes.directory(), kind, directories, ranges, chroot);
+    zookeepers = layout.zookeepers();
+    roles = layout.defineInitialRoles();
+    aggregators =
+        aggregatorAddresses().stream()
+            .map(address -> new ClusterApi(address, layout.security().credentials()))
+            .toList();
   }
 
   /** Starts all processes, and waits until the aggregator reports every range as served. */
@@ -143,21 +89,12 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** As {@link #start(Processes)}, with all ZooKeeper nodes below a path. */
   public static ProcessCluster startInChroot(Processes processes, String chroot) {
-    ProcessCluster cluster = new ProcessCluster(processes, 1, false, Map.of(), RANGES);
-    cluster.chroot = chroot;
-    cluster.define();
-    cluster.startAll();
-    return cluster;
-  }
-
-  /** The ZooKeeper servers, without the chroot. */
-  public String zookeeperAddresses() {
-    return zookeepers.connectString();
+    return new ProcessCluster(processes, Kind.PLAIN, Map.of(), RANGES, chroot).started();
   }
 
   /** As {@link #start(Processes)}, with the given number of ranges. */
   public static ProcessCluster startOfRanges(Processes processes, int ranges) {
-    return start(processes, 1, false, Map.of(), ranges);
+    return new ProcessCluster(processes, Kind.PLAIN, Map.of(), ranges, "").started();
   }
 
   /**
@@ -166,7 +103,7 @@ public final class ProcessCluster implements AutoCloseable {
    * @param directories overrides the data directories of processes, by name
    */
   public static ProcessCluster startWithLinks(Processes processes, Map<String, Path> directories) {
-    return start(processes, 1, true, directories, RANGES);
+    return new ProcessCluster(processes, Kind.LINKED, directories, RANGES, "").started();
   }
 
   /**
@@ -175,200 +112,35 @@ public final class ProcessCluster implements AutoCloseable {
    */
   public static ProcessCluster startWithEnsemble(
       Processes processes, Map<String, Path> directories, int ranges) {
-    return start(processes, 3, true, directories, ranges);
+    return new ProcessCluster(processes, Kind.ENSEMBLE, directories, ranges, "").started();
   }
 
   /** Starts three nodes, each with a voter, with security and links. */
   public static ProcessCluster startNodes(
       Processes processes, Map<String, Path> directories, int ranges) {
-    ProcessCluster cluster = new ProcessCluster(processes, SHARDS, true, directories, ranges);
-    cluster.ofNodes = true;
-    cluster.define();
-    cluster.startAll();
-    return cluster;
+    return new ProcessCluster(processes, Kind.NODES, directories, ranges, "").started();
   }
 
   /** Starts a cluster that runs an earlier release. */
   public static ProcessCluster startEarlier(Processes processes, Path jar) {
-    return new ProcessCluster(processes, 1, false, Map.of(), RANGES).startFrom(jar);
+    return new ProcessCluster(processes, Kind.PLAIN, Map.of(), RANGES, "").startedFrom(jar);
   }
 
   /** As {@link #startNodes}, with an earlier release. */
   public static ProcessCluster startEarlierNodes(Processes processes, Path jar) {
-    ProcessCluster cluster = new ProcessCluster(processes, SHARDS, true, Map.of(), RANGES);
-    cluster.ofNodes = true;
-    return cluster.startFrom(jar);
+    return new ProcessCluster(processes, Kind.NODES, Map.of(), RANGES, "").startedFrom(jar);
   }
 
-  private ProcessCluster startFrom(Path jar) {
+  private ProcessCluster startedFrom(Path jar) {
     // Creates this build's class-data archive now, instead of during the first restart.
     Processes.quickStart();
-    define();
     names().forEach(name -> earlier.put(name, jar));
+    return started();
+  }
+
+  private ProcessCluster started() {
     startAll();
     return this;
-  }
-
-  private static ProcessCluster start(
-      Processes processes,
-      int zookeeperServers,
-      boolean linked,
-      Map<String, Path> directories,
-      int ranges) {
-    ProcessCluster cluster =
-        new ProcessCluster(processes, zookeeperServers, linked, directories, ranges);
-    cluster.define();
-    cluster.startAll();
-    return cluster;
-  }
-
-  /** Every name and address under which a server is reached. */
-  private List<String> hosts() {
-    Set<String> hosts = new LinkedHashSet<>(List.of("localhost", "127.0.0.1"));
-    hosts.addAll(zookeepers.hosts());
-    IntStream.rangeClosed(1, BOOKIES)
-        .forEach(number -> hosts.add(ClusterLinks.host("bookie-" + number)));
-    IntStream.rangeClosed(1, MAX_SHARDS)
-        .forEach(number -> hosts.add(ClusterLinks.address(number).getHostAddress()));
-    return List.copyOf(hosts);
-  }
-
-  private void define() {
-    aggregatorAddresses()
-        .forEach(address -> aggregators.add(new ClusterApi(address, security.credentials())));
-    if (ofNodes) {
-      zookeepers.numbers().forEach(this::defineNode);
-      return;
-    }
-    zookeepers.numbers().forEach(this::defineZookeeper);
-    for (int i = 1; i <= BOOKIES; i++) {
-      define(
-          "bookie",
-          "bookie-" + i,
-          links == null ? List.of() : List.of(links.hostsOption(0)),
-          bookieSettings(i));
-    }
-    for (int i = 1; i <= SHARDS; i++) {
-      defineShard(i);
-    }
-    define(
-        "aggregator",
-        "aggregator",
-        List.of(),
-        Map.of("aggregator.port", port, "aggregator.seeds", String.join(",", shardAddresses())));
-  }
-
-  private void defineNode(int number) {
-    String name = "node-" + number;
-    String shard = "shard-" + number;
-    int aggregatorPort = port + AGGREGATOR_OFFSETS[number - 1];
-    links().addNode(shard, number, port + number, aggregatorPort);
-    Map<String, Object> settings = zookeeperSettings(number);
-    settings.putAll(bookieSettings(number));
-    settings.putAll(shardSettings(number));
-    settings.put("node.id", name);
-    settings.put("node.port", aggregatorPort);
-    settings.put("node.data-dir", dataOf(name));
-    List<String> jvmOptions = new ArrayList<>(links().peerOptions(shard));
-    jvmOptions.add(links().nodeHostsOption(number));
-    define("node", name, jvmOptions, settings);
-  }
-
-  private Map<String, Object> bookieSettings(int number) {
-    String name = "bookie-" + number;
-    return Map.of(
-        "bookie.id",
-        name,
-        "bookie.host",
-        links == null ? "127.0.0.1" : ClusterLinks.host(name),
-        "bookie.port",
-        bookiePort(number),
-        "bookie.data-dir",
-        dataOf(name),
-        "zookeeper.connect",
-        zookeepers.connectString() + chroot);
-  }
-
-  private void defineZookeeper(int number) {
-    List<String> jvmOptions =
-        zookeepers.servers() > 1 ? List.of(links().zookeeperHostsOption(number)) : List.of();
-    define("zookeeper", zookeepers().get(number - 1), jvmOptions, zookeeperSettings(number));
-  }
-
-  private Map<String, Object> zookeeperSettings(int number) {
-    Map<String, Object> settings = new LinkedHashMap<>();
-    settings.put("zookeeper.data-dir", dataOf(zookeepers().get(number - 1)));
-    settings.put("zookeeper.port", zookeepers.clientPort(number));
-    if (zookeepers.servers() > 1) {
-      settings.put("zookeeper.id", number);
-      settings.put("zookeeper.servers", zookeepers.peers());
-      // The test looks up the leader over a plaintext connection.
-      settings.put("tls.optional", true);
-      settings.put("tls.servers", "required");
-    }
-    return settings;
-  }
-
-  private void defineShard(int number) {
-    String name = "shard-" + number;
-    List<String> jvmOptions = new ArrayList<>();
-    if (links != null) {
-      links.add(name, number, port + number);
-      jvmOptions.add(links.hostsOption(number));
-      if (zookeepers.servers() > 1) {
-        jvmOptions.addAll(links.peerOptions(name));
-      }
-    }
-    Map<String, Object> settings = shardSettings(number);
-    settings.put("metrics.port", port + METRICS_OFFSET + number);
-    if (zookeepers.servers() > 1) {
-      settings.put("zookeeper.session-timeout", ENSEMBLE_SESSION_TIMEOUT);
-    }
-    define("shard-server", name, jvmOptions, settings);
-  }
-
-  private Map<String, Object> shardSettings(int number) {
-    String name = "shard-" + number;
-    Map<String, Object> settings = new LinkedHashMap<>();
-    settings.put("shard.id", name);
-    settings.put("shard.port", port + number);
-    settings.put("cluster.ranges", ranges);
-    settings.put("controller.expected-members", SHARDS);
-    settings.put(
-        "zookeeper.connect",
-        links == null ? zookeepers.connectString() + chroot : links.zookeeperOf(name, number));
-    if (links != null) {
-      // A range gets a few KiB/s. Small limits make faults overlap snapshots and segment rolls.
-      settings.put("journal.snapshot-bytes", 64 << 10);
-      // A snapshot flushes a head of a quarter of this size, which takes seconds to fill. With
-      // smaller heads, writes would wait for flushes for longer than for any fault.
-      settings.put("history.head-bytes", 256 << 10);
-      // The cache is too small to hide the bookies.
-      settings.put("history.cache-bytes", 1 << 20);
-      settings.put("history.cache-dir", dataOf(CACHES));
-      // A shared ledger then rolls every few seconds. Each roll rewrites all of the shard's range
-      // records, so a smaller size would saturate ZooKeeper before any fault.
-      settings.put("journal.roll-bytes", 256 << 10);
-    }
-    return settings;
-  }
-
-  private void define(
-      String command, String name, List<String> jvmOptions, Map<String, Object> settings) {
-    StringBuilder text = new StringBuilder();
-    Map<String, Object> all = new LinkedHashMap<>(settings);
-    all.putAll(security.settings(command));
-    all.forEach((key, value) -> text.append(key).append(" = ").append(value).append('\n'));
-    Path config = processes.directory().resolve(name + ".conf");
-    try {
-      Files.writeString(config, text);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    List<String> options = new ArrayList<>(JVM_OPTIONS);
-    options.add(ofNodes ? "-Xmx1g" : "-Xmx256m");
-    options.addAll(jvmOptions);
-    roles.put(name, new Role(command, options, config));
   }
 
   /** Starts all processes that are not running, in dependency order, and waits for them. */
@@ -486,7 +258,7 @@ public final class ProcessCluster implements AutoCloseable {
     for (int number = 1; number <= MAX_SHARDS; number++) {
       String name = "shard-" + number;
       if (!roles.containsKey(name)) {
-        defineShard(number);
+        roles.put(name, layout.defineShard(number));
         launch(name);
         return name;
       }
@@ -527,7 +299,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   public boolean isOfNodes() {
-    return ofNodes;
+    return layout.isOfNodes();
   }
 
   /** The ZooKeeper servers, running or not. */
@@ -571,7 +343,7 @@ public final class ProcessCluster implements AutoCloseable {
         .until(
             () ->
                 aggregators.stream().allMatch(api -> isComplete(api.topology()))
-                    && (!ofNodes || isStorageComplete()));
+                    && (!isOfNodes() || isStorageComplete()));
   }
 
   /** A resumed node can serve ranges before its voter and its bookie are back. */
@@ -602,14 +374,8 @@ public final class ProcessCluster implements AutoCloseable {
             .allMatch(range -> range.getServing() && range.getOwner().equals(range.getAssigned()));
   }
 
-  private int bookiePort(int number) {
-    return port + FIRST_BOOKIE_OFFSET + number - 1;
-  }
-
   String dataOf(String name) {
-    return directories
-        .getOrDefault(name, processes.directory().resolve("data-of-roles").resolve(name))
-        .toString();
+    return layout.dataOf(name);
   }
 
   private boolean hasProcessEnded() {
@@ -622,7 +388,7 @@ public final class ProcessCluster implements AutoCloseable {
    * that node.
    */
   public TallyProcess role(String name) {
-    TallyProcess process = running.get(ofNodes ? name.replaceFirst("[a-z]+", "node") : name);
+    TallyProcess process = running.get(isOfNodes() ? name.replaceFirst("[a-z]+", "node") : name);
     if (process == null) {
       throw new IllegalArgumentException(
           "role: " + name + " (expected: one of " + running.keySet() + ")");
@@ -630,54 +396,43 @@ public final class ProcessCluster implements AutoCloseable {
     return process;
   }
 
+  /** The ZooKeeper servers, without the chroot. */
+  public String zookeeperAddresses() {
+    return zookeepers.connectString();
+  }
+
   /** The {@code host:port} of each aggregator. */
   public List<String> aggregatorAddresses() {
-    return IntStream.of(AGGREGATOR_OFFSETS)
-        .limit(ofNodes ? SHARDS : 1)
-        .mapToObj(offset -> "127.0.0.1:" + (port + offset))
-        .toList();
+    return layout.aggregatorAddresses();
   }
 
   /** The first aggregator, {@code host:port}. */
   public String address() {
-    return "127.0.0.1:" + port;
+    return aggregatorAddresses().get(0);
   }
 
   /** The {@code host:port} of each initial shard. */
   public List<String> shardAddresses() {
-    return addressesFrom(port);
+    return layout.shardAddresses(SHARDS);
   }
 
   /** The {@code host:port} of every possible shard, running or not. */
   public List<String> possibleShardAddresses() {
-    return IntStream.rangeClosed(1, ofNodes ? SHARDS : MAX_SHARDS)
-        .mapToObj(number -> "127.0.0.1:" + (port + number))
-        .toList();
+    return layout.shardAddresses(isOfNodes() ? SHARDS : MAX_SHARDS);
   }
 
   /** The {@code host:port} of each initial shard's metrics endpoint. */
   public List<String> metricsAddresses() {
-    return addressesFrom(port + METRICS_OFFSET);
-  }
-
-  private static List<String> addressesFrom(int base) {
-    List<String> addresses = new ArrayList<>();
-    for (int i = 1; i <= SHARDS; i++) {
-      addresses.add("127.0.0.1:" + (base + i));
-    }
-    return addresses;
+    return layout.metricsAddresses();
   }
 
   /** The links of a cluster that was started with them. */
   public ClusterLinks links() {
-    if (links == null) {
-      throw new IllegalStateException("links: none (expected: startWithLinks)");
-    }
-    return links;
+    return layout.links();
   }
 
   public ClusterSecurity security() {
-    return security;
+    return layout.security();
   }
 
   public ClusterApi api() {
@@ -685,19 +440,17 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   public List<ClusterApi> aggregators() {
-    return List.copyOf(aggregators);
+    return aggregators;
   }
 
   /** Runs CLI commands against this cluster. */
   public Tally tally() {
-    return new Tally(processes, address(), security.options());
+    return new Tally(processes, address(), security().options());
   }
 
   @Override
   public void close() {
     aggregators.forEach(ClusterApi::close);
-    if (links != null) {
-      links.close();
-    }
+    layout.close();
   }
 }
