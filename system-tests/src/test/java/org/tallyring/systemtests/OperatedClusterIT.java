@@ -159,7 +159,7 @@ final class OperatedClusterIT {
   void aStoppedArchive() {
     String archive = "--to=" + processes.directory().resolve("archive");
     run("export", "--events", archive, "--retain=24s");
-    awaitProblem("an event archive", "ARCHIVE_LAGS", "--retain 0s");
+    awaitProblem("an event archive of namespace default", "ARCHIVE_LAGS", "--retain 0s");
 
     run("export", "--events", archive, "--retain=0s", "--skip-gap");
   }

@@ -10,8 +10,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.StoredReplicas;
@@ -63,6 +65,7 @@ final class Diagnosis {
     }
     diagnosis.checkReleases();
     diagnosis.checkTasks();
+    diagnosis.checkArchives();
     return diagnosis
         .conclude()
         .setCluster(cluster)
@@ -201,7 +204,6 @@ final class Diagnosis {
     if (seen.bookies().isEmpty() && !seen.standalone()) {
       add(Problem.STORAGE_UNKNOWN.of("no bookie can be listed", seen.observer()));
     } else if (seen.lacksBookies()) {
-
       add(
           Problem.TOO_FEW_BOOKIES.of(
               "%s of %s bookies are writable, and a write needs %s"
@@ -289,13 +291,27 @@ final class Diagnosis {
         add(Problem.BACKUP_OLD.of("the last backup is " + age.toHours() + " hours old"));
       }
     }
+  }
+
+  private void checkArchives() {
+    Map<String, Double> archiveLags = new TreeMap<>();
     for (RangeRecord range : view.ranges()) {
-      if (range.getHoldsMap().values().stream()
-          .anyMatch(hold -> JournalHolds.used(range, hold, seen.nowMillis()) > MAX_ARCHIVE_LAG)) {
-        add(
-            Problem.ARCHIVE_LAGS.of(
-                "an event archive has used over half of its --retain, after which it gets a gap"));
+      for (JournalHold hold : range.getHoldsMap().values()) {
+        archiveLags.merge(
+            hold.getNamespace(), JournalHolds.used(range, hold, seen.nowMillis()), Math::max);
       }
     }
+    archiveLags.forEach(
+        (namespace, used) -> {
+          String state =
+              used < 1
+                  ? "has used over half of its --retain, after which it gets a gap"
+                  : "has exceeded its --retain, so it may have a gap";
+          if (used > MAX_ARCHIVE_LAG) {
+            add(
+                Problem.ARCHIVE_LAGS.of(
+                    "an event archive of namespace " + namespace + " " + state));
+          }
+        });
   }
 }

@@ -48,7 +48,7 @@ public enum Problem {
   RELEASE_TOO_OLD(Severity.WARNING, "Stop it now, and upgrade it"),
   ARCHIVE_LAGS(
       Severity.WARNING,
-      "Run `tally export --events` again, or end the archive with its option --retain 0s"),
+      "Run `tally export --events` again, with --skip-gap after a gap. Add --retain 0s to end the archive"),
   BACKUP_OLD(Severity.WARNING, "Run `tally backup`, and check its schedule"),
   REBALANCING(Severity.NOTICE, "Wait: the ranges move automatically"),
   SHARD_FAILED(Severity.NOTICE, "Start it again, unless it is removed"),

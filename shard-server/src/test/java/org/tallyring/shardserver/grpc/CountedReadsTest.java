@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -133,13 +135,57 @@ final class CountedReadsTest {
   }
 
   @Test
-  void aHoldExpiresAfterItsRetention() {
+  void anExpiredHoldRetainsNothingAndIsReportedForThreeDays() {
     hold(JournalCursor.getDefaultInstance(), 60_000);
-    RangeRecord range = cluster.coordination.ranges().read(0).join().value();
+    RangeRecord range = range();
+    long end = ShardCluster.NOW + 60_000;
+    RangeRecord expired = JournalHolds.expire(range, end);
+    long later = end + Duration.ofDays(3).toMillis();
 
-    assertThat(JournalHolds.withoutExpired(range, ShardCluster.NOW + 59_999).getHoldsMap())
-        .containsOnlyKeys("lake");
-    assertThat(JournalHolds.withoutExpired(range, ShardCluster.NOW + 60_000).getHoldsMap())
-        .isEmpty();
+    assertThat(JournalHolds.expire(range, end - 1)).isEqualTo(range);
+    assertThat(JournalHolds.isExpired(expired.getHoldsOrThrow("lake"))).isTrue();
+    assertThat(JournalHolds.expire(expired, later - 1)).isEqualTo(expired);
+    assertThat(JournalHolds.expire(expired, later).getHoldsMap()).isEmpty();
+  }
+
+  @Test
+  void anExpiredHoldYieldsItsSlotToANewArchive() {
+    hold(JournalCursor.getDefaultInstance(), 60_000);
+    JournalHold hold = range().getHoldsOrThrow("lake");
+    RangeRecord full = JournalHolds.expire(range(), ShardCluster.NOW + 60_000);
+    for (int i = 0; i <= JournalHolds.MAX_HOLDS; i++) {
+      full = JournalHolds.with(full, "archive-" + i, hold);
+    }
+
+    assertThat(full.getHoldsMap())
+        .hasSize(JournalHolds.MAX_HOLDS)
+        .doesNotContainKeys("lake", "archive-" + JournalHolds.MAX_HOLDS);
+  }
+
+  @Test
+  void aGapIsReportedUntilTheArchiveSkipsIt() {
+    JournalCursor start = hold(JournalCursor.getDefaultInstance(), 0).getFirst();
+    recordThroughMoves(() -> {});
+
+    JournalCursor first = hold(start, 60_000).getFirst();
+    assertThat(used()).isEqualTo(1);
+    hold(first, 60_000);
+    assertThat(used()).isLessThan(0.5);
+  }
+
+  @Test
+  void rejectsAHoldWithAnInvalidNamespace() {
+    HoldJournalRequest request =
+        HoldJournalRequest.newBuilder().setArchive("lake").setNamespace("x".repeat(1_000)).build();
+
+    assertThatThrownBy(() -> admin.holdJournal(request)).hasMessageContaining("INVALID_ARGUMENT");
+  }
+
+  private RangeRecord range() {
+    return cluster.coordination.ranges().read(0).join().value();
+  }
+
+  private double used() {
+    return JournalHolds.used(range(), range().getHoldsOrThrow("lake"), ShardCluster.NOW);
   }
 }

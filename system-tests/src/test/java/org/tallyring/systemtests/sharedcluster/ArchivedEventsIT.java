@@ -44,7 +44,7 @@ final class ArchivedEventsIT {
           .create(
               """
       'metrics':[{'name':'views','labels':['country']},{'name':'revenue','scale':2},{'name':'level','strategy':'last'},
-      {'name':'users','strategy':'distinct'},{'name':'hits','sampled':true},'cart','purchase']""");
+      {'name':'users','strategy':'distinct'},{'name':'hits','sampled':true},{'name':'stock','minimum':0},'cart','purchase']""");
   private final Tenant copy = new Tenant(cluster);
   private final Path archive = processes.directory().resolve(shop.name());
 
@@ -181,14 +181,18 @@ final class ArchivedEventsIT {
             "has a gap",
             Instant.ofEpochMilli(commit.at("/ranges/" + idle + "/until_millis").asLong())
                 .toString());
+    String lagging = "an event archive of namespace " + shop.name() + " has exceeded";
+    await().until(() -> cluster.tally().run("status").stdout().contains(lagging));
     shop.run("export --events --skip-gap --to " + archive);
+    await().until(() -> !cluster.tally().run("status").stdout().contains(lagging));
     assertThat(ArchiveSql.rows(archive, "SELECT key FROM events")).containsExactly("a");
 
     shop.run("snapshot create " + shop.name());
     shop.run("snapshot restore " + shop.name());
     shop.record("{'key':'b','metric':'views'}");
     Tally.Outcome replay = exportAndReplay();
-    assertThat(replay.stderr()).contains("a restore replaced the counts");
+    assertThat(replay.stderr())
+        .contains("a restore replaced the counts", "metric stock no minimum");
     assertThat(replay.stdout()).startsWith("recorded 1, duplicate 0, rejected 0, left out 1");
     assertThat(cluster.tally().run("snapshot", "delete", shop.name()).exitCode()).isZero();
   }

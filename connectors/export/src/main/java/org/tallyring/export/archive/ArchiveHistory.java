@@ -146,7 +146,7 @@ final class ArchiveHistory {
     return missing.asRanges().stream()
         .map(
             time ->
-                "the archive lacks increments that were accepted "
+                "the archive lacks any increments and deletions that were accepted "
                     + (time.hasLowerBound() ? "from " + time.lowerEndpoint() + " to " : "before ")
                     + time.upperEndpoint())
         .toList();

@@ -128,8 +128,13 @@ public final class ArchiveReplay {
         metric.clearStrategy();
       }
       // Without its earlier counts, a key would fall below the minimum.
-      if (!history.omissions().isEmpty()) {
+      if (metric.hasMinimum() && !history.omissions().isEmpty()) {
         metric.clearMinimum();
+        target
+            .notes()
+            .accept(
+                "--create gives metric %s no minimum, because the archive may be incomplete"
+                    .formatted(metric.getName()));
       }
     }
     NamespaceDefinition existing =

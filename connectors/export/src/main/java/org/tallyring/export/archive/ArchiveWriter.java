@@ -166,6 +166,7 @@ final class ArchiveWriter {
         HoldJournalRequest.newBuilder()
             .setRangeId(range)
             .setArchive(state.getArchive())
+            .setNamespace(settings.namespace())
             .setArchivedUntilMillis(read.getUntilMillis())
             .setRetentionMillis(retention.toMillis());
     return cluster.call(

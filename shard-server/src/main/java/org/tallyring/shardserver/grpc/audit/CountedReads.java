@@ -180,6 +180,10 @@ public final class CountedReads {
     if (violation != null) {
       throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "archive", violation);
     }
+    violation = NameRules.violation("namespace", request.getNamespace());
+    if (violation != null && !request.getNamespace().isEmpty()) {
+      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
+    }
     if (request.getRetentionMillis() < 0
         || request.getRetentionMillis() > MAX_RETENTION.toMillis()) {
       throw Errors.invalid(
@@ -204,12 +208,14 @@ public final class CountedReads {
             JournalHold.newBuilder()
                 .setSegment(request.getFrom().getEntry().getSegment())
                 .setSinceMillis(
-                    before == null
+                    before == null || JournalHolds.isExpired(before)
                         ? now
                         : Math.min(
                             now,
                             Math.max(before.getSinceMillis(), request.getArchivedUntilMillis())))
                 .setRetentionMillis(request.getRetentionMillis())
+                .setLapsed(request.hasFrom() && !contains(journal, request.getFrom()))
+                .setNamespace(request.getNamespace())
                 .build());
     if (held == null) {
       throw RangeOwners.unavailable(range.rangeId());

@@ -342,7 +342,7 @@ final class BookKeeperJournal implements RangeJournal {
     collectAfter(
         range ->
             JournalLayout.withoutExpiredSegments(
-                JournalHolds.withoutExpired(range, clock.millis()), retainedFromMillis()));
+                JournalHolds.expire(range, clock.millis()), retainedFromMillis()));
   }
 
   /** Ignores a failure: the record still lists the ledgers, so a later call deletes them. */

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.journal.record;
 
 import com.google.common.collect.Maps;
+import java.time.Duration;
 import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.RangeRecord;
 
@@ -16,27 +17,57 @@ public final class JournalHolds {
   /** Bounds the disk, and the size of the record. */
   private static final int MAX_SEGMENTS = 1_000;
 
+  /** How long an expired hold stays in the record, so that alerts outlast a weekend. */
+  private static final long REPORTED_MILLIS = Duration.ofDays(3).toMillis();
+
+  private static final long NO_SEGMENT = Long.MAX_VALUE;
+
   private JournalHolds() {}
 
   /** Sets a hold if there is room, or removes it if it has no retention. */
   public static RangeRecord with(RangeRecord range, String archive, JournalHold hold) {
     RangeRecord.Builder changed = range.toBuilder().removeHolds(archive);
-    return (hold.getRetentionMillis() == 0 || changed.getHoldsCount() >= MAX_HOLDS
-            ? changed
-            : changed.putHolds(archive, hold))
+    if (hold.getRetentionMillis() == 0) {
+      return changed.build();
+    }
+    if (changed.getHoldsCount() >= MAX_HOLDS) {
+      Maps.filterValues(range.getHoldsMap(), JournalHolds::isExpired)
+          .keySet()
+          .forEach(changed::removeHolds);
+    }
+    return (changed.getHoldsCount() < MAX_HOLDS ? changed.putHolds(archive, hold) : changed)
         .build();
   }
 
-  public static RangeRecord withoutExpired(RangeRecord range, long nowMillis) {
-    return range.toBuilder()
-        .clearHolds()
-        .putAllHolds(
-            Maps.filterValues(range.getHoldsMap(), hold -> used(range, hold, nowMillis) < 1))
-        .build();
+  /** Releases the segments of the holds that have expired, and later removes those holds. */
+  public static RangeRecord expire(RangeRecord range, long nowMillis) {
+    RangeRecord.Builder changed = range.toBuilder();
+    range
+        .getHoldsMap()
+        .forEach(
+            (archive, hold) -> {
+              if (nowMillis - hold.getSinceMillis()
+                  >= hold.getRetentionMillis() + REPORTED_MILLIS) {
+                changed.removeHolds(archive);
+              } else if (lag(range, hold, nowMillis) >= 1) {
+                changed.putHolds(
+                    archive, hold.toBuilder().setSegment(NO_SEGMENT).setLapsed(true).build());
+              }
+            });
+    return changed.build();
   }
 
-  /** The share of its time or segments that a hold has used. It expires at 1. */
+  /** Whether a hold retains nothing, and remains only to be reported. */
+  public static boolean isExpired(JournalHold hold) {
+    return hold.getSegment() == NO_SEGMENT;
+  }
+
+  /** The share of its time or segments that a hold has used; at least 1 if it has lapsed. */
   public static double used(RangeRecord range, JournalHold hold, long nowMillis) {
+    return Math.max(hold.getLapsed() ? 1 : 0, lag(range, hold, nowMillis));
+  }
+
+  private static double lag(RangeRecord range, JournalHold hold, long nowMillis) {
     long segments =
         range.getSegmentsList().stream()
             .filter(segment -> segment.getBegunAtMillis() > hold.getSinceMillis())
@@ -50,6 +81,6 @@ public final class JournalHolds {
     return range.getHoldsMap().values().stream()
         .mapToLong(JournalHold::getSegment)
         .min()
-        .orElse(Long.MAX_VALUE);
+        .orElse(NO_SEGMENT);
   }
 }
