@@ -333,6 +333,21 @@ final class QueryCommandsTest {
     assertThat(tsv.err()).contains("resolution: hour");
   }
 
+  @Test
+  void anUnorderedFunnelHasNoResolution() {
+    cluster
+        .queries()
+        .respond(
+            """
+        dimensions { kind: KIND_FUNNEL_STEP } any_order: true
+        total { count: 8 rows { value: "clicks" count: 8 } rows { value: "buys" count: 2 } }
+        """);
+
+    assertThat(run("funnel clicks,buys --order any").out())
+        .contains("steps count in any order")
+        .doesNotContain("resolution");
+  }
+
   private Shell.Outcome run(String commandLine) {
     return shell.run(words(commandLine));
   }

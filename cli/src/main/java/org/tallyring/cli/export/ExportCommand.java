@@ -277,6 +277,9 @@ public final class ExportCommand implements Callable<Integer> {
           // The thread may be blocked on an unreachable server.
           thread.interrupt();
           thread.join();
+          if (end.isCompletedExceptionally()) {
+            console.note("stopped before the last update; run the export again to resume");
+          }
         },
         end);
   }

@@ -211,7 +211,7 @@ public final class ReplayCommand implements Callable<Integer> {
         || command.commandLine().getParseResult().matchedOptions().stream()
             .anyMatch(mapping.options()::contains)) {
       throw CliException.usage(
-          "an event archive cannot be used with other files, a mapping, --preview, --source, --follow or --undo");
+          "an event archive cannot be used with other files, a mapping, --preview, --source, --follow, --undo, --dry-run or --yes");
     }
     Replay.Totals totals;
     try (ObjectStore store = endpoint.store("FILE", files.get(0), console).get();

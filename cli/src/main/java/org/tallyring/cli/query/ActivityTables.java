@@ -58,6 +58,9 @@ final class ActivityTables {
 
   /** States how precisely the order of a funnel's steps is known. */
   static String resolution(Result result) {
+    if (result.request().getAnyOrder()) {
+      return "steps count in any order";
+    }
     return "resolution: "
         + MetadataFields.bucket(result.response().getLabel())
         + "; steps in the same bucket count as in order";

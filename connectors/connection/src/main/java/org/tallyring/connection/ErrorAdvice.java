@@ -91,7 +91,9 @@ public final class ErrorAdvice {
     if (!advice.isEmpty()) {
       return ConnectorException.failed(description + "; " + advice, failure);
     }
-    return switch (status.getCode()) {
+    // A secured aggregator rejects an unknown method as it does an unknown REST route.
+    boolean unknown = description.contains("a route that this server allows");
+    return switch (unknown ? Status.Code.UNIMPLEMENTED : status.getCode()) {
       case INVALID_ARGUMENT -> ConnectorException.invalid(description);
       case DEADLINE_EXCEEDED ->
           ConnectorException.failed(
