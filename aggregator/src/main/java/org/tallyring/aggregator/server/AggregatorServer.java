@@ -15,7 +15,9 @@ import com.linecorp.armeria.server.healthcheck.SettableHealthChecker;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.util.KeyManagerFactoryWrapper;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -307,9 +309,10 @@ public final class AggregatorServer implements AutoCloseable {
   @Override
   public void close() {
     health.setHealthy(false);
+    List<InetSocketAddress> addresses = List.copyOf(server.activePorts().keySet());
     var unused = server.closeAsync();
     CompletableFuture<Void> portsClosed = new CompletableFuture<>();
-    awaitPortsClosed(portsClosed);
+    awaitPortsClosed(addresses, portsClosed);
     try {
       portsClosed.get(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException timedOut) {
@@ -337,11 +340,22 @@ public final class AggregatorServer implements AutoCloseable {
     return service.build();
   }
 
-  private void awaitPortsClosed(CompletableFuture<Void> portsClosed) {
-    if (server.activePorts().isEmpty()) {
+  private void awaitPortsClosed(
+      List<InetSocketAddress> addresses, CompletableFuture<Void> portsClosed) {
+    if (server.activePorts().isEmpty() && addresses.stream().allMatch(AggregatorServer::isFree)) {
       portsClosed.complete(null);
     } else {
-      services.schedule(() -> awaitPortsClosed(portsClosed), STOP_POLL_INTERVAL);
+      services.schedule(() -> awaitPortsClosed(addresses, portsClosed), STOP_POLL_INTERVAL);
+    }
+  }
+
+  /** With NIO, a closed channel keeps its port until its selector runs again. */
+  private static boolean isFree(InetSocketAddress address) {
+    try (ServerSocket probe = new ServerSocket()) {
+      probe.bind(address);
+      return true;
+    } catch (IOException inUse) {
+      return false;
     }
   }
 }
