@@ -45,22 +45,22 @@ final class Scrape {
   }
 
   MetricSnapshots build() {
-    return new MetricSnapshots(families.keySet().stream().map(this::snapshot).toList());
+    MetricSnapshots.Builder all = MetricSnapshots.builder();
+    families.forEach((family, series) -> all.metricSnapshot(snapshot(family, series)));
+    return all.build();
   }
 
-  private MetricSnapshot snapshot(Family family) {
+  private static MetricSnapshot snapshot(Family family, Map<Labels, Double> series) {
     if (family.name.endsWith("_total")) {
       var counter = CounterSnapshot.builder().name(family.name.replace("_total", ""));
-      series(family)
-          .forEach(
-              (labels, value) ->
-                  counter.dataPoint(new CounterDataPointSnapshot(value, labels, null, 0)));
+      series.forEach(
+          (labels, value) ->
+              counter.dataPoint(new CounterDataPointSnapshot(value, labels, null, 0)));
       return counter.help(family.help).build();
     }
     var gauge = GaugeSnapshot.builder().name(family.name);
-    series(family)
-        .forEach(
-            (labels, value) -> gauge.dataPoint(new GaugeDataPointSnapshot(value, labels, null)));
+    series.forEach(
+        (labels, value) -> gauge.dataPoint(new GaugeDataPointSnapshot(value, labels, null)));
     return gauge.help(family.help).build();
   }
 }
