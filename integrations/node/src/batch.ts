@@ -31,7 +31,7 @@ export interface Entry {
 /**
  * The increments of one request, and what its attempts have established about each. Every attempt
  * has the same identity and body, including the increments that already have a result.
- * If a proxy rejects the body as too large, the batch continues as successive smaller requests.
+ * A batch takes successive requests if a proxy rejects its size, or if one would lose its order.
  */
 export class Batch {
   /** The entries of the request; empty until its first attempt. */
@@ -47,14 +47,13 @@ export class Batch {
   attempts = 0;
   hasValues = false;
   barrier = false;
+  /** The metrics of its negative amounts. */
+  readonly subtracted = new Set<string | null>();
   /** The time from which its age is measured. */
   origin: number;
   firstAge: number | undefined;
   /** The shortest timeout of its callers. */
   timeout = Infinity;
-  /** Whether the last increment of each key has a time, and whether an earlier one differs. */
-  readonly #timed = new Map<string, boolean>();
-  #mixed = false;
   #bytes = 0;
   #maxSent = MAX_INCREMENTS;
 
@@ -80,25 +79,34 @@ export class Batch {
     );
   }
 
-  /** A server counts the events of a request that have a time apart from the others. */
-  reorders(increment: Increment, barrier: boolean): boolean {
-    return (barrier || this.barrier) && this.#mixes(increment);
-  }
-
-  #mixes({ key, time }: Increment): boolean {
-    return this.#mixed || this.#timed.get(key) === (time === undefined);
-  }
-
   add(entry: Entry): void {
-    this.#mixed = this.#mixes(entry.increment);
-    this.#timed.set(entry.increment.key, entry.increment.time !== undefined);
     this.pending.add(entry);
     this.#bytes += Buffer.byteLength(entry.json);
   }
 
-  startRequest(ids: RequestIds): RequestIdentity {
-    this.sent = [...this.pending].slice(0, this.#maxSent);
+  /** `ordered` selects the increments that must count in order with others of their key. */
+  startRequest(ids: RequestIds, ordered?: (increment: Increment) => boolean): RequestIdentity {
+    this.sent = (ordered ? this.#inOrder(ordered) : [...this.pending]).slice(0, this.#maxSent);
     return (this.identity = ids.take());
+  }
+
+  /**
+   * Defers each key from its first switch between increments with and without a time. A server
+   * counts the two kinds of one request separately, in either order.
+   */
+  #inOrder(ordered: (increment: Increment) => boolean): Entry[] {
+    const timed = new Map<string, boolean>();
+    const deferred = new Set<string>();
+    return [...this.pending].filter(({ increment }) => {
+      const { key, time } = increment;
+      if (!deferred.has(key) && ordered(increment)) {
+        if (timed.get(key) === (time === undefined)) {
+          deferred.add(key);
+        }
+        timed.set(key, time !== undefined);
+      }
+      return !deferred.has(key);
+    });
   }
 
   endRequest(ids: RequestIds): void {

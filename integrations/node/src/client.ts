@@ -241,6 +241,8 @@ export class Client {
     }
     try {
       const entry = { json: serialize(metric, key, options), increment: { ...options, metric, key }, waiter };
+      // The caller may reuse its object before the batch is sent.
+      entry.increment.amounts &&= { ...entry.increment.amounts };
       this.#recorder.add(entry);
       return entry;
     } catch (cause) {

@@ -49,6 +49,7 @@ export class Recorder implements ExitHook {
   readonly #flushes = new Map<() => void, Set<Batch>>();
   readonly #requestIds = new RequestIds();
   readonly #isGauge = new Map<string | null, boolean>();
+  readonly #hasMinimum = new Map<string | null, boolean>();
   #newest: Batch | undefined;
   #buffered = 0;
   readonly #inFlight = new Set<Batch>();
@@ -82,14 +83,18 @@ export class Recorder implements ExitHook {
   add(entry: Entry, timeout = Infinity): Batch {
     const now = performance.now();
     let batch = this.#newest;
-    const barrier = this.#isBarrier(entry.increment);
-    if (batch === undefined || batch.isSealed(now) || batch.reorders(entry.increment, barrier)) {
+    if (batch === undefined || batch.isSealed(now)) {
       batch = this.#newest = new Batch(now, now + this.#settings.linger);
       this.#batches.add(batch);
       setExitHook(this, true);
     }
     batch.add(entry);
-    batch.barrier ||= barrier;
+    if (this.#isBarrier(entry.increment)) {
+      batch.barrier = true;
+      for (const metric of subtractedMetrics(entry.increment)) {
+        batch.subtracted.add(metric);
+      }
+    }
     if (this.#needsOrder(entry.increment)) {
       batch.hasValues = true;
       batch.origin = now;
@@ -135,9 +140,19 @@ export class Recorder implements ExitHook {
     return new Set([...this.#batches].filter((batch) => barrier || batch.barrier || (gauge && batch.hasValues)));
   }
 
-  #isBarrier({ delta = 1, amounts }: Increment): boolean {
-    const subtracts = amounts ? Object.values(amounts).some((amount) => Number(amount) < 0) : Number(delta) < 0;
-    return !this.#settings.decides && (this.#settings.ordered || subtracts);
+  #isBarrier(increment: Increment): boolean {
+    return !this.#settings.decides && (this.#settings.ordered || subtractedMetrics(increment).length > 0);
+  }
+
+  /** Selects the increments whose order within a batch matters, if there are any. */
+  #orderedIn(batch: Batch): ((increment: Increment) => boolean) | undefined {
+    if (batch.barrier && this.#settings.ordered) {
+      return () => true;
+    }
+    const bounded = [...batch.subtracted].filter((metric) => this.#hasMinimum.get(metric) ?? true);
+    return bounded.length === 0
+      ? undefined
+      : ({ metric, amounts }) => (amounts ? Object.keys(amounts) : [metric]).some((name) => bounded.includes(name));
   }
 
   /** Whether an increment may set a `last` metric, as far as responses have shown. */
@@ -242,7 +257,7 @@ export class Recorder implements ExitHook {
     this.#inFlight.add(batch);
     const { decides } = this.#settings;
     const first = !batch.identity;
-    const { requestId, sequence } = batch.identity ?? batch.startRequest(this.#requestIds);
+    const { requestId, sequence } = batch.identity ?? batch.startRequest(this.#requestIds, this.#orderedIn(batch));
     if (batch.hasValues && first) {
       batch.origin = Math.max(batch.origin, this.#valuesUntil);
     }
@@ -261,10 +276,8 @@ export class Recorder implements ExitHook {
     if (signal.aborted) {
       return;
     }
-    for (const pair of attempt.gauges?.split(",") ?? []) {
-      const [metric = "", isGauge] = pair.split("=");
-      this.#isGauge.set(metric, isGauge !== "false");
-    }
+    readFlags(attempt.gauges, this.#isGauge);
+    readFlags(attempt.minimums, this.#hasMinimum);
     const { applied = 0, duplicate = 0 } = attempt.document;
     if (batch.hasValues && applied + duplicate > 0) {
       // Any attempt may have counted a duplicate, and the first had the lowest age.
@@ -339,5 +352,20 @@ export class Recorder implements ExitHook {
       this.#exitTimer = undefined;
       setExitHook(this, false);
     }
+  }
+}
+
+function subtractedMetrics({ metric, delta = 1, amounts }: Increment): (string | null)[] {
+  if (amounts) {
+    return Object.keys(amounts).filter((name) => Number(amounts[name]) < 0);
+  }
+  return Number(delta) < 0 ? [metric] : [];
+}
+
+/** Parses a header such as `level=true,bytes=false`. */
+function readFlags(header: string | undefined, flags: Map<string | null, boolean>): void {
+  for (const pair of header?.split(",") ?? []) {
+    const [metric = "", flag] = pair.split("=");
+    flags.set(metric, flag !== "false");
   }
 }

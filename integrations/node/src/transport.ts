@@ -59,6 +59,8 @@ export interface Attempt {
   sent: boolean;
   /** The header `tallyring-gauges`. */
   gauges?: string | undefined;
+  /** The header `tallyring-minimums`. */
+  minimums?: string | undefined;
   /** The id of the cluster that the attempt reached, as far as it is known. */
   cluster?: string | undefined;
 }
@@ -306,10 +308,11 @@ function interpret(server: URL, response: http.IncomingMessage, text: string): A
     [document.applied, document.duplicate] = [document.applied, document.duplicate ?? 0].map(Number);
   }
   const gauges = response.headers["tallyring-gauges"]?.toString();
+  const minimums = response.headers["tallyring-minimums"]?.toString();
   if (status === 200) {
     return document === undefined
       ? unavailable(`the response from ${server.host} is not a JSON object`, true)
-      : { status, document, retryable: false, retryAfter: 0, sent: true, gauges };
+      : { status, document, retryable: false, retryAfter: 0, sent: true, gauges, minimums };
   }
   const { code, reason = `HTTP_${status}`, message = `${server.host} returned HTTP ${status}` } = document ?? {};
   return {
@@ -320,6 +323,7 @@ function interpret(server: URL, response: http.IncomingMessage, text: string): A
     retryAfter: Math.min(Number(response.headers["retry-after"]) * 1_000 || 0, 3_600_000),
     sent: true,
     gauges,
+    minimums,
   };
 }
 

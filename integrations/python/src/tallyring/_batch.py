@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from typing import Any, NamedTuple
 from uuid import uuid4
@@ -55,7 +55,7 @@ class Decision(Future[tuple[bool, Any]]):
 class Batch:
     """The increments of one request. Every attempt has the same body and request id.
 
-    If a proxy rejects the body as too large, the batch continues as successive smaller requests.
+    A batch takes successive requests if a proxy rejects its size, or if one would lose its order.
     Each increment is settled once. The recorder's lock guards all state.
     """
 
@@ -73,9 +73,7 @@ class Batch:
         self.first_age: int | None = None
         self.has_values = False
         self.barrier = False
-        # Whether the first increment of each key has a time, and whether a later one differs.
-        self._timed: dict[str, bool] = {}
-        self._mixed = False
+        self.subtracted: set[str | None] = set()
         self.failures = 0
         self.claimed = False
         self.in_flight = False
@@ -107,13 +105,6 @@ class Batch:
             and self._bytes < _MAX_BYTES
         )
 
-    def reorders(self, increment: Increment, barrier: bool) -> bool:
-        """A server counts the events of a request that have a time apart from the others."""
-        timed = increment.time is not None
-        return (barrier or self.barrier) and (
-            self._mixed or self._timed.get(increment.key, timed) != timed
-        )
-
     def note_value(self, called: float) -> None:
         self.has_values = True
         self.origin = max(self.origin, called)
@@ -122,15 +113,35 @@ class Batch:
         self._unsettled[len(self.events)] = increment, future
         self.events.append(event)
         self._bytes += len(event)
-        timed = increment.time is not None
-        self._mixed |= self._timed.setdefault(increment.key, timed) != timed
 
-    def start_attempt(self, ids: RequestIds) -> tuple[RequestId, list[bytes]]:
+    def start_attempt(
+        self, ids: RequestIds, ordered: Callable[[Increment], bool] | None = None
+    ) -> tuple[RequestId, list[bytes]]:
+        """`ordered` selects the increments that must count in order with others of their key."""
         self.in_flight = True
         if not self.request_id:
             self.request_id = ids.take()
-            self._sent = list(self._unsettled)[: self._max_sent]
+            ready = self._in_order(ordered) if ordered else list(self._unsettled)
+            self._sent = ready[: self._max_sent]
         return self.request_id, [self.events[index] for index in self._sent]
+
+    def _in_order(self, ordered: Callable[[Increment], bool]) -> list[int]:
+        """Defers each key from its first switch between increments with and without a time.
+
+        A server counts the two kinds of one request separately, in either order.
+        """
+        ready = []
+        timed: dict[str, bool] = {}
+        deferred: set[str] = set()
+        for index, (increment, _) in self._unsettled.items():
+            if increment.key in deferred:
+                continue
+            has_time = increment.time is not None
+            if ordered(increment) and timed.setdefault(increment.key, has_time) != has_time:
+                deferred.add(increment.key)
+            else:
+                ready.append(index)
+        return ready
 
     def end_request(self, ids: RequestIds) -> None:
         if self.request_id:

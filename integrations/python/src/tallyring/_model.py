@@ -80,14 +80,14 @@ def encode_increment(increment: Increment, quota: bytes = b"") -> bytes:
     return event
 
 
-def subtracts(increment: Increment) -> bool:
-    """Whether an increment has a negative amount, so that its outcome can depend on the order."""
+def subtracted_metrics(increment: Increment) -> list[str | None]:
+    """The metrics of an increment's negative amounts, whose outcome can depend on the order."""
     try:
         if increment.amounts:
-            return any(amount < 0 for amount in increment.amounts.values())
-        return increment.delta < 0
+            return [metric for metric, amount in increment.amounts.items() if amount < 0]
+        return [increment.metric] if increment.delta < 0 else []
     except (TypeError, ArithmeticError, AttributeError):  # The encoding rejects it.
-        return False
+        return []
 
 
 def encode_document(value: object) -> str:

@@ -7,13 +7,14 @@ import contextlib
 import os
 import sys
 import threading
+from collections.abc import Callable
 from concurrent.futures import Future
 from time import monotonic
 from typing import Any, NamedTuple
 
 from ._batch import MAX_SPAN, Batch, RequestIds
 from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter
-from ._model import Increment, TallyringError, encode_increment, subtracts
+from ._model import Increment, TallyringError, encode_increment, subtracted_metrics
 from ._transport import Response, Transport, backoff
 
 _MIN_CALLBACK_GRACE = 1.0
@@ -67,6 +68,7 @@ class Recorder:
         self._paused_until = 0.0
         self._values_until = float("-inf")
         self._is_gauge: dict[str | None, bool] = {}
+        self._has_minimum: dict[str | None, bool] = {}
         self._last_error: TallyringError | None = None
         self._started = False
         self._closed = False
@@ -121,7 +123,16 @@ class Recorder:
             return {b for b in self._batches if barrier or b.barrier or (gauge and b.has_values)}
 
     def _is_barrier(self, increment: Increment) -> bool:
-        return not self.decides and (self.settings.ordered or subtracts(increment))
+        return not self.decides and (self.settings.ordered or bool(subtracted_metrics(increment)))
+
+    def _ordered_in(self, batch: Batch) -> Callable[[Increment], bool] | None:
+        """Selects the increments whose order within a batch matters, if there are any."""
+        if batch.barrier and self.settings.ordered:
+            return lambda _: True
+        bounded = {metric for metric in batch.subtracted if self._has_minimum.get(metric, True)}
+        if not bounded:
+            return None
+        return lambda increment: not bounded.isdisjoint(increment.amounts or (increment.metric,))
 
     def await_earlier(self, increment: Increment, timeout: float) -> float:
         """Waits for the increments that precede one, and returns the rest of the timeout."""
@@ -157,12 +168,13 @@ class Recorder:
         if self._closed:
             raise TallyringError("CLIENT_CLOSED", "the client is closed; create a new one")
         batch = self._open
-        barrier = self._is_barrier(increment)
-        if batch is None or not batch.accepts(called) or batch.reorders(increment, barrier):
+        if batch is None or not batch.accepts(called):
             batch = self._open = Batch(called, self.reporter)
             self._batches[batch] = None
         batch.add(increment, event, future)
-        batch.barrier |= barrier
+        if self._is_barrier(increment):
+            batch.barrier = True
+            batch.subtracted.update(subtracted_metrics(increment))
         if deadline > batch.deadline:
             batch.deadline = deadline
         if deadline < batch.first_deadline:
@@ -297,7 +309,7 @@ class Recorder:
                 return
             if batch.has_values and not batch.request_id:
                 batch.origin = max(batch.origin, self._values_until)
-            request_id, events = batch.start_attempt(self._request_ids)
+            request_id, events = batch.start_attempt(self._request_ids, self._ordered_in(batch))
         body = b"[" + b",".join(events) + b"]"
         age = int((monotonic() - batch.origin) * 1000)
         if (first_age := batch.first_age) is None:
@@ -311,9 +323,8 @@ class Recorder:
         connection.headers["tallyring-request-id"] = request_id.uuid
         response = self._transport.exchange(connection, "POST", path, body, deadline)
         with self._lock:
-            for pair in filter(None, response.gauges.split(",")):
-                metric, _, is_gauge = pair.partition("=")
-                self._is_gauge[metric] = is_gauge != "false"
+            self._is_gauge.update(_flags(response.gauges))
+            self._has_minimum.update(_flags(response.minimums))
             duplicate = response.document.get("duplicate")
             if batch.has_values and (duplicate or response.document.get("applied")):
                 # Any attempt may have counted a duplicate, and the first had the lowest age.
@@ -362,6 +373,12 @@ class Recorder:
             self._buffered -= len(batch.events)
             batch.end_request(self._request_ids)
             self._progress.notify_all()
+
+
+def _flags(header: str) -> dict[str | None, bool]:
+    """Parses a header such as `level=true,bytes=false`."""
+    pairs = (pair.partition("=") for pair in header.split(",") if pair)
+    return {metric: flag != "false" for metric, _, flag in pairs}
 
 
 @atexit.register

@@ -79,6 +79,7 @@ class Response(NamedTuple):
     gauges: str = ""
     # The id of the cluster that the attempt reached, as far as it is known.
     cluster: str = ""
+    minimums: str = ""
 
     @property
     def retryable(self) -> bool:
@@ -200,8 +201,9 @@ class Transport:
         delay = reply.getheader("retry-after", "")
         retry_after = min(float(delay), _MAX_RETRY_AFTER) if delay.isdecimal() else 0
         gauges = reply.getheader("tallyring-gauges", "")
+        minimums = reply.getheader("tallyring-minimums", "")
         self._cluster = cluster = reply.getheader("tallyring-cluster-id") or self._cluster
-        response = Response(reply.status, _parse(content), retry_after, gauges, cluster)
+        response = Response(reply.status, _parse(content), retry_after, gauges, cluster, minimums)
         if response.retryable or _lacks_ranges(response.document):
             self._rotate(server)
             self._rotate(self._stalled())

@@ -155,13 +155,40 @@ final class MappedEventsIT {
     cluster
         .api()
         .post("/v1/namespaces/mapped/metrics", "{\"name\":\"level\",\"strategy\":\"last\"}");
+
+    awaitHeader(
+        "{\"key\":\"tank\",\"amounts\":{\"kg\":1,\"level\":2}}",
+        "tallyring-gauges",
+        "kg=false,level=true");
+  }
+
+  @Test
+  void aResponseShowsWhichSubtractionsHaveAMinimum() {
+    for (String metric :
+        List.of(
+            "{\"name\":\"balance\",\"scale\":2}",
+            "{\"name\":\"likes\"}",
+            "{\"name\":\"seats\",\"minimum\":0}")) {
+      assertThat(cluster.api().post("/v1/namespaces/mapped/metrics", metric).status())
+          .isEqualTo(200);
+    }
+
+    awaitHeader(
+        """
+        [{"key":"hall","metric":"balance","delta":-0.5},
+         {"key":"hall","metric":"likes","delta":-1},
+         {"key":"hall","amounts":{"kg":1,"seats":-1}}]
+        """,
+        "tallyring-minimums",
+        "balance=false,likes=false,seats=true");
+  }
+
+  private static void awaitHeader(String events, String name, String value) {
     HttpRequest write =
         HttpRequest.newBuilder(
                 URI.create("http://" + cluster.address() + "/v1/namespaces/mapped/events"))
             .header("content-type", "application/json")
-            .POST(
-                HttpRequest.BodyPublishers.ofString(
-                    "{\"key\":\"tank\",\"amounts\":{\"kg\":1,\"level\":2}}"))
+            .POST(HttpRequest.BodyPublishers.ofString(events))
             .build();
     HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     await()
@@ -170,7 +197,7 @@ final class MappedEventsIT {
                 assertThat(
                         http.send(write, HttpResponse.BodyHandlers.discarding())
                             .headers()
-                            .firstValue("tallyring-gauges"))
-                    .hasValue("kg=false,level=true"));
+                            .firstValue(name))
+                    .hasValue(value));
   }
 }

@@ -231,7 +231,7 @@ final class EventsResource {
             .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
             .build();
     Duration timeout = timeout(context);
-    GaugesHeader.add(context, request, namespaces);
+    OrderHeaders.add(context, request, namespaces);
     MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
     return malformed
         .send(() -> calls.record(request, timeout))
