@@ -10,6 +10,8 @@ const MAX_VALUE_SPAN = 1_000;
 const MAX_INCREMENTS = 5_000;
 /** With one more event, a body stays below nginx's default limit of 1 MiB. */
 const MAX_BYTES = 900_000;
+/** Without this bound, splitting the batch of one hot key would take quadratic time. */
+const MAX_SCANNED_PER_SENT = 100;
 
 /** A buffered increment. */
 export interface Entry {
@@ -51,6 +53,8 @@ export class Batch {
   readonly subtracted = new Set<string | null>();
   /** The time from which its age is measured. */
   origin: number;
+  /** Replaces `origin` for a request with a gauge that has no time. */
+  gaugeOrigin: number | undefined;
   firstAge: number | undefined;
   /** The shortest timeout of its callers. */
   timeout = Infinity;
@@ -97,16 +101,24 @@ export class Batch {
   #inOrder(ordered: (increment: Increment) => boolean): Entry[] {
     const timed = new Map<string, boolean>();
     const deferred = new Set<string>();
-    return [...this.pending].filter(({ increment }) => {
-      const { key, time } = increment;
-      if (!deferred.has(key) && ordered(increment)) {
+    const ready: Entry[] = [];
+    let scanned = 0;
+    for (const entry of this.pending) {
+      if (scanned++ > MAX_SCANNED_PER_SENT * ready.length) {
+        break;
+      }
+      const { key, time } = entry.increment;
+      if (!deferred.has(key) && ordered(entry.increment)) {
         if (timed.get(key) === (time === undefined)) {
           deferred.add(key);
         }
         timed.set(key, time !== undefined);
       }
-      return !deferred.has(key);
-    });
+      if (!deferred.has(key)) {
+        ready.push(entry);
+      }
+    }
+    return ready;
   }
 
   endRequest(ids: RequestIds): void {

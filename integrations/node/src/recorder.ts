@@ -259,9 +259,10 @@ export class Recorder implements ExitHook {
     const first = !batch.identity;
     const { requestId, sequence } = batch.identity ?? batch.startRequest(this.#requestIds, this.#orderedIn(batch));
     if (batch.hasValues && first) {
-      batch.origin = Math.max(batch.origin, this.#valuesUntil);
+      const gauge = batch.sent.some(({ increment }) => increment.time === undefined && this.#needsOrder(increment));
+      batch.gaugeOrigin = gauge ? Math.max(batch.origin, this.#valuesUntil) : undefined;
     }
-    const age = Math.floor(now - batch.origin);
+    const age = Math.floor(now - (batch.gaugeOrigin ?? batch.origin));
     const firstAge = (batch.firstAge ??= age);
     const query = decides ? "returning=count&numbers=text" : `age_ms=${age}`;
     const path = `${this.#settings.path}/events?partial=true&sequence=${sequence}&${query}`;
@@ -279,7 +280,7 @@ export class Recorder implements ExitHook {
     readFlags(attempt.gauges, this.#isGauge);
     readFlags(attempt.minimums, this.#hasMinimum);
     const { applied = 0, duplicate = 0 } = attempt.document;
-    if (batch.hasValues && applied + duplicate > 0) {
+    if (batch.gaugeOrigin !== undefined && applied + duplicate > 0) {
       // Any attempt may have counted a duplicate, and the first had the lowest age.
       this.#valuesUntil = Math.max(this.#valuesUntil, performance.now() - (duplicate > 0 ? firstAge : age));
     }

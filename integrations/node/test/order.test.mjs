@@ -2,15 +2,20 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { accept, connect, fakeServer, respond } from "./fake-server.mjs";
 
-/** Records one batch, with a time on each even delta. Returns the deltas by request. */
+/** Gives each even delta a time. */
+function record(client, increments) {
+  for (const [metric, key, delta] of increments) {
+    client.record(metric, key, { delta, time: delta % 2 ? undefined : new Date("2026-11-24") });
+  }
+}
+
+/** Records one batch, and returns the deltas by request. */
 async function send(t, increments, responders = [accept], options = {}) {
   const server = await fakeServer(t, responders);
   const { client, failures } = connect(t, server, options);
   const now = performance.now();
   const clock = t.mock.method(performance, "now", () => now);
-  for (const [metric, key, delta] of increments) {
-    client.record(metric, key, { delta, time: delta % 2 ? undefined : new Date("2026-11-24") });
-  }
+  record(client, increments);
   clock.mock.restore();
   await client.flush();
   assert.deepEqual(failures, []);
@@ -37,4 +42,15 @@ test("a metric without a minimum needs no further request", async (t) => {
 test("an ordered client keeps the order of all metrics", async (t) => {
   const increments = [...of("likes", "a", -2), ...of("views", "a", 3), ...of("likes", "a", 4)];
   assert.deepEqual(await send(t, increments, noMinimum, { ordered: true }), ["-2", "3", "4"]);
+});
+
+test("later requests keep the time of a batch with a gauge", async (t) => {
+  const server = await fakeServer(t);
+  const { client } = connect(t, server);
+  const start = Math.floor(performance.now());
+  t.mock.method(performance, "now", () => start + 1_000 * server.requests.length);
+  client.record("level", "tank", { value: 1 });
+  record(client, of("stock", "a", 9, -2, -3, -4));
+  await client.flush();
+  assert.equal(server.requests.map((request) => request.age).join(), "0,1000,2000,3000");
 });

@@ -1,5 +1,6 @@
 """Tests the requests for keys whose increments alternate between having a time and not."""
 
+from contextlib import contextmanager
 from datetime import datetime, timezone
 from time import monotonic
 from unittest import mock
@@ -13,11 +14,7 @@ class OrderTest(ClientTestCase):
     def send(self, *increments, **options):
         """Records one batch, with a time on each even delta. Returns the deltas by request."""
         client = self.client(**options)
-        frozen = mock.Mock(return_value=monotonic())
-        with (
-            mock.patch("tallyring._client.monotonic", frozen),
-            mock.patch("tallyring._recorder.monotonic", frozen),
-        ):
+        with self.clock():
             for metric, key, delta in increments:
                 client.record(metric, key, delta, time=None if delta % 2 else TIME)
         self.flush(client)
@@ -41,6 +38,30 @@ class OrderTest(ClientTestCase):
         self.report_no_minimum()
         sent = self.send(("likes", "a", -2), ("views", "a", 3), ("likes", "a", 4), ordered=True)
         self.assertEqual(sent, [[-2], [3], [4]])
+
+    def test_later_requests_keep_the_time_of_a_batch_with_a_gauge(self):
+        client = self.client()
+        with self.clock():
+            client.record("level", "tank", value=1)
+            for delta in (9, -2, -3, -4):
+                client.record("stock", "a", delta, time=None if delta % 2 else TIME)
+            self.flush(client)
+        ages = [int(request.parameters["age_ms"]) for request in self.server.requests]
+        self.assertEqual(ages, [0, 1000, 2000, 3000])
+
+    @contextmanager
+    def clock(self):
+        """Stops the client's clock, except for 1 s per request."""
+        start = int(monotonic())
+
+        def now():
+            return start + len(self.server.requests)
+
+        with (
+            mock.patch("tallyring._client.monotonic", now),
+            mock.patch("tallyring._recorder.monotonic", now),
+        ):
+            yield
 
     def report_no_minimum(self):
         header = "tallyring-minimums", "likes=false"

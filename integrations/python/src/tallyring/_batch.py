@@ -18,6 +18,8 @@ _MAX_VALUE_SPAN = 1.0
 _MAX_EVENTS = 5_000
 # With one more event, a body stays below nginx's default limit of 1 MiB.
 _MAX_BYTES = 900_000
+# Without this bound, splitting the batch of one hot key would take quadratic time.
+_MAX_SCANNED_PER_SENT = 100
 
 
 class RequestId(NamedTuple):
@@ -70,6 +72,8 @@ class Batch:
         self.first_deadline = float("inf")
         # The time from which its age is measured.
         self.origin = created
+        # Replaces `origin` for a request with a gauge that has no time.
+        self.gauge_origin: float | None = None
         self.first_age: int | None = None
         self.has_values = False
         self.barrier = False
@@ -125,16 +129,22 @@ class Batch:
             self._sent = ready[: self._max_sent]
         return self.request_id, [self.events[index] for index in self._sent]
 
+    def sends(self, condition: Callable[[Increment], bool]) -> bool:
+        """Whether a new request has an increment that meets the condition."""
+        return any(condition(self._unsettled[index][0]) for index in self._sent)
+
     def _in_order(self, ordered: Callable[[Increment], bool]) -> list[int]:
         """Defers each key from its first switch between increments with and without a time.
 
         A server counts the two kinds of one request separately, in either order.
         """
-        ready = []
+        ready: list[int] = []
         timed: dict[str, bool] = {}
         deferred: set[str] = set()
-        for index, (increment, _) in self._unsettled.items():
+        for scanned, (index, (increment, _)) in enumerate(self._unsettled.items()):
             if increment.key in deferred:
+                if scanned > _MAX_SCANNED_PER_SENT * len(ready):
+                    break
                 continue
             has_time = increment.time is not None
             if ordered(increment) and timed.setdefault(increment.key, has_time) != has_time:

@@ -307,11 +307,14 @@ class Recorder:
             if batch not in self._batches:  # It has been reported as not counted.
                 connection.http.close()
                 return
-            if batch.has_values and not batch.request_id:
-                batch.origin = max(batch.origin, self._values_until)
+            first = not batch.request_id
             request_id, events = batch.start_attempt(self._request_ids, self._ordered_in(batch))
+            if first and batch.has_values:
+                gauge = batch.sends(lambda sent: sent.time is None and self.needs_order(sent))
+                batch.gauge_origin = max(batch.origin, self._values_until) if gauge else None
         body = b"[" + b",".join(events) + b"]"
-        age = int((monotonic() - batch.origin) * 1000)
+        origin = batch.origin if batch.gauge_origin is None else batch.gauge_origin
+        age = int((monotonic() - origin) * 1000)
         if (first_age := batch.first_age) is None:
             first_age = batch.first_age = age
             if self.decides and len(events) > 1:
@@ -326,7 +329,7 @@ class Recorder:
             self._is_gauge.update(_flags(response.gauges))
             self._has_minimum.update(_flags(response.minimums))
             duplicate = response.document.get("duplicate")
-            if batch.has_values and (duplicate or response.document.get("applied")):
+            if batch.gauge_origin is not None and (duplicate or response.document.get("applied")):
                 # Any attempt may have counted a duplicate, and the first had the lowest age.
                 counted = monotonic() - (first_age if duplicate else age) / 1000
                 self._values_until = max(self._values_until, counted)
