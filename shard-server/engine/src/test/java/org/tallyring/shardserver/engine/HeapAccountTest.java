@@ -8,6 +8,7 @@ import static org.tallyring.shardserver.engine.Batches.UID;
 
 import com.google.protobuf.ByteString;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryType;
 import java.util.Random;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
@@ -301,8 +302,16 @@ final class HeapAccountTest {
     long least = Long.MAX_VALUE;
     for (int i = 0; i < 4; i++) {
       System.gc();
-      least = Math.min(least, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+      least = Math.min(least, usedAfterCollection());
     }
     return least;
+  }
+
+  /** The current usage would include each allocation buffer that a thread has taken since. */
+  private static long usedAfterCollection() {
+    return ManagementFactory.getMemoryPoolMXBeans().stream()
+        .filter(pool -> pool.getType() == MemoryType.HEAP)
+        .mapToLong(pool -> pool.getCollectionUsage().getUsed())
+        .sum();
   }
 }
