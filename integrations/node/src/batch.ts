@@ -49,8 +49,11 @@ export class Batch {
   attempts = 0;
   hasValues = false;
   barrier = false;
-  /** The metrics of its negative amounts. */
-  readonly subtracted = new Set<string | null>();
+  /**
+   * The subtracted metrics that may have a minimum. Only its own responses rule one out, because a
+   * metric can be recreated.
+   */
+  readonly bounded = new Set<string | null>();
   /** The time from which its age is measured. */
   origin: number;
   /** Replaces `origin` for a request with a gauge that has no time. */

@@ -49,7 +49,6 @@ export class Recorder implements ExitHook {
   readonly #flushes = new Map<() => void, Set<Batch>>();
   readonly #requestIds = new RequestIds();
   readonly #isGauge = new Map<string | null, boolean>();
-  readonly #hasMinimum = new Map<string | null, boolean>();
   #newest: Batch | undefined;
   #buffered = 0;
   readonly #inFlight = new Set<Batch>();
@@ -92,7 +91,7 @@ export class Recorder implements ExitHook {
     if (this.#isBarrier(entry.increment)) {
       batch.barrier = true;
       for (const metric of subtractedMetrics(entry.increment)) {
-        batch.subtracted.add(metric);
+        batch.bounded.add(metric);
       }
     }
     if (this.#needsOrder(entry.increment)) {
@@ -149,10 +148,9 @@ export class Recorder implements ExitHook {
     if (batch.barrier && this.#settings.ordered) {
       return () => true;
     }
-    const bounded = [...batch.subtracted].filter((metric) => this.#hasMinimum.get(metric) ?? true);
-    return bounded.length === 0
+    return batch.bounded.size === 0
       ? undefined
-      : ({ metric, amounts }) => (amounts ? Object.keys(amounts) : [metric]).some((name) => bounded.includes(name));
+      : ({ metric, amounts }) => (amounts ? Object.keys(amounts) : [metric]).some((name) => batch.bounded.has(name));
   }
 
   /** Whether an increment may set a `last` metric, as far as responses have shown. */
@@ -277,8 +275,14 @@ export class Recorder implements ExitHook {
     if (signal.aborted) {
       return;
     }
-    readFlags(attempt.gauges, this.#isGauge);
-    readFlags(attempt.minimums, this.#hasMinimum);
+    for (const [metric, isGauge] of flags(attempt.gauges)) {
+      this.#isGauge.set(metric, isGauge);
+    }
+    for (const [metric, hasMinimum] of flags(attempt.minimums)) {
+      if (!hasMinimum) {
+        batch.bounded.delete(metric);
+      }
+    }
     const { applied = 0, duplicate = 0 } = attempt.document;
     if (batch.gaugeOrigin !== undefined && applied + duplicate > 0) {
       // Any attempt may have counted a duplicate, and the first had the lowest age.
@@ -364,9 +368,9 @@ function subtractedMetrics({ metric, delta = 1, amounts }: Increment): (string |
 }
 
 /** Parses a header such as `level=true,bytes=false`. */
-function readFlags(header: string | undefined, flags: Map<string | null, boolean>): void {
-  for (const pair of header?.split(",") ?? []) {
+function flags(header: string | undefined): [string, boolean][] {
+  return (header?.split(",") ?? []).map((pair) => {
     const [metric = "", flag] = pair.split("=");
-    flags.set(metric, flag !== "false");
-  }
+    return [metric, flag !== "false"];
+  });
 }

@@ -39,6 +39,16 @@ test("a metric without a minimum needs no further request", async (t) => {
   assert.deepEqual(await send(t, of("likes", "a", -2, 3, -4, 5), noMinimum), ["-2", "3,-4,5"]);
 });
 
+test("a metric may have gained a minimum since the last batch", async (t) => {
+  const server = await fakeServer(t, noMinimum);
+  const { client } = connect(t, server);
+  record(client, of("likes", "a", -1));
+  await client.flush();
+  record(client, of("likes", "a", 2, -1));
+  await client.flush();
+  assert.equal(server.requests.map((request) => request.body.length).join(), "1,1,1");
+});
+
 test("an ordered client keeps the order of all metrics", async (t) => {
   const increments = [...of("likes", "a", -2), ...of("views", "a", 3), ...of("likes", "a", 4)];
   assert.deepEqual(await send(t, increments, noMinimum, { ordered: true }), ["-2", "3", "4"]);

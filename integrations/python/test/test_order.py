@@ -34,6 +34,17 @@ class OrderTest(ClientTestCase):
         sent = self.send(*(("likes", "a", delta) for delta in (-2, 3, -4, 5)))
         self.assertEqual(sent, [[-2], [3, -4, 5]])
 
+    def test_a_metric_may_have_gained_a_minimum_since_the_last_batch(self):
+        self.report_no_minimum()
+        client = self.client()
+        client.record("likes", "a", -1)
+        self.flush(client)
+        with self.clock():
+            client.record("likes", "a", 2, time=TIME)
+            client.record("likes", "a", -1)
+        self.flush(client)
+        self.assertEqual([len(request.body) for request in self.server.requests], [1, 1, 1])
+
     def test_an_ordered_client_keeps_the_order_of_all_metrics(self):
         self.report_no_minimum()
         sent = self.send(("likes", "a", -2), ("views", "a", 3), ("likes", "a", 4), ordered=True)

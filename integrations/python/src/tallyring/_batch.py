@@ -77,7 +77,9 @@ class Batch:
         self.first_age: int | None = None
         self.has_values = False
         self.barrier = False
-        self.subtracted: set[str | None] = set()
+        # The subtracted metrics that may have a minimum. Only its own responses rule one out,
+        # because a metric can be recreated.
+        self.bounded: set[str | None] = set()
         self.failures = 0
         self.claimed = False
         self.in_flight = False

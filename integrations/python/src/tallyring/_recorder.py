@@ -68,7 +68,6 @@ class Recorder:
         self._paused_until = 0.0
         self._values_until = float("-inf")
         self._is_gauge: dict[str | None, bool] = {}
-        self._has_minimum: dict[str | None, bool] = {}
         self._last_error: TallyringError | None = None
         self._started = False
         self._closed = False
@@ -129,7 +128,7 @@ class Recorder:
         """Selects the increments whose order within a batch matters, if there are any."""
         if batch.barrier and self.settings.ordered:
             return lambda _: True
-        bounded = {metric for metric in batch.subtracted if self._has_minimum.get(metric, True)}
+        bounded = batch.bounded
         if not bounded:
             return None
         return lambda increment: not bounded.isdisjoint(increment.amounts or (increment.metric,))
@@ -174,7 +173,7 @@ class Recorder:
         batch.add(increment, event, future)
         if self._is_barrier(increment):
             batch.barrier = True
-            batch.subtracted.update(subtracted_metrics(increment))
+            batch.bounded.update(subtracted_metrics(increment))
         if deadline > batch.deadline:
             batch.deadline = deadline
         if deadline < batch.first_deadline:
@@ -327,7 +326,7 @@ class Recorder:
         response = self._transport.exchange(connection, "POST", path, body, deadline)
         with self._lock:
             self._is_gauge.update(_flags(response.gauges))
-            self._has_minimum.update(_flags(response.minimums))
+            batch.bounded -= {name for name, flag in _flags(response.minimums).items() if not flag}
             duplicate = response.document.get("duplicate")
             if batch.gauge_origin is not None and (duplicate or response.document.get("applied")):
                 # Any attempt may have counted a duplicate, and the first had the lowest age.
