@@ -88,6 +88,8 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getBackUpRangeMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getRecordTaskSuccessMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getCountReplicasMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getHoldUpgradeMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getFinalizeUpgradeMethod(), CHANGE_CLUSTER);
 
     put(AdminServiceGrpc.getGetStatusMethod(), SEE_CLUSTER);
     put(AdminServiceGrpc.getListRangesMethod(), SEE_CLUSTER);

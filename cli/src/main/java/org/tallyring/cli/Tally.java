@@ -30,6 +30,7 @@ import org.tallyring.cli.cluster.RangesCommand;
 import org.tallyring.cli.cluster.RebalanceCommand;
 import org.tallyring.cli.cluster.ShardsCommand;
 import org.tallyring.cli.cluster.StatusCommand;
+import org.tallyring.cli.cluster.UpgradeCommand;
 import org.tallyring.cli.cluster.UsageCommand;
 import org.tallyring.cli.export.ExportCommand;
 import org.tallyring.cli.ingest.KafkaCommand;
@@ -253,6 +254,7 @@ public final class Tally {
     commands.put("rebalance", () -> new RebalanceCommand(console));
     commands.put("verify", () -> new VerifyCommand(console));
     commands.put("repair", () -> new RepairCommand(console));
+    commands.put("upgrade", () -> UpgradeCommand.commandLine(console));
     commands.put("log", () -> new LogCommand(console));
     commands.put("bench", () -> new BenchCommand(console));
     commands.put("token", () -> TokenCommand.commandLine(console));

@@ -24,16 +24,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Tally;
+import org.tallyring.systemtests.process.PreviousRelease;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 
 /**
- * Opens a data directory of each storage format, which the script {@code stored-data/write} made
- * with the release of that format. Expected counts are sums of the events in the archive.
+ * Opens a data directory of each released storage format, which the script {@code
+ * stored-data/write} made with the release of that format. Expected counts are sums of the events
+ * in the archive.
  *
  * <p>Event ids expire by the clock, so no retry is sent here. Instead the journal ends with
  * retries, which its replay counts twice unless it finds their ids in the snapshot or the history
@@ -51,7 +52,7 @@ final class StoredDataIT {
   private record Event(String key, String time, long delta, String country) {}
 
   static IntStream formats() {
-    return IntStream.rangeClosed(1, StorageFormat.LATEST);
+    return IntStream.rangeClosed(1, PreviousRelease.STORAGE_FORMAT);
   }
 
   @ParameterizedTest(name = "format {0}")

@@ -14,8 +14,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Caller;
-import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
@@ -62,22 +60,6 @@ public final class RecordCalls {
   /** Bypasses gRPC for the shard at this address from now on. */
   public void addInProcessShard(String address, Recorder shard) {
     inProcessShards.put(address, shard);
-  }
-
-  /**
-   * Checks that every shard enforces a writer's roles. A shard before 0.5.0 ignores that a write is
-   * blind.
-   *
-   * @throws StatusRuntimeException UPGRADE_REQUIRED
-   */
-  public void checkEnforced(Caller writer) {
-    if (writer.grants().stream().anyMatch(grant -> grant.role() == Role.INGEST)
-        && !cluster.topology().shardsOlderThan("0.5.0").isEmpty()) {
-      throw Errors.of(
-          Status.Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "a live shard does not support the role ingest. Upgrade every shard, then retry");
-    }
   }
 
   /** Records a request. Once sent, it fails over to another shard only if it has a request id. */

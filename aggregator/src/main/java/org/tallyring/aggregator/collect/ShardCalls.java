@@ -272,7 +272,10 @@ public final class ShardCalls {
     }
 
     private boolean isRetryable(CompletableFuture<R> attempt, Throwable failure) {
-      return wasNeverSent(attempt) || retry == Retry.SAFE && isShardUnavailable(failure);
+      // During an upgrade, another shard may have a method that this one lacks.
+      return wasNeverSent(attempt)
+          || Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
+          || (retry == Retry.SAFE && isShardUnavailable(failure));
     }
 
     private static boolean wasNeverSent(CompletableFuture<?> attempt) {

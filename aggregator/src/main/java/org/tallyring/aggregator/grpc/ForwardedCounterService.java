@@ -3,7 +3,6 @@ package org.tallyring.aggregator.grpc;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.AuthorizationContext;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -39,15 +38,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
 
   @Override
   public void record(RecordRequest request, StreamObserver<RecordResponse> observer) {
-    checkWriter();
     UnaryReply.of(writes.record(request, UnaryReply.timeout()), observer);
-  }
-
-  private void checkWriter() {
-    AuthorizationContext authorization = AuthorizationContext.current();
-    if (authorization != null) {
-      writes.checkEnforced(authorization.caller());
-    }
   }
 
   private @Nullable String ownerAddress(String namespace, ByteString key) {
@@ -99,7 +90,6 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
   @Override
   public StreamObserver<RecordStreamRequest> recordStream(
       StreamObserver<RecordStreamResponse> observer) {
-    checkWriter();
     return new ForwardedStream<>(
             cluster, calls, CounterServiceGrpc.getRecordStreamMethod(), observer, response -> {})
         .start();

@@ -217,7 +217,6 @@ final class EventsResource {
       return reply.of(RecordResponse.getDefaultInstance());
     }
     Caller caller = RestAuthorizer.callerOf(context);
-    calls.checkEnforced(caller);
     String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
     // Segment's SDKs batch unrelated events, and drop all of them after a 4xx.
     boolean fromSdk = segment && requestId == null && !partial;

@@ -64,6 +64,7 @@ public final class RestServices {
             new SnapshotsResource(admin),
             new PlacementResource(cluster, admin),
             new BookiesResource(admin),
+            new UpgradeResource(admin),
             new IncrementsResource(admin),
             new UsageResource(admin),
             new ClusterResource(cluster, collected, admin),

@@ -87,7 +87,7 @@ final class IncrementalBackup {
     manifest =
         BackupManifest.newBuilder()
             .setFormat(BackupRepository.FORMAT)
-            .setStorageFormat(StorageFormat.LATEST)
+            .setStorageFormat(StorageFormat.OF_BACKUPS)
             .setClusterId(topology.getClusterId())
             .setStartedAtMillis(started.toEpochMilli());
     List<String> own = repository.idsByCluster(console::note).get(topology.getClusterId());

@@ -27,8 +27,8 @@ import org.tallyring.proto.internal.v1.PortableChunk;
 import org.tallyring.proto.internal.v1.PortableHeader;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryException;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Reads one incremental backup. A small namespace is sent as it is stored. Any other restore needs
@@ -123,7 +123,7 @@ final class StoredBackup {
             ByteString.copyFrom(
                 Lists.transform(chunksOf(range, small), UnsafeByteOperations::unsafeWrap));
         RangeState parsed = state.isEmpty() ? null : RangeState.parse(state);
-        if (parsed != null && parsed.head().getFormat() < StorageFormat.V5) {
+        if (parsed != null && !Feature.EVICTION.isIn(parsed.head().getFormat())) {
           return Optional.empty();
         }
         content.addStates(

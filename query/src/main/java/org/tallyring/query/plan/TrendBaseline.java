@@ -1,7 +1,6 @@
 package org.tallyring.query.plan;
 
 import com.google.common.primitives.Doubles;
-import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -9,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -20,8 +18,6 @@ import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.Baseline;
-import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.query.scan.Scan;
 import org.tallyring.query.usual.Usual;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.Resolved;
@@ -147,12 +143,8 @@ public final class TrendBaseline {
     scan.getScoringBuilder().setBaselineMillis(baselineMillis).setElapsedMillis(elapsedMillis);
     List<double[]> rows = rows(sample);
     boolean unobserved = kind == Kind.RIGHT_BEFORE && from != first;
-    if (sample.getVersion() < Scan.VERSION) {
-      scoreAsVersion1(scan);
-    } else {
-      double weight = partialWeight(shares, rows.size(), (double) elapsedMillis / baselineMillis);
-      score(scan, noises(rows).setPartialWeight(weight).setUnobserved(unobserved));
-    }
+    double weight = partialWeight(shares, rows.size(), (double) elapsedMillis / baselineMillis);
+    score(scan, noises(rows).setPartialWeight(weight).setUnobserved(unobserved));
     boolean fellBack =
         kind == Kind.RIGHT_BEFORE && !unobserved && !plan.request().getTrend().hasBaselineHours();
     return TimedScan.of(scan, present)
@@ -163,9 +155,6 @@ public final class TrendBaseline {
                 .setStartTime(
                     ProtoTimes.timestamp(Math.max(from, parts.get(parts.size() - 1).startMillis())))
                 .build())
-        .withNote(
-            sample.getVersion() < Scan.VERSION,
-            "scores assume Poisson noise until every shard is upgraded")
         .withNote(
             kind == Kind.DAYS,
             "no earlier week has counts at this time, so the usual counts are those of the previous days")
@@ -181,16 +170,6 @@ public final class TrendBaseline {
                 && plan.scan().getAscending()
                 && time.nowMillis() < present.interval().endMillis(),
             "the users so far are compared with whole windows, so most keys seem to fall; use at=sealed");
-  }
-
-  private void scoreAsVersion1(ScanPlan.Builder scan) {
-    if (scan.getAscending()) {
-      throw Errors.of(
-          Status.Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "some shard cannot rank falling keys. Upgrade every shard, then retry");
-    }
-    scan.getColumnsBuilder(scan.getScoring().getColumns(1)).setBaseline(references());
   }
 
   private Period references() {

@@ -212,8 +212,8 @@ public final class Scorer {
   }
 
   /**
-   * The two-sample Poisson statistic of scan version 1, which all shards use while a server of
-   * release 0.5.0 takes part.
+   * The two-sample Poisson statistic of scan version 1, which 0.6.0 requests if its sample is
+   * missing.
    */
   private long growth(long count, long baseline) {
     double ratio = (double) scoring.getElapsedMillis() / scoring.getBaselineMillis();

@@ -69,7 +69,7 @@ public final class Admission {
             batch ->
                 batch.prefetch.load(batch.namespace.getUid()) ? null : new Verdict.AwaitPrefetch(),
             new RowCheck(validator, dryRun, memory::checkRejection),
-            new QuotaCheck(pipeline),
+            new QuotaCheck(),
             new PrefetchCheck(engine.history()),
             memory,
             // A definition can change counts, as a restore does, so it precedes the checks of
@@ -135,13 +135,7 @@ public final class Admission {
 
   private Candidate candidate(Submission submission, Prefetch prefetch) {
     return new Candidate(
-        submission,
-        definitions,
-        clock.millis(),
-        engine.journalTimeMillis(),
-        pipeline.format(),
-        prefetch,
-        columns);
+        submission, definitions, clock.millis(), engine.journalTimeMillis(), prefetch, columns);
   }
 
   private @Nullable Verdict checkSize(Candidate batch) {

@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.admission;
 
 import com.google.common.collect.Iterables;
-import java.util.List;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.recording.CountedRow;
@@ -11,7 +10,6 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.quota.Quotas;
 
 /** A batch that is being checked, or is admitted and in flight. */
@@ -39,7 +37,6 @@ final class Candidate {
       PendingDefinitions definitions,
       long nowMillis,
       long journalTimeMillis,
-      int format,
       Prefetch prefetch,
       BatchColumns columns) {
     this.submission = submission;
@@ -54,11 +51,8 @@ final class Candidate {
             .setNamespaceUid(namespace.getUid())
             .setAcceptedAtMillis(Math.max(nowMillis, journalTimeMillis))
             .setAgeMillis(submission.batch().ageMillis())
-            .setAgesPlainRows(format >= StorageFormat.V5 && submission.batch().ageMillis() != 0)
-            .addAllMetricVersions(
-                format >= StorageFormat.V6
-                    ? CountedRow.metricVersions(inEffect, submission.batch().metrics())
-                    : List.of())
+            .setAgesPlainRows(submission.batch().ageMillis() != 0)
+            .addAllMetricVersions(CountedRow.metricVersions(inEffect, submission.batch().metrics()))
             .setBatch(submission.batch().bytes())
             .build();
   }

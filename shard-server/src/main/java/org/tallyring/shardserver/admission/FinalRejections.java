@@ -13,7 +13,6 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Repeats the rejection of a retry for every other attempt of the same batch. Belongs to the
@@ -108,7 +107,7 @@ final class FinalRejections {
       RecordBatch parsed = RecordBatch.parseFrom(batch.bytes());
       List<Integer> indexes = parsed.getIncrementIndexesList();
       RecordStreamResponse.Builder named = response.toBuilder();
-      if (!indexes.isEmpty() && pipeline.format() >= StorageFormat.V6) {
+      if (!indexes.isEmpty()) {
         named.getResultsBuilder().setRequestContext(parsed.getRequestContext());
       }
       return named
@@ -137,7 +136,7 @@ final class FinalRejections {
             .setSessionId(ByteString.copyFrom(attempt.session.toByteArray()))
             .setSequence(attempt.sequence)
             .setRequestFingerprint(attempt.fingerprint)
-            .setNamespaceUid(pipeline.format() < StorageFormat.V5 ? 0 : namespaceUid)
+            .setNamespaceUid(namespaceUid)
             .setResponse(response.toByteString());
     var unused =
         pipeline

@@ -18,7 +18,6 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.StateKind;
 import org.tallyring.shardserver.engine.StateUsage;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.window.Elapsed;
@@ -79,9 +78,6 @@ final class MemoryRejections {
    * their increments are rejected, so the key TTL would take them for idle.
    */
   private void keepKeysAlive(Candidate batch) {
-    if (pipeline.format() < StorageFormat.V6) {
-      return;
-    }
     List<Activity> due = new ArrayList<>();
     engine
         .dryRun()

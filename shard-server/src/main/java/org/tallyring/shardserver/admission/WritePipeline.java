@@ -9,9 +9,6 @@ public interface WritePipeline {
   /** Whether nothing is queued or in flight. */
   boolean isIdle();
 
-  /** The storage format in which an entry that is queued now will be applied. */
-  int format();
-
   /** The size limit of a batch, in bytes. */
   int maxBatchBytes();
 

@@ -11,12 +11,11 @@ import java.util.TreeSet;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.Drain;
+import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.StoredReplicas;
-import org.tallyring.proto.internal.v1.TaskSuccesses;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * An immutable snapshot of the cluster's coordination state. It can be stale, so every decision
@@ -31,7 +30,7 @@ import org.tallyring.shardserver.history.StorageFormat;
  * @param namespaces the definitions by name
  * @param registered the shards that have a session, including those that count as failed: see
  *     {@link Suspicions}
- * @param tasks the last successes of backups and verifications
+ * @param maintenance the state of scheduled tasks and upgrades
  */
 public record ClusterView(
     ClusterConfig config,
@@ -41,7 +40,7 @@ public record ClusterView(
     List<RangeRecord> ranges,
     NamespaceCatalog namespaces,
     SortedMap<String, Member> registered,
-    TaskSuccesses tasks) {
+    Maintenance maintenance) {
 
   /**
    * Builds a view, and applies the shards' suspicions.
@@ -66,7 +65,7 @@ public record ClusterView(
         ranges,
         NamespaceCatalog.copyOf(namespaces),
         Collections.unmodifiableSortedMap(registered),
-        TaskSuccesses.getDefaultInstance());
+        Maintenance.getDefaultInstance());
   }
 
   /** The ids of the shards that have a session, but count as failed. */
@@ -79,10 +78,10 @@ public record ClusterView(
   /** Returns a copy with a separately read assignment. */
   public ClusterView withAssignment(Versioned<AssignmentTarget> read) {
     return new ClusterView(
-        config, members, controller, read, ranges, namespaces, registered, tasks);
+        config, members, controller, read, ranges, namespaces, registered, maintenance);
   }
 
-  ClusterView withTasks(TaskSuccesses read) {
+  ClusterView withMaintenance(Maintenance read) {
     return new ClusterView(
         config, members, controller, assignment, ranges, namespaces, registered, read);
   }
@@ -148,27 +147,17 @@ public record ClusterView(
     return serves;
   }
 
-  /** The newest storage format that every live shard reads, and this release too. */
-  public int readableFormat() {
-    // An empty view says nothing about members that are about to register again.
-    int announced = registered.values().stream().mapToInt(Member::getStorageFormat).min().orElse(0);
-    return Math.min(Math.max(announced, StorageFormat.OLDEST_WRITTEN), StorageFormat.LATEST);
-  }
-
-  /** The newest storage format that the cluster may have written, as far as its shards know. */
-  public int reachedFormat() {
-    return registered.values().stream()
-        .mapToInt(Member::getReachedFormat)
-        .reduce(readableFormat(), Math::max);
+  /** The storage format that the cluster writes. */
+  public int format() {
+    return FormatSwitch.formatOf(maintenance);
   }
 
   /**
-   * The ids of the live shards whose release is too old to run next to this one. They must get no
-   * range: they could misread its journal, and would not wait for its read lease.
+   * The ids of the live shards whose release cannot read the cluster's format. They get no range.
    */
   public List<String> outdated() {
     return members.values().stream()
-        .filter(member -> member.getStorageFormat() < StorageFormat.OLDEST_WRITTEN)
+        .filter(member -> FormatSwitch.readBy(member) < format())
         .map(Member::getId)
         .toList();
   }

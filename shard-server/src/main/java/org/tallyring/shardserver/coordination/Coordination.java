@@ -31,7 +31,7 @@ public interface Coordination extends AutoCloseable {
   /** Webhook delivery progress. */
   DeliveryStore deliveries();
 
-  TaskStore tasks();
+  MaintenanceStore maintenance();
 
   SessionState sessionState();
 

@@ -80,7 +80,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
             watch(paths.controller()),
             assignment,
             watch(paths.ranges()),
-            watch(paths.tasks()),
+            watch(paths.maintenance()),
             watch(paths.namespaces()),
             watch(paths.snapshots()));
   }

@@ -171,8 +171,8 @@ public final class CuratorCoordination implements Coordination {
   }
 
   @Override
-  public TaskStore tasks() {
-    return new CuratorTaskStore(nodes, paths);
+  public MaintenanceStore maintenance() {
+    return new CuratorMaintenanceStore(nodes, paths);
   }
 
   @Override

@@ -38,7 +38,7 @@ final class OutdatedShards {
           "cannot join the cluster: the live shards "
               + watch.view().outdated()
               + " are too old for a rolling upgrade. Stop all shards and then start the new ones,"
-              + " or upgrade one release at a time, starting with 0.3.0."
+              + " or upgrade one release at a time."
               + " See docs/guides/upgrades.md");
     }
   }

@@ -61,7 +61,7 @@ record Paths(String clusterName) {
     return deliveries() + "/" + rangeId;
   }
 
-  String tasks() {
+  String maintenance() {
     return root() + "/tasks";
   }
 

@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.IntStream;
 import org.tallyring.proto.internal.v1.Member;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Derives from the registrations which shards count as failed although their sessions are alive.
@@ -35,13 +34,7 @@ public final class Suspicions {
 
   private Suspicions(Collection<Member> byId) {
     ring = new ArrayList<>(byId);
-    // 0.4.0 ignores zones, and all shards must agree on the monitors.
-    boolean upgraded =
-        ring.stream().allMatch(member -> member.getStorageFormat() >= StorageFormat.V5);
-    zones =
-        upgraded && ring.stream().map(Member::getZone).distinct().count() >= MONITORS
-            ? MONITORS
-            : 1;
+    zones = ring.stream().map(Member::getZone).distinct().count() >= MONITORS ? MONITORS : 1;
     if (zones > 1) {
       // Ids often sort by zone. The first shard of each zone would then monitor all other zones.
       ring.sort(

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
+import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
-import org.tallyring.proto.internal.v1.TaskSuccesses;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TimeZone;
 
@@ -43,7 +43,7 @@ final class ViewDecoder {
   private NamespaceCatalog namespaces = NamespaceCatalog.EMPTY;
   private Versioned<AssignmentTarget> assignment =
       new Versioned<>(Versioned.ABSENT, AssignmentTarget.getDefaultInstance());
-  private TaskSuccesses tasks = TaskSuccesses.getDefaultInstance();
+  private Maintenance maintenance = Maintenance.getDefaultInstance();
 
   ViewDecoder(Paths paths, ClusterConfig config) {
     this.paths = paths;
@@ -76,8 +76,8 @@ final class ViewDecoder {
         candidates.compute(
             name.substring(name.lastIndexOf(CANDIDATE) + CANDIDATE.length()),
             (sequence, before) -> node == null ? null : new String(data, StandardCharsets.UTF_8));
-      } else if (path.equals(paths.tasks())) {
-        tasks = TaskSuccesses.parseFrom(data);
+      } else if (path.equals(paths.maintenance())) {
+        maintenance = Maintenance.parseFrom(data);
       } else if (path.equals(paths.assignment())) {
         int version = node == null ? Versioned.ABSENT : node.getStat().getVersion();
         // The controller needs the version of a corrupt assignment to overwrite it.
@@ -111,7 +111,7 @@ final class ViewDecoder {
             assignment,
             List.of(ranges),
             namespaces)
-        .withTasks(tasks);
+        .withMaintenance(maintenance);
   }
 
   private static int rangeId(String name, int rangeCount) {

@@ -6,6 +6,7 @@ import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.FormatSwitch;
 import org.tallyring.shardserver.grpc.audit.CountedReads;
 import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.audit.JournalLogs;
@@ -52,12 +53,20 @@ public final class ClusterAdmin {
     admin.unary(AdminServiceGrpc.getRebalanceMethod(), placement::rebalance);
 
     var storage =
-        new StorageCalls(bookies, routing.coordination.tasks(), routing.clock(), blocking);
+        new StorageCalls(bookies, routing.coordination.maintenance(), routing.clock(), blocking);
     admin.guarded(AdminServiceGrpc.getListBookiesMethod(), request -> storage.listBookies());
     admin.guarded(AdminServiceGrpc.getRemoveBookieMethod(), storage::removeBookie);
     admin.guarded(AdminServiceGrpc.getAcceptBookieLossMethod(), storage::acceptBookieLoss);
     admin.guarded(AdminServiceGrpc.getCountReplicasMethod(), request -> storage.countReplicas());
     admin.guarded(AdminServiceGrpc.getRecordTaskSuccessMethod(), storage::recordSuccess);
+    admin.guarded(
+        AdminServiceGrpc.getHoldUpgradeMethod(),
+        request -> storage.changeFormat(stored -> stored.toBuilder().setHeld(true).build()));
+    admin.guarded(
+        AdminServiceGrpc.getFinalizeUpgradeMethod(),
+        request ->
+            storage.changeFormat(
+                stored -> FormatSwitch.finalized(stored, watch.view().registered().values())));
     var local = new LocalUsage(shardId, ranges.quotas(), routing.shard.meters(), routing.fanOut);
     var reports = new UsageReports(shardId, watch, local, peers, bookies, routing.clock());
     admin.unary(AdminServiceGrpc.getGetUsageMethod(), reports::read);
@@ -72,13 +81,7 @@ public final class ClusterAdmin {
     admin.observed(AdminServiceGrpc.getReadLogMethod(), logs::begin);
     var counted =
         new CountedReads(
-            routing.shard,
-            ranges,
-            routing.owners,
-            peers,
-            routing.namespaces,
-            routing.formats(),
-            blocking);
+            routing.shard, ranges, routing.owners, peers, routing.namespaces, blocking);
     admin.guarded(AdminServiceGrpc.getListIncrementsMethod(), counted::list);
     admin.guarded(AdminServiceGrpc.getReadCountedMethod(), counted::read);
     admin.guarded(AdminServiceGrpc.getHoldJournalMethod(), counted::hold);

@@ -20,7 +20,6 @@ import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.correction.Corrections;
 import org.tallyring.shardserver.namespace.DefinitionEdits;
-import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.FullMetricSwaps;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
@@ -46,12 +45,9 @@ final class NamespaceAdmin {
       AdminEndpoint admin, ShardRouting routing, OwnerCalls owners, ExecutorService blocking) {
     this.admin = admin;
     this.routing = routing;
-    FormatGate formats = routing.formats();
     editor =
         new NamespaceEditor(
-            routing.coordination.namespaces(),
-            formats,
-            () -> routing.watch.view().namespaces().size());
+            routing.coordination.namespaces(), () -> routing.watch.view().namespaces().size());
 
     routing
         .ranges
@@ -62,8 +58,7 @@ final class NamespaceAdmin {
                     routing.shard.table().rangeCount(),
                     routing.shard.environment().memory().limitBytes())
                 ::request);
-    corrections =
-        new Corrections(routing.shard.table(), routing.namespaces, owners, formats, blocking);
+    corrections = new Corrections(routing.shard.table(), routing.namespaces, owners, blocking);
   }
 
   void bind() {

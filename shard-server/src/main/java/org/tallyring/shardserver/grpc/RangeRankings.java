@@ -174,10 +174,6 @@ final class RangeRankings {
         ranges.all(),
         range -> range.published(floors, uids),
         (range, published) -> {
-          if (published.unreadable() && !request.getReadsCovered()) {
-            // That aggregator must report the range as missing, and not as empty.
-            return;
-          }
           covered.retainAll(published.covered());
           response.addRanges(
               RankingMessages.collected(

@@ -8,7 +8,6 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.Forwarding;
-import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.ShardContext;
 import org.tallyring.shardserver.ownership.ShardRanges;
@@ -58,9 +57,5 @@ public final class ShardRouting {
 
   InstantSource clock() {
     return shard.environment().clock();
-  }
-
-  FormatGate formats() {
-    return new FormatGate(() -> watch.view().readableFormat());
   }
 }

@@ -150,8 +150,7 @@ public final class ShardServices implements AutoCloseable {
 
     String clusterId = watch.view().config().getId();
     RowRecorder rows =
-        new RowRecorder(
-            clusterId, table, router, namespaces, routing.formats(), clock, routing.scheduler);
+        new RowRecorder(clusterId, table, router, namespaces, clock, routing.scheduler);
     writes = new DirectWrites(rows::record, calls, executor);
     services =
         List.of(

@@ -27,8 +27,7 @@ final class SnapshotAdmin {
 
     var creation = new SnapshotCreation(table, named, routing.namespaces, owners, clock);
     var restoration =
-        new SnapshotRestoration(
-            table, named, routing.coordination.namespaces(), owners, routing.formats(), clock);
+        new SnapshotRestoration(table, named, routing.coordination.namespaces(), owners, clock);
     var snapshots = new SnapshotCalls(named, creation, restoration, blocking);
     admin.observed(AdminServiceGrpc.getCreateSnapshotMethod(), snapshots::create);
     admin.observed(

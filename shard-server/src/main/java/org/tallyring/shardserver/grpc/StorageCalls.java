@@ -3,7 +3,9 @@ package org.tallyring.shardserver.grpc;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.AcceptBookieLossRequest;
 import org.tallyring.proto.v1.AcceptBookieLossResponse;
@@ -15,16 +17,19 @@ import org.tallyring.proto.v1.RecordTaskSuccessResponse;
 import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.RemoveBookieResponse;
 import org.tallyring.proto.v1.Task;
+import org.tallyring.proto.v1.UpgradeResponse;
 import org.tallyring.shardserver.coordination.CoordinationException;
-import org.tallyring.shardserver.coordination.TaskStore;
+import org.tallyring.shardserver.coordination.FormatSwitch;
+import org.tallyring.shardserver.coordination.MaintenanceStore;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.peer.Calls;
 
-/** Serves the admin calls about bookies, replicas and scheduled tasks. */
+/** Serves the admin calls about bookies, replicas, the storage format and scheduled tasks. */
 final class StorageCalls {
 
   private final RegisteredBookies bookies;
-  private final TaskStore tasks;
+  private final MaintenanceStore maintenance;
   private final InstantSource clock;
   private final Executor executor;
 
@@ -33,9 +38,13 @@ final class StorageCalls {
    *
    * @param executor runs tasks that block
    */
-  StorageCalls(RegisteredBookies bookies, TaskStore tasks, InstantSource clock, Executor executor) {
+  StorageCalls(
+      RegisteredBookies bookies,
+      MaintenanceStore maintenance,
+      InstantSource clock,
+      Executor executor) {
     this.bookies = bookies;
-    this.tasks = tasks;
+    this.maintenance = maintenance;
     this.clock = clock;
     this.executor = executor;
   }
@@ -72,6 +81,16 @@ final class StorageCalls {
     }
   }
 
+  CompletableFuture<UpgradeResponse> changeFormat(UnaryOperator<Maintenance> change) {
+    return Calls.mapStoreFailure(maintenance.update(change))
+        .thenApply(
+            stored ->
+                UpgradeResponse.newBuilder()
+                    .setStorageFormat(FormatSwitch.formatOf(stored.value()))
+                    .setNewestFormat(StorageFormat.LATEST)
+                    .build());
+  }
+
   CompletableFuture<RecordTaskSuccessResponse> recordSuccess(RecordTaskSuccessRequest request) {
     if (request.getTask() == Task.TASK_UNSPECIFIED || request.getTask() == Task.UNRECOGNIZED) {
       throw Errors.invalid(
@@ -79,7 +98,12 @@ final class StorageCalls {
           "task",
           "task: " + request.getTaskValue() + " (expected: TASK_BACKUP or TASK_VERIFY)");
     }
-    return Calls.mapStoreFailure(tasks.record(request.getTask(), clock.millis()))
+    return Calls.mapStoreFailure(
+            maintenance.update(
+                stored ->
+                    stored.toBuilder()
+                        .putLastMillis(request.getTaskValue(), clock.millis())
+                        .build()))
         .thenApply(stored -> RecordTaskSuccessResponse.getDefaultInstance());
   }
 }

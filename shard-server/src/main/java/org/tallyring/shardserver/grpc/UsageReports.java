@@ -154,7 +154,8 @@ final class UsageReports {
 
   private CompletableFuture<GetUsageResponse> storage() {
     GetUsageResponse.Builder storage = GetUsageResponse.newBuilder();
-    long backupMillis = watch.view().tasks().getLastMillisOrDefault(Task.TASK_BACKUP_VALUE, 0);
+    long backupMillis =
+        watch.view().maintenance().getLastMillisOrDefault(Task.TASK_BACKUP_VALUE, 0);
     if (backupMillis != 0) {
       storage.setBackupAgeSeconds(Math.max(0, clock.millis() - backupMillis) / 1_000);
     }

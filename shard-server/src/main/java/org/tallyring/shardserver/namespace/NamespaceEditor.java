@@ -39,13 +39,11 @@ public final class NamespaceEditor {
   private static final int MAX_DEFINITION_BYTES = 512 << 10;
 
   private final NamespaceStore store;
-  private final FormatGate formats;
   private final IntSupplier namespaceCount;
   private final Random random = new SecureRandom();
 
-  public NamespaceEditor(NamespaceStore store, FormatGate formats, IntSupplier namespaceCount) {
+  public NamespaceEditor(NamespaceStore store, IntSupplier namespaceCount) {
     this.namespaceCount = namespaceCount;
-    this.formats = formats;
     this.store = store;
   }
 
@@ -68,7 +66,6 @@ public final class NamespaceEditor {
       definition.setEventIdHorizonMillis(Namespaces.NEW_EVENT_ID_HORIZON_MILLIS);
     }
     check(definition.build());
-    formats.require(definition.build());
     wanted.getWebhooksList().forEach(webhook -> WebhookChecks.checkRules(webhook, wanted));
     LimitChecks.checkMetricLimit(definition.build());
     checkSize(definition.build());
@@ -247,7 +244,6 @@ public final class NamespaceEditor {
           }
           NamespaceDefinition changed = stored.toBuilder().addMetrics(metric).build();
           MetricChecks.check(changed.getMetricsList());
-          formats.require(changed);
           DurationChecks.checkKeyTtl(changed);
           LimitChecks.checkMetricLimit(changed);
           return changed;
@@ -284,7 +280,6 @@ public final class NamespaceEditor {
           NamespaceDefinition changed = stored.toBuilder().setMetrics(index, swapped).build();
           MetricChecks.check(changed.getMetricsList());
           LabelChecks.checkSwap(stored.getMetrics(index), swapped);
-          formats.require(changed);
           RuleChecks.check(changed);
           return changed;
         });
@@ -314,7 +309,6 @@ public final class NamespaceEditor {
       String name, NamespaceLimits limits, List<String> removed) {
     String namespace = checkedOrDefault(name);
     LimitChecks.check(limits);
-    formats.require(limits);
     List<NamespaceLimit> toRemove = removed.stream().map(LimitChecks::named).toList();
     return change(
         namespace,
@@ -331,7 +325,6 @@ public final class NamespaceEditor {
 
   /** Adds a threshold rule, or replaces the rule with the same name. */
   public CompletableFuture<NamespaceDefinition> setRule(String name, ThresholdRule rule) {
-    formats.require(rule);
     return changeRules(
         name,
         rules -> {

@@ -18,7 +18,6 @@ import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.internal.v1.UseVersion;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Collects the changes in usage from all shards, and sends each the sums over the others. A round
@@ -59,11 +58,6 @@ final class QuotaCoordinator {
       long process, BiFunction<Member, TellUseRequest, CompletableFuture<TellUseResponse>> rpc) {
     this.process = process;
     this.rpc = rpc;
-  }
-
-  /** A shard before 0.6.0 polls all others itself. */
-  static boolean takesUpdates(Member member) {
-    return member.getStorageFormat() >= StorageFormat.V6;
   }
 
   /** Starts sending the sums of a namespace. */
@@ -108,9 +102,7 @@ final class QuotaCoordinator {
     List<Long> uids = List.copyOf(Sets.intersection(changed, limited));
     changed.clear();
     for (Peer peer : peers.values()) {
-      if (takesUpdates(peer.member)) {
-        peer.unsent.addAll(uids);
-      }
+      peer.unsent.addAll(uids);
       if (peer.call.isDone() && needed.test(peer)) {
         UseVersion expected = peer.lastUpdate;
         // A lost response may have reported a mismatch.
@@ -118,8 +110,6 @@ final class QuotaCoordinator {
         TellUseRequest request = nextRequest(peer);
         peer.call =
             rpc.apply(peer.member, request)
-                .thenCompose(
-                    report -> report.hasVersion() ? completedFuture(report) : requestAll(peer))
                 .thenAccept(report -> receive(peer, request, report, expected));
       }
     }
@@ -137,20 +127,6 @@ final class QuotaCoordinator {
     return request
         .setUpdate(UseVersion.newBuilder().setProcess(process).setNumber(++updates))
         .build();
-  }
-
-  /** A shard before 0.5.0 reports only the namespaces that a request lists. */
-  private synchronized CompletableFuture<TellUseResponse> requestAll(Peer peer) {
-    TellUseRequest request = TellUseRequest.newBuilder().addAllNamespaceUids(limited).build();
-    return rpc.apply(peer.member, request)
-        .thenApply(
-            listed -> {
-              TellUseResponse.Builder report = TellUseResponse.newBuilder();
-              for (int i = 0; i < listed.getUsesCount(); i++) {
-                report.putChanges(request.getNamespaceUids(i), listed.getUses(i));
-              }
-              return report.build();
-            });
   }
 
   private synchronized void receive(

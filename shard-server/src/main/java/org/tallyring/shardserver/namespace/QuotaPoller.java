@@ -103,14 +103,11 @@ public final class QuotaPoller {
     }
   }
 
-  /**
-   * The controller coordinates. If there is none or it is too old, the first shard that can does.
-   */
+  /** The controller coordinates. If there is none, the first shard does. */
   private boolean coordinates(ClusterView view) {
     return Stream.concat(
             Stream.ofNullable(view.members().get(view.controller())),
             view.members().values().stream())
-        .filter(QuotaCoordinator::takesUpdates)
         .findFirst()
         .filter(member -> member.getId().equals(shardId))
         .isPresent();

@@ -12,7 +12,6 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -151,9 +150,6 @@ final class GroupAppend {
 
   /** Outcomes that do not fit into a large entry precede it in one of their own. */
   private JournalEntry withOutcomes(JournalEntry entry) {
-    if (Math.max(engine.history().format(), entry.getStorageFormat()) < StorageFormat.V6) {
-      return entry;
-    }
     JournalEntry whole = entry.toBuilder().setOutcomes(outcomes.take(inFlight.size())).build();
     if (whole.getOutcomes().getSkippedCount() == 0
         || whole.getSerializedSize() <= journal.maxEntryBytes()) {

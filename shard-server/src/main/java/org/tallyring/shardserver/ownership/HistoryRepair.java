@@ -21,7 +21,6 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.StoredPart;
 import org.tallyring.shardserver.history.HistoryException;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 
@@ -118,7 +117,6 @@ public final class HistoryRepair {
             .map(
                 some ->
                     JournalEntry.newBuilder()
-                        .setStorageFormat(StorageFormat.V4)
                         .setHistoryDiscarded(HistoryDiscards.entryFor(some))
                         .build())
             .toList();

@@ -297,10 +297,8 @@ public final class OwnedRange implements EventSource {
    * epoch, and the range may have been reopened by the time that they are sent.
    *
    * @param covered the requested namespaces whose counts the rankings reflect
-   * @param unreadable whether it is empty because a namespace could not be loaded
    */
-  public record Publication(
-      long epoch, PublishedRankings rankings, Set<Long> covered, boolean unreadable) {}
+  public record Publication(long epoch, PublishedRankings rankings, Set<Long> covered) {}
 
   /**
    * The rankings of the open windows, recomputed if they are stale or too short.

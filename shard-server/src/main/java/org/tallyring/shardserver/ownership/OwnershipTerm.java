@@ -69,7 +69,6 @@ final class OwnershipTerm {
   /** Completes when the journal is open or opening has failed. */
   private CompletableFuture<Void> whenOpen = CompletableFuture.completedFuture(null);
 
-  private volatile int openedFormat;
   private volatile @Nullable String openFailure;
 
   OwnershipTerm(
@@ -294,7 +293,6 @@ final class OwnershipTerm {
   private void serve(RangeOpening.Opened opened) {
     RangeEngine engine = opened.engine();
     RangeJournal journal = opened.journal();
-    openedFormat = engine.history().format();
     ReadLease lease = new ReadLease(shard.leases(), rangeId, journal.epoch(), this::appendEmpty);
     RangeIntake intake =
         new RangeIntake(
@@ -381,7 +379,7 @@ final class OwnershipTerm {
                 || clock.millis() - open.engine().journalTimeMillis() >= IDLE_MILLIS) {
               open.intake().advanceTime();
             }
-            if (open.intake().format() > open.engine().history().format()
+            if (open.journal().allowedFormat() > open.engine().history().format()
                 && (memory.isUnderPressure()
                     || open.engine().stats().size().bytes() >= memory.headBytes())) {
               // Only an entry switches to the newer format, which can flush more.
@@ -450,11 +448,6 @@ final class OwnershipTerm {
       state = state.to(RangeState.RELEASED);
     }
     whenOpen.whenComplete((done, failure) -> released.complete(Optional.empty()));
-  }
-
-  /** The storage format in which the range was found; 0 until it is open. */
-  int openedFormat() {
-    return openedFormat;
   }
 
   /** Why the range did not open; null unless that ended the term. */

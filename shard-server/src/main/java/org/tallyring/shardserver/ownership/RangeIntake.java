@@ -202,11 +202,6 @@ final class RangeIntake implements WritePipeline {
   }
 
   @Override
-  public int format() {
-    return Math.max(engine.history().format(), journal.allowedFormat());
-  }
-
-  @Override
   public int maxBatchBytes() {
     return journal.maxEntryBytes() - PendingWrite.Batch.ENVELOPE_BYTES;
   }

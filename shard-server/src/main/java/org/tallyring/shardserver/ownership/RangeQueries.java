@@ -104,7 +104,7 @@ final class RangeQueries {
         .exceptionally(
             unreadable ->
                 new OwnedRange.Publication(
-                    epoch, rankings(new RankingFloors(Map.of(), Set.of())), Set.of(), true));
+                    epoch, rankings(new RankingFloors(Map.of(), Set.of())), Set.of()));
   }
 
   private OwnedRange.Publication published(RankingFloors floors, Set<Long> namespaceUids) {
@@ -115,7 +115,7 @@ final class RangeQueries {
       latest = null;
     }
     latestCovered = covered;
-    return new OwnedRange.Publication(epoch, rankings(floors), covered, false);
+    return new OwnedRange.Publication(epoch, rankings(floors), covered);
   }
 
   private PublishedRankings rankings(RankingFloors floors) {

@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -87,8 +86,6 @@ public final class ShardRanges {
 
   /** Why assigned ranges did not open at their last attempt. */
   private final ConcurrentSkipListMap<Integer, String> openFailures = new ConcurrentSkipListMap<>();
-
-  private final AtomicInteger storedFormat = new AtomicInteger();
 
   private @Nullable ClusterView latest;
   private boolean closed;
@@ -327,7 +324,6 @@ public final class ShardRanges {
     arriving.remove(range);
     lost.opened();
     openFailures.remove(range.rangeId());
-    storedFormat.accumulateAndGet(range.term().openedFormat(), Math::max);
     standbys.maintain();
     if (latest != null) {
       // The range missed the views that arrived while it was opening.
@@ -457,11 +453,6 @@ public final class ShardRanges {
             first ->
                 "%s of its ranges cannot open; range %s: %s"
                     .formatted(openFailures.size(), first.getKey(), first.getValue()));
-  }
-
-  /** The newest storage format in which this shard has found a range. */
-  public int storedFormat() {
-    return storedFormat.get();
   }
 
   /** Signals changes in this shard's ranges. */

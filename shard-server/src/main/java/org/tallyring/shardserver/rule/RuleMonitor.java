@@ -33,7 +33,6 @@ import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardContext;
@@ -214,9 +213,7 @@ public final class RuleMonitor implements AutoCloseable {
   }
 
   private void check(NamespaceDefinition namespace, ThresholdRule rule, List<OwnedRange> owned) {
-    if (owned.isEmpty()
-        || thread.isShutdown()
-        || watch.view().readableFormat() < StorageFormat.V6) {
+    if (owned.isEmpty() || thread.isShutdown()) {
       return;
     }
     RuleCounts counts = new RuleCounts(namespace, rule, clock.millis(), scanner);
@@ -306,10 +303,7 @@ public final class RuleMonitor implements AutoCloseable {
         ? known
         : range
             .append(
-                JournalEntry.newBuilder()
-                    .setUptime(current)
-                    .setStorageFormat(StorageFormat.V6)
-                    .build(),
+                JournalEntry.newBuilder().setUptime(current).build(),
                 engine -> engine.reads().rules().uptimes())
             .join();
   }
@@ -318,8 +312,7 @@ public final class RuleMonitor implements AutoCloseable {
    * It has no timeout: after one, the next check could repeat an outcome that is still in flight.
    */
   private static boolean append(OwnedRange range, JournalEntry.Builder entry) {
-    return range.append(entry.setStorageFormat(StorageFormat.V6).build(), engine -> true).join()
-        != null;
+    return range.append(entry.build(), engine -> true).join() != null;
   }
 
   @Override

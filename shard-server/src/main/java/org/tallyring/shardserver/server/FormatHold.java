@@ -1,37 +1,53 @@
 package org.tallyring.shardserver.server;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.coordination.FormatSwitch;
 import org.tallyring.shardserver.history.StorageFormat;
 
-/**
- * Decides which storage format a shard announces. The cluster writes the lowest announced one, so a
- * shard holds it back by announcing less than it reads. Thread-safe.
- *
- * <p>A hold has no effect once the cluster has reached a newer format: it would stop the rules that
- * need that format, and promise a rollback that is impossible.
- */
+/** Takes one shard's part in the {@link FormatSwitch}. Thread-safe. */
 final class FormatHold {
 
+  private final String shardId;
   private final int maxFormat;
-  private final AtomicInteger reached = new AtomicInteger();
+  private final Coordination coordination;
+  private CompletableFuture<?> update = CompletableFuture.completedFuture(null);
 
-  FormatHold(int maxFormat) {
+  FormatHold(String shardId, int maxFormat, Coordination coordination) {
+    this.shardId = shardId;
     this.maxFormat = maxFormat;
+    this.coordination = coordination;
+    int format = coordination.watch().view().format();
+    if (format > StorageFormat.LATEST) {
+      throw new IllegalStateException(
+          "the cluster has storage format " + format + ". Start a release that reads it");
+    }
   }
 
-  /**
-   * Sets the formats of a registration.
-   *
-   * @param storedFormat the newest format in which this shard has found a range
-   */
-  void announce(Member.Builder member, ClusterView view, int storedFormat) {
-    int known = reached.accumulateAndGet(Math.max(storedFormat, view.reachedFormat()), Math::max);
-    int announced = Math.min(StorageFormat.LATEST, Math.max(maxFormat, known));
-    member
-        .setReachedFormat(known)
-        .setStorageFormat(announced)
-        .setHoldsFormat(announced < StorageFormat.LATEST);
+  /** Sets the formats of a registration, which holds the format until the hold is stored. */
+  Member.Builder announce(Member.Builder member) {
+    ClusterView view = coordination.watch().view();
+    boolean holds =
+        FormatSwitch.holds(view.maintenance().getHeld() ? 0 : maxFormat, view.maintenance());
+    return member
+        .setReachedFormat(view.format())
+        .setStorageFormat(holds ? view.format() : StorageFormat.LATEST)
+        .setHoldsFormat(holds);
+  }
+
+  /** Stores a hold or a switch if one is due. The next call retries after a failure. */
+  synchronized void follow() {
+    Maintenance seen = coordination.watch().view().maintenance();
+    if (update.isDone() && !next(seen).equals(seen)) {
+      update = coordination.maintenance().update(this::next);
+    }
+  }
+
+  private Maintenance next(Maintenance stored) {
+    return FormatSwitch.follow(
+        stored, coordination.watch().view().registered().values(), shardId, maxFormat);
   }
 }

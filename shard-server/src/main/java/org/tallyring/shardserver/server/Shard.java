@@ -53,6 +53,7 @@ public final class Shard implements AutoCloseable {
   private final Controller controller;
   private final PeerMonitor monitor;
   private final WriteOutages outages;
+  private final FormatHold formats;
 
   /** Null before the start. */
   private volatile @Nullable MemberLifecycle lifecycle;
@@ -91,6 +92,7 @@ public final class Shard implements AutoCloseable {
     controller =
         new Controller(id, coordination, planning, listing, environment.clock(), scheduler);
     monitor = new PeerMonitor(id, watch, peers, settings.failureTimeout(), environment);
+    formats = new FormatHold(id, settings.maxFormat(), coordination);
     outages =
         new WriteOutages(
             id, rangeId -> ranges.find(rangeId).map(OwnedRange::isWritable).orElse(false));
@@ -120,19 +122,14 @@ public final class Shard implements AutoCloseable {
             .setWeight(settings.weight())
             .setZone(settings.zone())
             .setIncarnation(context.environment().random().nextLong())
-            .setStorageFormat(StorageFormat.LATEST)
-            // Shards of the previous release read these flags.
-            .setUsesReadLeases(true)
-            .setReadsSharedLedgers(true)
-            .setReadsHistoryFiles(true)
-            .setReadsCompactBatches(true)
             .build();
     MemberLifecycle starting =
         new MemberLifecycle(
             coordination.membership(),
             coordination.membership().withLoginFingerprint(member),
             fixed ->
-                fixed.toBuilder()
+                formats
+                    .announce(fixed.toBuilder())
                     .mergeFrom(details.get())
                     .addAllUnwritableRanges(outages.unwritable())
                     .addAllSuspectedIncarnations(monitor.suspected())
@@ -142,7 +139,8 @@ public final class Shard implements AutoCloseable {
         .watch()
         .listen(
             view -> {
-              journals.allowFormat(view.readableFormat());
+              journals.allowFormat(Math.min(view.format(), StorageFormat.LATEST));
+              formats.follow();
               ranges.reconcile(view);
               starting.follow(view);
             });
@@ -153,6 +151,7 @@ public final class Shard implements AutoCloseable {
       monitor.start(this::updateRegistration);
     }
     repeat(() -> checkWrites(starting), Duration.ofSeconds(1));
+    repeat(formats::follow, Duration.ofSeconds(1));
     repeat(ranges::maintain, Duration.ofSeconds(10));
   }
 

@@ -79,7 +79,9 @@ final class ShardGauges {
           shard,
           "tallyring.task.success.age.seconds",
           "Time since a backup or a verification last succeeded; NaN if none has",
-          s -> secondsSince(s.view().tasks().getLastMillisOrDefault(task.getNumber(), 0), clock));
+          s ->
+              secondsSince(
+                  s.view().maintenance().getLastMillisOrDefault(task.getNumber(), 0), clock));
     }
     gauge(
         registry,

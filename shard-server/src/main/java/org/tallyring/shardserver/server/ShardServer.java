@@ -35,7 +35,6 @@ import org.tallyring.shardserver.grpc.ClusterAdmin;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.grpc.ShardRouting;
 import org.tallyring.shardserver.grpc.ShardServices;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.memory.StateMemory;
@@ -68,7 +67,6 @@ public final class ShardServer implements AutoCloseable {
   private final ClockSkewMonitor clocks;
   private final ReplicaMonitor replicas;
   private final ShardDrain drain;
-  private final FormatHold formats;
 
   private ShardServer(
       ShardServerSettings settings,
@@ -79,7 +77,6 @@ public final class ShardServer implements AutoCloseable {
       MeterRegistry registry) {
     this.settings = settings;
     this.coordination = coordination;
-    this.formats = new FormatHold(settings.maxFormat());
     this.peers =
         new GrpcPeers(settings.shardId(), coordination.watch(), settings.security().peers());
     this.shard =
@@ -218,10 +215,6 @@ public final class ShardServer implements AutoCloseable {
     usageSampler.start();
     clocks.start(shard.scheduler());
     watchSecurityFiles();
-    if (settings.maxFormat() < StorageFormat.LATEST) {
-      // A range may turn out to have a newer format, without a change of the view.
-      shard.repeat(shard::updateRegistration, Duration.ofSeconds(1));
-    }
     log.info("{} is listening on {}", settings.shardId(), address);
   }
 
@@ -232,7 +225,6 @@ public final class ShardServer implements AutoCloseable {
         .certificateExpiry()
         .ifPresent(end -> member.setCertificateEndMillis(end.toEpochMilli()));
     replicas.latest().ifPresent(member::setStoredReplicas);
-    formats.announce(member, shard.view(), shard.ranges().storedFormat());
     return member.build();
   }
 

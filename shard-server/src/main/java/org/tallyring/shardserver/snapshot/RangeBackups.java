@@ -4,10 +4,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +18,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceRevision;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
-import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryException;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.CapturedNamespace;
@@ -117,23 +113,20 @@ public final class RangeBackups {
     private final OwnedRange range;
     private final PacedCall<BackUpRangeResponse> call;
     private final Set<HistoryFile> known;
-    private final boolean needsFormat5;
 
     Transfer(BackUpRangeRequest request, OwnedRange range, PacedCall<BackUpRangeResponse> call) {
       this.range = range;
       this.call = call;
       this.known = new HashSet<>(request.getKnownFilesList());
-      this.needsFormat5 = request.getStorageFormat() < StorageFormat.V6;
     }
 
     void send(NamespaceRevision namespace) {
-      Map<Long, Blob> blobs = new TreeMap<>();
       try (RangeJournal.Pin pin = range.pin()) {
         CapturedNamespace cut =
             pin == null
                 ? null
                 : range
-                    .capture(definitionOf(namespace), engine -> capture(engine, namespace, blobs))
+                    .capture(definitionOf(namespace), engine -> capture(engine, namespace))
                     .join();
         if (cut == null) {
           throw RangeOwners.unavailable(range.rangeId());
@@ -148,43 +141,28 @@ public final class RangeBackups {
                           .setState(ByteString.copyFrom(chunk))
                           .build()));
           state.files().forEach(this::sendFile);
-          blobs.forEach(this::sendAsFile);
         }
       } catch (HistoryException e) {
         throw RangeSnapshots.unreadable(range.rangeId(), e);
       }
     }
 
-    private @Nullable CapturedSnapshot capture(
-        RangeEngine engine, NamespaceRevision namespace, Map<Long, Blob> blobs) {
+    private @Nullable CapturedSnapshot capture(RangeEngine engine, NamespaceRevision namespace) {
       long uid = namespace.getUid();
       // A range that has dropped the namespace would look empty.
       if (!engine.reads().isCurrent(uid)
           || engine.reads().definitionRevision(uid) > namespace.getRevision()) {
         throw NamedSnapshots.conflict("namespace " + namespace.getName());
       }
-      return needsFormat5
-          ? engine.snapshots().captureInFormat5(uid, RangeSnapshots.CHUNK_BYTES, blobs)
-          : engine.snapshots().captureWithReferences(uid, RangeSnapshots.CHUNK_BYTES);
+      return engine.snapshots().captureWithReferences(uid, RangeSnapshots.CHUNK_BYTES);
     }
 
     private void sendFile(long id) {
-      if (announce(ranges.history().describe(id))) {
+      HistoryFile file = ranges.history().describe(id);
+      call.send(BackUpRangeResponse.newBuilder().setFile(file).build());
+      if (known.add(file)) {
         ranges.history().copy(id, this::sendData);
       }
-    }
-
-    private void sendAsFile(long id, Blob blob) {
-      if (announce(
-          HistoryFile.newBuilder().setId(id).setToken(id).setBytes(blob.length()).build())) {
-        sendData(blob.readAll());
-      }
-    }
-
-    /** Returns whether the caller needs the file's contents. */
-    private boolean announce(HistoryFile file) {
-      call.send(BackUpRangeResponse.newBuilder().setFile(file).build());
-      return known.add(file);
     }
 
     private void sendData(byte[] data) {

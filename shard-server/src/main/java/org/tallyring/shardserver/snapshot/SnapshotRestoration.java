@@ -29,8 +29,6 @@ import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.OwnerCalls;
@@ -63,7 +61,6 @@ public final class SnapshotRestoration {
   private final NamedSnapshots snapshots;
   private final NamespaceStore namespaces;
   private final OwnerCalls owners;
-  private final FormatGate formats;
   private final InstantSource clock;
   private final Random random = new SecureRandom();
 
@@ -72,14 +69,12 @@ public final class SnapshotRestoration {
       NamedSnapshots snapshots,
       NamespaceStore namespaces,
       OwnerCalls owners,
-      FormatGate formats,
       InstantSource clock) {
     this.clock = clock;
     this.table = table;
     this.snapshots = snapshots;
     this.namespaces = namespaces;
     this.owners = owners;
-    this.formats = formats;
   }
 
   /** Restores a snapshot and reports progress. */
@@ -102,7 +97,6 @@ public final class SnapshotRestoration {
     }
     Versioned<NamespaceDefinition> stored = Calls.mapStoreFailure(namespaces.read(name)).join();
     NamespaceDefinition wanted = wanted(snapshot.getNamespace(), name, stored);
-    formats.require(wanted);
     long keys;
     try {
       SnapshotStaging staging =
@@ -138,7 +132,6 @@ public final class SnapshotRestoration {
   /** The keys of an inline namespace are not redistributed, so each must stay in its range. */
   private InlineNamespace checkedContent(RestoreSnapshotRequest request) {
     NamedSnapshots.checkName(request.getName());
-    formats.require(StorageFormat.V6, "a restore without an upload");
     InlineNamespace content;
     try {
       content = InlineNamespace.parseFrom(request.getContent());
@@ -225,9 +218,7 @@ public final class SnapshotRestoration {
 
   private List<Long> formerUids(NamespaceDefinition replaced) {
     List<Long> uids = new ArrayList<>(replaced.getFormerUidsList());
-    if (formats.allows(StorageFormat.V6)) {
-      uids.add(replaced.getUid());
-    }
+    uids.add(replaced.getUid());
     if (uids.size() > MAX_FORMER_UIDS) {
       // The first one stays, because session ids are derived from it.
       uids.remove(1);

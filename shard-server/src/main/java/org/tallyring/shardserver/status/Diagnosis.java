@@ -28,6 +28,7 @@ import org.tallyring.proto.v1.StatusProblem;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.controller.PlanningInput;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.FormatSwitch;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.topology.planning.Reason;
 
@@ -246,7 +247,7 @@ final class Diagnosis {
   }
 
   private void checkReleases() {
-    int format = view.reachedFormat();
+    int format = view.format();
     status.setStorageFormat(format);
     int newest =
         view.registered().values().stream().mapToInt(Member::getStorageFormat).max().orElse(0);
@@ -255,8 +256,17 @@ final class Diagnosis {
     if (versions.size() > 1) {
       add(Problem.MIXED_VERSIONS.of("the shards run the releases " + String.join(", ", versions)));
     }
+    boolean held = FormatSwitch.isHeld(view.maintenance());
+    if (held) {
+      add(
+          Problem.FORMAT_HELD.of(
+              "the storage format is held at "
+                  + format
+                  + ", so the features of newer formats are off",
+              view.maintenance().getHoldingShardsList().toArray(String[]::new)));
+    }
     for (Member shard : view.registered().values()) {
-      if (shard.getStorageFormat() == format && format < newest) {
+      if (!held && shard.getStorageFormat() == format && format < newest) {
         add(
             Problem.POINT_OF_NO_RETURN.of(
                 "once stopped or failed, nothing holds storage format "
@@ -264,15 +274,7 @@ final class Diagnosis {
                     + ", and no rollback is possible",
                 shard.getId()));
       }
-      // A range that is not open yet may have the newer format.
-      if (shard.getHoldsFormat() && !has(Problem.RANGES_UNAVAILABLE)) {
-        add(
-            Problem.FORMAT_HELD.of(
-                "the storage format is held at "
-                    + shard.getStorageFormat()
-                    + ", so newer features are off",
-                shard.getId()));
-      } else if (!shard.getHoldsFormat() && shard.getStorageFormat() < format) {
+      if (FormatSwitch.readBy(shard) < format) {
         add(
             Problem.RELEASE_TOO_OLD.of(
                 "its release cannot read storage format " + format, shard.getId()));
@@ -281,7 +283,7 @@ final class Diagnosis {
   }
 
   private void checkTasks() {
-    long backupMillis = view.tasks().getLastMillisOrDefault(Task.TASK_BACKUP_VALUE, 0);
+    long backupMillis = view.maintenance().getLastMillisOrDefault(Task.TASK_BACKUP_VALUE, 0);
     if (backupMillis == 0) {
       add(Problem.NO_BACKUP.of("the cluster has never been backed up"));
     } else {

@@ -75,16 +75,10 @@ final class NodeRows {
           .setBatchMicros(row.getBatchMicros() + local.getBatchMicros());
     }
 
-    // A node of 0.5.0 does not announce its roles, so it is assumed to have all.
-    boolean hasAllRoles =
-        seen.standalone()
-            || (shard.getBookieId().isEmpty()
-                && seen.bookies().stream()
-                    .anyMatch(bookie -> bookie.getId().equals(shard.getId())));
-    if (hasAllRoles || !shard.getBookieId().isEmpty()) {
+    if (seen.standalone() || !shard.getBookieId().isEmpty()) {
       row(row.getId(), BOOKIE);
     }
-    if (hasAllRoles || shard.getVoter()) {
+    if (seen.standalone() || shard.getVoter()) {
       row(row.getId(), ZOOKEEPER);
     }
   }

@@ -54,11 +54,10 @@ public enum Problem {
   SHARD_FAILED(Severity.NOTICE, "Start it again, unless it is removed"),
   MIXED_VERSIONS(Severity.NOTICE, "Finish the upgrade; see docs/guides/upgrades.md"),
   POINT_OF_NO_RETURN(
-      Severity.NOTICE,
-      "To keep a rollback possible, first restart the others with storage.max-format"),
+      Severity.NOTICE, "To keep a rollback possible, first run `tally upgrade hold`"),
   FORMAT_HELD(
       Severity.NOTICE,
-      "To finalize, once all nodes are upgraded, remove storage.max-format and restart one node at a time"),
+      "Once all nodes are upgraded and no rollback is needed, run `tally upgrade finalize`"),
   INSECURE(Severity.NOTICE, "Enable TLS and tokens"),
   NO_BACKUP(Severity.NOTICE, "Schedule `tally backup --to DIR`");
 

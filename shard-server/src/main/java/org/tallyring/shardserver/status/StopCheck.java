@@ -97,7 +97,7 @@ record StopCheck(Observations seen, List<NodeStatus> nodes, int rangesToMove) {
     }
     long free =
         others.stream().mapToLong(other -> other.getHeapLimitBytes() - other.getHeapBytes()).sum();
-    // A shard of 0.5.0 reports no heap, which must not block an upgrade.
+    // A shard at its call limit reports no heap.
     return others.stream().allMatch(NodeStatus::hasHeapBytes) && free < node.getHeapBytes()
         ? Optional.of("the others lack heap for its ranges")
         : Optional.empty();

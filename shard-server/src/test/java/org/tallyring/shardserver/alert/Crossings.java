@@ -18,7 +18,6 @@ import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /** An event source that emits threshold events on demand. */
@@ -40,7 +39,7 @@ final class Crossings implements EventSource {
   Crossings(int rangeId) {
     this.rangeId = rangeId;
     engine = new RangeEngine(rangeId);
-    useFormat(StorageFormat.V5);
+    useFormat(5);
     define(UID, NAMESPACE);
   }
 

@@ -23,7 +23,6 @@ import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.ManualScheduler;
 
 /**
@@ -270,7 +269,7 @@ class RangeWebhooksTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {StorageFormat.V5, StorageFormat.V6})
+  @ValueSource(ints = {5, 6})
   void evictedEventsAreReportedOnce(int format) {
     range.useFormat(format);
     RangeWebhooks first = owner();
@@ -287,7 +286,7 @@ class RangeWebhooksTest {
   void pendingAlertsSurviveTheBurstOfAnotherNamespaceAndAFailover() {
     RangeWebhooks first = ownerWithFailedAlerts(3);
     List<String> pending = range.ids("main");
-    range.useFormat(StorageFormat.V6);
+    range.useFormat(6);
     range.crossIn(1, 10_000);
     advance(Duration.ofSeconds(1));
     failOver(first);
@@ -309,7 +308,7 @@ class RangeWebhooksTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {StorageFormat.V5, StorageFormat.V6})
+  @ValueSource(ints = {5, 6})
   void aNamespaceWithoutPendingAlertsGivesUpNothing(int format) {
     range.useFormat(format);
     all.put("quiet", new WebhookTarget("quiet", -2, PAGER, ByteString.EMPTY));
@@ -327,7 +326,7 @@ class RangeWebhooksTest {
 
   @Test
   void eachAlertIsDeliveredOrGivenUpAcrossFailovers() {
-    range.useFormat(StorageFormat.V6);
+    range.useFormat(6);
     Random random = new Random(1);
     RangeWebhooks owner = ownerWithFailedAlerts(1);
     long fired = 1;
@@ -352,7 +351,7 @@ class RangeWebhooksTest {
 
   @Test
   void alertsThatAWebhookHasSkippedAreNotGivenUp() {
-    range.useFormat(StorageFormat.V6);
+    range.useFormat(6);
     range.cross(2_100);
     RangeWebhooks first = owner();
     serve(

@@ -74,7 +74,6 @@ final class ControllerTest {
                   .setId(id)
                   .setWeight(weight)
                   .setIncarnation(incarnation)
-                  .setUsesReadLeases(true)
                   .addAllSuspectedIncarnations(
                       Stream.of(silent).map(peer -> peer.incarnation).toList())
                   .build());

@@ -47,8 +47,8 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   void aSuspectedMemberIsNeitherLiveNorTheControllerUntilTheSuspicionEnds() {
     Coordination first = connect();
     Coordination second = connect();
-    Member monitor = member("shard-2", 2).toBuilder().setUsesReadLeases(true).build();
-    first.membership().join(member("shard-1", 1).toBuilder().setUsesReadLeases(true).build());
+    Member monitor = member("shard-2", 2);
+    first.membership().join(member("shard-1", 1));
     first.election().campaign("shard-1", elected -> {});
     until(() -> second.watch().view().controller().equals("shard-1"));
     second.election().campaign("shard-2", elected -> {});

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.internal.v1.Member;
-import org.tallyring.shardserver.history.StorageFormat;
 
 final class SuspicionsTest {
 
@@ -69,7 +68,7 @@ final class SuspicionsTest {
         (id, member) ->
             member.toBuilder()
                 .setZone("zone-" + (id.charAt(0) - 'a') / 4)
-                .setStorageFormat(StorageFormat.V5)
+                .setStorageFormat(5)
                 .build());
     return shards;
   }
@@ -96,8 +95,7 @@ final class SuspicionsTest {
   @Test
   void zonesAreIgnoredWhileAShardOfThePreviousReleaseIsRegistered() {
     SortedMap<String, Member> shards = inZones();
-    shards.computeIfPresent(
-        "l", (id, member) -> member.toBuilder().setStorageFormat(StorageFormat.V4).build());
+    shards.computeIfPresent("l", (id, member) -> member.toBuilder().setStorageFormat(4).build());
 
     assertThat(Suspicions.monitoredBy("e", shards))
         .extracting(Member::getId)

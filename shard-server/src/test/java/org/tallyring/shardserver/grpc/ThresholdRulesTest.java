@@ -23,8 +23,6 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
-import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.MapStore;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
 
@@ -32,7 +30,7 @@ class ThresholdRulesTest {
 
   private final MapStore store = new MapStore();
   private final NamespaceEditor editor =
-      new NamespaceEditor(store, new FormatGate(() -> StorageFormat.LATEST), () -> 0);
+      new NamespaceEditor(store, () -> 0);
 
   private static ThresholdRule.Builder rule(String name) {
     return ThresholdRule.newBuilder()

@@ -20,7 +20,6 @@ import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.Webhook;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Calendar;
 
 class NamespaceEditorTest {
@@ -28,8 +27,7 @@ class NamespaceEditorTest {
   private static final long HOUR = 3_600_000;
 
   private final MapStore store = new MapStore();
-  private final NamespaceEditor editor =
-      new NamespaceEditor(store, new FormatGate(() -> StorageFormat.LATEST), store.stored::size);
+  private final NamespaceEditor editor = new NamespaceEditor(store, store.stored::size);
 
   private static NamespaceDefinition.Builder shop() {
     return NamespaceDefinition.newBuilder().setName("shop");
@@ -100,29 +98,11 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void maxMemoryNeedsFormat5() {
-    NamespaceEditor mixed =
-        new NamespaceEditor(store, new FormatGate(() -> StorageFormat.V4), () -> 0);
-    NamespaceLimits limits = limits().setMaxMemory(1 << 20).build();
-
-    assertThatThrownBy(() -> mixed.create(shop().setLimits(limits).build()).join())
-        .hasMessageContaining("max_memory needs storage format 5");
-    mixed.create(shop().build()).join();
-    assertThatThrownBy(() -> mixed.setLimits("shop", limits, List.of()).join())
-        .hasMessageContaining("max_memory needs storage format 5");
-    assertThat(editor.setLimits("shop", limits, List.of()).join().getLimits()).isEqualTo(limits);
-  }
-
-  @Test
-  void aSwapToAHorizonNeedsFormat5AndSmallBuckets() {
-    NamespaceEditor mixed =
-        new NamespaceEditor(store, new FormatGate(() -> StorageFormat.V4), () -> 0);
+  void aSwapToAHorizonNeedsSmallBuckets() {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("clicks");
     metric.getFixedWindowBuilder().setHorizonMillis(HOUR);
-    mixed.create(shop().build()).join();
+    editor.create(shop().build()).join();
 
-    assertThatThrownBy(() -> mixed.swapMetric("shop", metric.build()).join())
-        .hasMessageContaining("needs storage format 5");
     assertThat(editor.swapMetric("shop", metric.build()).join().getMetrics(0))
         .isEqualTo(metric.build());
     metric.getFixedWindowBuilder().setBucketMillis(HOUR);

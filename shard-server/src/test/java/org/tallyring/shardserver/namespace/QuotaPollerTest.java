@@ -19,7 +19,6 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Versioned;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.quota.Quota;
 import org.tallyring.shardserver.quota.Quotas;
 
@@ -57,8 +56,8 @@ final class QuotaPollerTest {
     private TellUseResponse respond(TellUseRequest request) {
       TellUseResponse.Builder response =
           switch (member.getStorageFormat()) {
-            case StorageFormat.V4 -> TellUseResponse.newBuilder();
-            case StorageFormat.V5 -> quotas.changesSince(request.getSince()).toBuilder();
+            case 4 -> TellUseResponse.newBuilder();
+            case 5 -> quotas.changesSince(request.getSince()).toBuilder();
             default -> quotas.exchange(request).toBuilder();
           };
       request.getNamespaceUidsList().forEach(uid -> response.addUses(quotas.of(uid).use()));
@@ -115,8 +114,7 @@ final class QuotaPollerTest {
 
   @Test
   void aHundredShardsMakeUnder200CallsPerSecond() {
-    List<Quota> quotas =
-        IntStream.range(0, 100).mapToObj(i -> start("s" + i, StorageFormat.V6).of(1)).toList();
+    List<Quota> quotas = IntStream.range(0, 100).mapToObj(i -> start("s" + i, 6).of(1)).toList();
     controller = "s42";
     poll();
     assertThat(calls).as("without limits").isZero();
@@ -137,8 +135,8 @@ final class QuotaPollerTest {
   @Test
   void onlyChangesAreTransferred() {
     limit(10_000);
-    Quotas own = start("a", StorageFormat.V6);
-    Quotas peer = start("b", StorageFormat.V6);
+    Quotas own = start("a", 6);
+    Quotas peer = start("b", 6);
     namespaces.values().forEach(namespace -> peer.of(namespace).holdKeys("range", 3));
     assertThat(List.of(poll(), poll())).containsExactly(20_000, 0);
 
@@ -156,7 +154,7 @@ final class QuotaPollerTest {
   @Test
   void aNewControllerSendsNoPartialSums() {
     limit(1);
-    List.of("a", "b", "c").forEach(id -> start(id, StorageFormat.V6).of(1).holdMemory("range", 5));
+    List.of("a", "b", "c").forEach(id -> start(id, 6).of(1).holdMemory("range", 5));
     poll();
 
     controller = "b";
@@ -182,7 +180,7 @@ final class QuotaPollerTest {
     for (int step = 0; step < 1_000; step++) {
       String id = "s" + random.nextInt(6);
       switch (shards.containsKey(id) ? random.nextInt(8) : 0) {
-        case 0 -> start(id, Math.min(StorageFormat.V6, StorageFormat.V4 + random.nextInt(5)));
+        case 0 -> start(id, Math.min(6, 4 + random.nextInt(5)));
         case 1 -> shards.remove(id);
         case 2 -> controller = id;
         default ->
@@ -210,7 +208,7 @@ final class QuotaPollerTest {
             .mapToLong(each -> each.quotas.of(namespace).use().getMemory())
             .sum();
     assertThat(shards.values())
-        .filteredOn(each -> each.member.getStorageFormat() == StorageFormat.V6)
+        .filteredOn(each -> each.member.getStorageFormat() == 6)
         .allSatisfy(each -> assertThat(each.quotas.of(namespace).memory()).isEqualTo(total));
   }
 }

@@ -296,7 +296,7 @@ final class FullMemoryTest {
   /** The larger heap that a shortage advises has no pressure, but must be needed only once. */
   @Test
   void anIdleRangeFlushesTheSketchesOfFormat4WithoutPressure() {
-    harness.journals.allowFormat(StorageFormat.V4);
+    harness.journals.allowFormat(4);
     NamespaceDefinition.Builder sketched = shop();
     sketched.getMetricsBuilder(0).getHeavyHittersBuilder().setMaxMapSize(4_096);
     for (int hour = 0; hour < 20; hour++) {
@@ -307,7 +307,7 @@ final class FullMemoryTest {
     assertThat(before).isGreaterThan(memory.headBytes());
     assertThat(memory.isUnderPressure()).isFalse();
 
-    harness.journals.allowFormat(StorageFormat.V5);
+    harness.journals.allowFormat(5);
     maintainAfter(Duration.ofSeconds(10));
     maintainAfter(Duration.ofSeconds(10));
 

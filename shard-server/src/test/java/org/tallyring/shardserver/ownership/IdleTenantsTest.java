@@ -9,7 +9,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.query.RankingFloors;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.StateMemory;
 
@@ -18,7 +17,7 @@ final class IdleTenantsTest {
 
   /** Format 4 packs no namespace. */
   @ParameterizedTest
-  @ValueSource(ints = {StorageFormat.V4, StorageFormat.V5, StorageFormat.V6})
+  @ValueSource(ints = {4, 5, 6})
   void writesAndMaintenanceTouchNoIdleNamespace(int format) {
     assertThat(visits(format, 200)).isEqualTo(visits(format, 20));
   }

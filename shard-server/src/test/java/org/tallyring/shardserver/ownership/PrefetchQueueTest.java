@@ -13,7 +13,6 @@ import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.history.InMemoryHistory;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /** Writes to namespaces whose records are in history files. */
 final class PrefetchQueueTest {
@@ -26,7 +25,7 @@ final class PrefetchQueueTest {
 
   PrefetchQueueTest() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 1_000);
-    harness.journals.allowFormat(StorageFormat.V6);
+    harness.journals.allowFormat(6);
     range = harness.open();
     for (int uid = 1; uid <= TENANTS; uid++) {
       submit(uid, uid);

@@ -20,7 +20,6 @@ import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
@@ -46,10 +45,10 @@ class QuotaIntakeTest {
 
   @Test
   void severalLimitsAndACostOfZeroNeedFormat5() {
-    assertThat(submit(StorageFormat.V4).getInvalidRowsList()).containsExactly(1, 2);
-    assertThat(submit(StorageFormat.V4).getInvalidRowReasonsList())
+    assertThat(submit(4).getInvalidRowsList()).containsExactly(1, 2);
+    assertThat(submit(4).getInvalidRowReasonsList())
         .containsOnly(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
-    assertThat(submit(StorageFormat.V5).getResults().getCountsList()).containsExactly(1L, 2L, 2L);
+    assertThat(submit(5).getResults().getCountsList()).containsExactly(1L, 2L, 2L);
   }
 
   private RecordStreamResponse submit(int format) {

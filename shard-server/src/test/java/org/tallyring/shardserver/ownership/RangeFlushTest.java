@@ -60,18 +60,17 @@ final class RangeFlushTest {
 
   @Test
   void aRangeStaysInFormat4UntilEveryShardReadsFormat5() {
-    harness.journals.allowFormat(StorageFormat.V4);
+    harness.journals.allowFormat(4);
     OwnedRange range = harness.open();
     sendEvents(range, 1, 1);
-    assertThat(harness.<Integer>ask(range, engine -> engine.history().format()))
-        .isEqualTo(StorageFormat.V4);
+    assertThat(harness.<Integer>ask(range, engine -> engine.history().format())).isEqualTo(4);
 
-    harness.journals.allowFormat(StorageFormat.V5);
+    harness.journals.allowFormat(5);
     sendEvents(range, 2, 2);
-    harness.journals.allowFormat(StorageFormat.V4);
+    harness.journals.allowFormat(4);
 
     assertThat(harness.<Integer>ask(harness.open(), engine -> engine.history().format()))
-        .isEqualTo(StorageFormat.V5);
+        .isEqualTo(5);
   }
 
   @Test

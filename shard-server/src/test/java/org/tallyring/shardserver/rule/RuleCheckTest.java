@@ -35,7 +35,6 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.query.ScanReads;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Calendar;
 
 /**
@@ -79,7 +78,7 @@ class RuleCheckTest {
   }
 
   private void apply(RangeEngine range, JournalEntry.Builder entry) {
-    range.apply(entry.setStorageFormat(StorageFormat.V6).setAcceptedAtMillis(now).build());
+    range.apply(entry.setStorageFormat(6).setAcceptedAtMillis(now).build());
   }
 
   private void hit(String key, long delta, long millis) {

@@ -24,12 +24,12 @@ import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Election;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
+import org.tallyring.shardserver.coordination.MaintenanceStore;
 import org.tallyring.shardserver.coordination.Membership;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.coordination.SnapshotStore;
-import org.tallyring.shardserver.coordination.TaskStore;
 
 /**
  * A process's connection to a {@link SimulatedZooKeeper}. Requests, responses and views cross the
@@ -258,8 +258,8 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   }
 
   @Override
-  public TaskStore tasks() {
-    return remote(TaskStore.class, session.tasks());
+  public MaintenanceStore maintenance() {
+    return remote(MaintenanceStore.class, session.maintenance());
   }
 
   @Override

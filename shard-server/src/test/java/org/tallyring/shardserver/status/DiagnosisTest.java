@@ -15,10 +15,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
+import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.StoredReplicas;
-import org.tallyring.proto.internal.v1.TaskSuccesses;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.DiskUsage;
@@ -43,6 +43,7 @@ final class DiagnosisTest {
       new HashMap<>(Map.of("a:7090", true, "b:7090", true, "c:7090", true));
   private final AssignmentTarget.Builder assignment =
       AssignmentTarget.newBuilder().addAllOwners(IDS);
+  private final Maintenance.Builder maintenance = Maintenance.newBuilder();
   private long backupMillis = NOW;
 
   @BeforeEach
@@ -88,7 +89,7 @@ final class DiagnosisTest {
                 .toList(),
             NamespaceCatalog.EMPTY,
             live,
-            TaskSuccesses.newBuilder().putLastMillis(Task.TASK_BACKUP_VALUE, backupMillis).build());
+            maintenance.putLastMillis(Task.TASK_BACKUP_VALUE, backupMillis).build());
     return Diagnosis.of(
         "main",
         new Observations(
@@ -205,13 +206,14 @@ final class DiagnosisTest {
 
   @Test
   void anOldReleaseIsAProblemOnlyAfterTheFormatHasChanged() {
-    members.get(0).setStorageFormat(5).setHoldsFormat(true);
-    members.get(1).setStorageFormat(5).setVersion("0.5.0");
-    reports.put("b", GetStatusResponse.getDefaultInstance());
-    assertStatus(
-        "healthy", "abcd", "MIXED_VERSIONS[]", "POINT_OF_NO_RETURN[a, b]", "FORMAT_HELD[a]");
+    members.forEach(member -> member.setStorageFormat(7).setVersion("0.7.0"));
+    members.get(1).setStorageFormat(6).setVersion("0.6.0");
+    assertStatus("healthy", "abcd", "MIXED_VERSIONS[]", "POINT_OF_NO_RETURN[b]");
 
-    members.get(0).setStorageFormat(6).setReachedFormat(6).clearHoldsFormat();
+    maintenance.addHoldingShards("a");
+    assertStatus("healthy", "abcd", "MIXED_VERSIONS[]", "FORMAT_HELD[a]");
+
+    maintenance.clearHoldingShards().setStorageFormat(7);
     assertStatus("degraded", "abcd", "RELEASE_TOO_OLD[b]", "MIXED_VERSIONS[]");
   }
 }

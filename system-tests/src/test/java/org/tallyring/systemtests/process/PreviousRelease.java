@@ -14,10 +14,10 @@ import org.tallyring.testkit.Waits;
 /** Builds the release from which a rolling upgrade must work, from the git history. */
 public final class PreviousRelease {
 
-  public static final String VERSION = "0.5.0";
-  public static final int STORAGE_FORMAT = 5;
+  public static final String VERSION = "0.6.0";
+  public static final int STORAGE_FORMAT = 6;
 
-  private static final String COMMIT = "4699401c278ef121c3ca7dd9ed1fa4ab3b973a6d";
+  private static final String COMMIT = "24dd49169a076e391fc33b9b630826625a45b69f";
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(6);
 
   /** The program is moved last, so that an interrupted build is not reused. */

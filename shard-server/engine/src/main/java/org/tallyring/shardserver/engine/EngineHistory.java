@@ -28,6 +28,7 @@ import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.StoredPart;
 import org.tallyring.shardserver.engine.state.StoredParts;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -57,7 +58,7 @@ public final class EngineHistory {
       throw new IllegalStateException(
           "the journal is in storage format " + format + ", which needs a newer release");
     }
-    if (format >= StorageFormat.V6 && !state.history.isAtLeast(StorageFormat.V6)) {
+    if (Feature.EVENT_BACKLOGS.isIn(format) && !state.history.has(Feature.EVENT_BACKLOGS)) {
       state.events.resetBacklogs();
     }
     state.history.upgrade(format);
@@ -115,7 +116,7 @@ public final class EngineHistory {
 
   /** The locations of the event id filters, for a snapshot's reference; none before format 6. */
   public List<FileRegion> filterRegions() {
-    return format() < StorageFormat.V6
+    return !state.history.has(Feature.FILTER_REGIONS)
         ? List.of()
         : eventIds().flatMap(EventIds::filterRegions).toList();
   }
@@ -175,7 +176,7 @@ public final class EngineHistory {
     for (JournalEntry entry : entries) {
       for (AcceptedBatch batch : entry.getBatches().getBatchesList()) {
         // In format 3, a new key can take a slot to which stored ids still refer.
-        if (format() >= StorageFormat.V4 && hasRuns(batch.getNamespaceUid())) {
+        if (Feature.RESERVED_SLOTS.isIn(format()) && hasRuns(batch.getNamespaceUid())) {
           try {
             columns.read(batch.getBatch());
           } catch (InvalidProtocolBufferException malformed) {

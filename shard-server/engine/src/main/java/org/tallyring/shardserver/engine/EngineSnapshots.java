@@ -1,19 +1,15 @@
 package org.tallyring.shardserver.engine;
 
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
-import org.tallyring.shardserver.engine.snapshot.Format5Backup;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
 import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.shardserver.engine.snapshot.StateComparison;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
-import org.tallyring.shardserver.history.Blob;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /** Takes snapshots of a range's applied state. Confined to the range's writer. */
 public final class EngineSnapshots {
@@ -85,16 +81,5 @@ public final class EngineSnapshots {
     }
     state.namespaces.store(namespace);
     return new Checkpoint(state, namespace, maxChunkBytes).cut();
-  }
-
-  /**
-   * As {@link #captureWithReferences}, for a reader of storage format 5; see {@link Format5Backup}.
-   */
-  public @Nullable CapturedSnapshot captureInFormat5(
-      long namespaceUid, int maxChunkBytes, Map<Long, Blob> blobFiles) {
-    HeldNamespace namespace = state.namespaces.find(namespaceUid);
-    return namespace == null || !state.history.isAtLeast(StorageFormat.V6)
-        ? captureWithReferences(namespaceUid, maxChunkBytes)
-        : Format5Backup.cut(state, namespace, maxChunkBytes, blobFiles);
   }
 }

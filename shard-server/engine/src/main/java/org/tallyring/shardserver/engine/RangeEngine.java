@@ -32,8 +32,8 @@ import org.tallyring.shardserver.engine.state.KeyRemoval;
 import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * The state machine of one range: a deterministic fold over its journal. Not thread-safe: the
@@ -143,7 +143,7 @@ public final class RangeEngine {
     duplicateRows.clear();
     results.clear();
     history.useFormat(entry.getStorageFormat());
-    if (entry.getAcceptedAtMillis() != 0 && state.history.isAtLeast(StorageFormat.V4)) {
+    if (entry.getAcceptedAtMillis() != 0 && state.history.has(Feature.TIMED_ENTRIES)) {
       advanceTime(entry.getAcceptedAtMillis());
     }
     switch (entry.getContentCase()) {
@@ -154,7 +154,7 @@ public final class RangeEngine {
         state.restores.drop(uid);
         HeldNamespace deleted = state.namespaces.remove(uid);
         markDeleted(uid, entry.getNamespaceDeleted().getReplaced());
-        if (deleted != null && state.history.isAtLeast(StorageFormat.V4)) {
+        if (deleted != null && state.history.has(Feature.ERASED_EVENTS)) {
           eraseEvents(deleted.name());
         }
       }
@@ -193,9 +193,9 @@ public final class RangeEngine {
 
   private void markDeleted(long uid, boolean replaced) {
     state.deletedNamespaceUids.add(uid);
-    if (state.history.isAtLeast(StorageFormat.V5)) {
+    if (state.history.has(Feature.NAMESPACE_SESSIONS)) {
       // The restored counts may include a request that is still being retried.
-      if (!replaced || !state.history.isAtLeast(StorageFormat.V6)) {
+      if (!replaced || !state.history.has(Feature.REQUEST_CONTEXTS)) {
         state.sessions.removeRequests(uid);
         state.rejections.removeRequests(uid);
       }
@@ -341,12 +341,12 @@ public final class RangeEngine {
 
   private void advanceSession(ByteString id, long uid) {
     long fingerprint = columns.requestFingerprint();
-    boolean format5 = state.history.isAtLeast(StorageFormat.V5);
-    if (format5 && fingerprint != 0 && state.deletedNamespaceUids.contains(uid)) {
+    boolean scoped = state.history.has(Feature.NAMESPACE_SESSIONS);
+    if (scoped && fingerprint != 0 && state.deletedNamespaceUids.contains(uid)) {
       return;
     }
     // Older snapshots do not store the namespace of a producer session.
-    long storedUid = format5 || fingerprint != 0 ? uid : 0;
+    long storedUid = scoped || fingerprint != 0 ? uid : 0;
     state.sessions.advance(id, columns.sequence(), state.journalTimeMillis, storedUid, fingerprint);
   }
 
@@ -371,7 +371,7 @@ public final class RangeEngine {
   private void retainForRequest(ByteString sessionId) {
     if (sessionId.isEmpty()
         || columns.requestFingerprint() == 0
-        || !state.history.isAtLeast(StorageFormat.V6)) {
+        || !state.history.has(Feature.REQUEST_CONTEXTS)) {
       return;
     }
     RowResults.Builder retained = RowResults.newBuilder();

@@ -22,7 +22,6 @@ import org.tallyring.shardserver.engine.snapshot.StateDifferences;
 import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.StoredPart;
 import org.tallyring.shardserver.history.HistoryException;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -38,7 +37,7 @@ final class EvictedNamespacesTest {
   private final Random random = new Random(Seed.get());
   private final FlushingEngine range = new FlushingEngine(Seed.get());
   private final List<JournalEntry> journal = new ArrayList<>();
-  private int format = StorageFormat.V6;
+  private int format = 6;
   private long now = Batches.NOON;
 
   private void apply(JournalEntry entry) {
@@ -125,10 +124,10 @@ final class EvictedNamespacesTest {
 
   @Test
   void randomWritesAcrossTheFormatSwitchReadNoFileOnTheWriter() {
-    format = StorageFormat.V5;
+    format = 5;
     define();
     for (int i = 0; i < 500; i++) {
-      format = i < 100 ? StorageFormat.V5 : StorageFormat.V6;
+      format = i < 100 ? 5 : 6;
       now += random.nextLong(HOUR);
       int uid = 1 + random.nextInt(random.nextBoolean() ? 4 : TENANTS);
       // Two tenants get layers and runs. A late event reads the layers of sketches, so none may get
@@ -138,9 +137,7 @@ final class EvictedNamespacesTest {
       Batches batch = tenant(uid);
       for (int row = large ? 2_000 : 8; row > 0; row--) {
         String metric =
-            uid <= 2 || format < StorageFormat.V6
-                ? "m"
-                : List.of("m", "users", "top").get(random.nextInt(3));
+            uid <= 2 || format < 6 ? "m" : List.of("m", "users", "top").get(random.nextInt(3));
         batch
             .row(
                 metric,
@@ -199,11 +196,11 @@ final class EvictedNamespacesTest {
 
   @Test
   void aTenantWithLayersOfFormat5RequestsOneCheckpoint() {
-    format = StorageFormat.V5;
+    format = 5;
     apply(Batches.definition(definition(1)));
     apply(tenant(1).row("m", key(1), 1, now - 5 * HOUR).row("m", key(1), 1, now).entry());
     range.flush();
-    format = StorageFormat.V6;
+    format = 6;
     define();
     range.engine.evictAll();
     assertThat(range.engine.history().awaitsRewrite()).isTrue();

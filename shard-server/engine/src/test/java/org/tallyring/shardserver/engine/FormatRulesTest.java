@@ -17,7 +17,6 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SlidingWindow;
 import org.tallyring.proto.v1.Window;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -70,7 +69,7 @@ class FormatRulesTest {
   @Test
   void aSnapshotWithEventIdsOfAFreedSlotRestores() {
     definition.setKeyTtlMillis(90 * DAY);
-    ModelCluster source = started(StorageFormat.V3);
+    ModelCluster source = started(3);
     source.record(0, sale("old", 30, "order-1"));
     source.record(0, sale("recent", 0, ""));
     ModelCluster cluster = source.restored(1, definition, NOON);

@@ -44,7 +44,7 @@ final class IdleNamespacesTest {
   }
 
   private static JournalEntry inFormat5(JournalEntry entry) {
-    return entry.toBuilder().setStorageFormat(StorageFormat.V5).build();
+    return entry.toBuilder().setStorageFormat(5).build();
   }
 
   @Test

@@ -13,7 +13,6 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -134,7 +133,7 @@ final class ModelCluster {
   }
 
   void assertBackupsRestore() {
-    for (int range = 0; range < ranges() && format >= StorageFormat.V6; range++) {
+    for (int range = 0; range < ranges() && format >= 6; range++) {
       BackupChecks.assertRestores(owner(range), range, Batches.UID);
     }
   }

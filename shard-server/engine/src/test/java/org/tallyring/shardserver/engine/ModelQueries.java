@@ -29,7 +29,6 @@ import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.IdentifiedRow;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.state.MetricStats;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
@@ -111,7 +110,7 @@ final class ModelQueries {
     for (String name : METRICS) {
       checkCounters(uid, name);
       MetricStats stats = engine.stats().metric(uid, name);
-      if (engine.history().format() >= StorageFormat.V3) {
+      if (engine.history().format() >= 3) {
         // Entries describe storage: a count in several layers is stored several times.
         assertThat(stats.entries()).isGreaterThanOrEqualTo(model.entries(uid, name)[1]);
       } else {

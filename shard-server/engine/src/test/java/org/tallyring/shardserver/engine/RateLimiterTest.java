@@ -3,8 +3,6 @@ package org.tallyring.shardserver.engine;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.proto.recording.QuotaResults.NEVER;
-import static org.tallyring.shardserver.history.StorageFormat.V4;
-import static org.tallyring.shardserver.history.StorageFormat.V5;
 
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -44,7 +42,7 @@ class RateLimiterTest {
       NamespaceDefinition.newBuilder().setKeyTtlMillis(DAY);
   private final MetricDefinition.Builder calls = definition.addMetricsBuilder().setName("calls");
   private final List<Hit> hits = new ArrayList<>();
-  private ModelCluster cluster = new ModelCluster(1, V5, Seed.get());
+  private ModelCluster cluster = new ModelCluster(1, 5, Seed.get());
   private long now = Batches.NOON;
 
   @ParameterizedTest
@@ -140,8 +138,8 @@ class RateLimiterTest {
     now += 6 * SECOND;
     record(KEY, -90);
     now += 6 * SECOND;
-    assertThat(passes(190, limit)).isEqualTo(format == V4);
-    assertThat(passes(100, limit)).isEqualTo(format == V5);
+    assertThat(passes(190, limit)).isEqualTo(format == 4);
+    assertThat(passes(100, limit)).isEqualTo(format == 5);
     assertThat(passes(1, limit)).isFalse();
   }
 
@@ -210,7 +208,7 @@ class RateLimiterTest {
 
   @Test
   void aSwapLiftsAQuotaInFormat4() {
-    cluster = new ModelCluster(1, V4, 0);
+    cluster = new ModelCluster(1, 4, 0);
     for (String setup : List.of("1m", "1s", "sliding")) {
       define(setup);
       now += SECOND;

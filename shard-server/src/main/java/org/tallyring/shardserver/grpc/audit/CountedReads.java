@@ -32,12 +32,10 @@ import org.tallyring.proto.v1.ListIncrementsResponse;
 import org.tallyring.proto.v1.ReadCountedRequest;
 import org.tallyring.proto.v1.ReadCountedResponse;
 import org.tallyring.query.plan.RequestChecks;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.journal.record.JournalLayout;
-import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.AppliedJournal;
 import org.tallyring.shardserver.ownership.OwnedRange;
@@ -68,7 +66,6 @@ public final class CountedReads {
   private final RangeOwners owners;
   private final PeerChannels peers;
   private final NamespaceDirectory namespaces;
-  private final FormatGate formats;
   private final Executor blocking;
   private final HashFunction signer =
       Hashing.hmacSha256(UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
@@ -80,14 +77,12 @@ public final class CountedReads {
       RangeOwners owners,
       PeerChannels peers,
       NamespaceDirectory namespaces,
-      FormatGate formats,
       Executor blocking) {
     this.shard = shard;
     this.ranges = ranges;
     this.owners = owners;
     this.peers = peers;
     this.namespaces = namespaces;
-    this.formats = formats;
     this.blocking = blocking;
   }
 
@@ -245,7 +240,6 @@ public final class CountedReads {
       boolean forwarded,
       Function<AdminServiceFutureStub, ListenableFuture<R>> remote,
       BiFunction<OwnedRange, AppliedJournal, R> local) {
-    formats.require(StorageFormat.V6, "reading counted increments");
     if (rangeId < 0 || rangeId >= shard.table().rangeCount()) {
       throw RangeOwners.noSuchRange(rangeId, shard.table().rangeCount());
     }

@@ -28,8 +28,6 @@ import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.KeyMatches;
-import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.OwnerCalls;
 import org.tallyring.topology.hash.KeyHash;
@@ -47,7 +45,6 @@ public final class Corrections {
   private final RangeTable table;
   private final NamespaceDirectory namespaces;
   private final OwnerCalls owners;
-  private final FormatGate formats;
   private final Executor executor;
 
   /**
@@ -56,15 +53,10 @@ public final class Corrections {
    * @param executor must provide a thread per call
    */
   public Corrections(
-      RangeTable table,
-      NamespaceDirectory namespaces,
-      OwnerCalls owners,
-      FormatGate formats,
-      Executor executor) {
+      RangeTable table, NamespaceDirectory namespaces, OwnerCalls owners, Executor executor) {
     this.table = table;
     this.namespaces = namespaces;
     this.owners = owners;
-    this.formats = formats;
     this.executor = executor;
   }
 
@@ -77,7 +69,6 @@ public final class Corrections {
   public CompletableFuture<DeleteKeysResponse> deleteMetricKeys(DeleteMetricKeysRequest request) {
     DeleteKeysRequest keys = KeyDeletions.keysOf(request);
     check(keys);
-    formats.require(StorageFormat.V5, "deleting keys from one metric");
     return find(request.getNamespace())
         .thenApplyAsync(namespace -> deleteKeys(namespace, keys, request.getMetric()), executor);
   }

@@ -17,7 +17,6 @@ import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.peer.RangeOwners;
@@ -49,11 +48,7 @@ public final class RangeCorrections {
             .setMetric(request.getMetricKeys().getMetric())
             .setAcceptedAtMillis(clock.millis())
             .build();
-    JournalEntry entry =
-        JournalEntry.newBuilder()
-            .setKeysDeleted(keys)
-            .setStorageFormat(request.hasMetricKeys() ? StorageFormat.V5 : StorageFormat.V3)
-            .build();
+    JournalEntry entry = JournalEntry.newBuilder().setKeysDeleted(keys).build();
     // A deletion reads no file, so only a query counts the heavy hitters that are on disk.
     CompletableFuture<@Nullable KeyMatches> found =
         range.read(engine -> engine.reads().matches(keys));
@@ -88,11 +83,7 @@ public final class RangeCorrections {
   public CompletableFuture<ResetRangeSourceResponse> reset(ResetRangeSourceRequest request) {
     int rangeId = request.getRangeId();
     OwnedRange range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
-    JournalEntry entry =
-        JournalEntry.newBuilder()
-            .setSourceReset(request.getReset())
-            .setStorageFormat(StorageFormat.V3)
-            .build();
+    JournalEntry entry = JournalEntry.newBuilder().setSourceReset(request.getReset()).build();
     Function<RangeEngine, List<CountedRows>> positions =
         engine -> engine.reads().countedRows(request.getReset());
     CompletableFuture<@Nullable List<CountedRows>> result =

@@ -24,7 +24,6 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.RangeOwners;
 
@@ -60,7 +59,6 @@ final class EventWatch {
   private final Map<String, OwnerStream> streams = new HashMap<>();
   private Map<String, Set<Integer>> owned = Map.of();
   private boolean reopening;
-  private boolean packsTokens;
   private boolean tokenSent;
   private boolean ended;
 
@@ -120,7 +118,6 @@ final class EventWatch {
     run(
         () -> {
           owned = byAddress;
-          packsTokens = view.readableFormat() >= StorageFormat.V5;
           reconcile();
         });
   }
@@ -234,10 +231,7 @@ final class EventWatch {
     }
     if (complete) {
       tokenSent = true;
-      response.setResumeToken(
-          packsTokens
-              ? ResumeToken.packed(cluster, positions)
-              : ResumeToken.of(cluster, positions));
+      response.setResumeToken(ResumeToken.of(cluster, positions));
     }
     call.onNext(response.build());
   }

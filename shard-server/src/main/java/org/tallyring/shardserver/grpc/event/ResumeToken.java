@@ -28,19 +28,8 @@ public final class ResumeToken {
 
   private ResumeToken() {}
 
-  /** Encodes the last event number of every range, in the form that all releases read. */
+  /** Encodes the last event number of every range, compactly enough for an HTTP header. */
   public static String of(String cluster, Map<Integer, Long> positions) {
-    EventPositions.Builder content = EventPositions.newBuilder().setCluster(cluster);
-    new TreeMap<>(positions)
-        .forEach(
-            (rangeId, number) ->
-                content.addPositions(
-                    EventPosition.newBuilder().setRangeId(rangeId).setNumber(number)));
-    return encode(content.setRangeCount(positions.size()));
-  }
-
-  /** As {@link #of}, but small enough for an HTTP header. A shard before 0.5.0 would misread it. */
-  static String packed(String cluster, Map<Integer, Long> positions) {
     long base = Collections.min(positions.values());
     int width = Long.SIZE - Long.numberOfLeadingZeros(Collections.max(positions.values()) - base);
     BitSet offsets = new BitSet();

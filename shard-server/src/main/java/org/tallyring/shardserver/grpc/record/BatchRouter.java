@@ -2,7 +2,6 @@ package org.tallyring.shardserver.grpc.record;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.grpc.Status.Code;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +14,6 @@ import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
@@ -158,18 +156,6 @@ public final class BatchRouter {
 
   private CompletableFuture<RecordStreamResponse> forward(
       Member owner, ByteString session, ReceivedBatch batch) {
-    // Such an owner would ignore that the batch is blind.
-    if (batch.blind() && owner.getStorageFormat() < StorageFormat.V5) {
-      return refused(
-          session,
-          batch,
-          Errors.of(
-              Code.FAILED_PRECONDITION,
-              ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-              "shard "
-                  + owner.getId()
-                  + " does not support the role ingest. Upgrade it, then retry"));
-    }
     return forwarding
         .send(owner.getAddress(), session, batch)
         .thenApply(response -> withBatchId(session, batch, response));

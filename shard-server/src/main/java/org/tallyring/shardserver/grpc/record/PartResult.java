@@ -136,13 +136,9 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
           .writeTo(part, call);
       return;
     }
-    // After an attempt in doubt, that attempt is the one that was applied. Only retained results
-    // show whether an event id had been counted before it.
-    boolean listsDuplicates = hasCounts || call.format6();
+    // After an attempt in doubt, that attempt is the one that was applied.
     for (int index : part.increments()) {
-      boolean byThisCall =
-          wasInDoubt && (listsDuplicates || received.getIncrements(index).getEventId().isEmpty());
-      outcomes.count(index, duplicate && !byThisCall);
+      outcomes.count(index, duplicate && !wasInDoubt);
     }
     for (int row : duplicate ? results.getDuplicateRowsList() : response.getDuplicateRowsList()) {
       if (row < rows.size()) {

@@ -10,18 +10,15 @@ import org.tallyring.proto.v1.RecordRequest;
  *
  * @param fingerprint the one that ranges store; 0 without a request id
  * @param otherFingerprint the one that another attempt may have stored; 0 if the same
- * @param format6 whether ranges retain the contexts and duplicate rows of a request's batches
  */
 record RecordCall(
     Conversion conversion,
     long fingerprint,
     long otherFingerprint,
-    boolean format6,
     Deadline deadline,
     RowOutcomes outcomes) {
 
-  static RecordCall of(
-      RecordRequest received, NamespaceDefinition namespace, boolean format6, Deadline deadline) {
+  static RecordCall of(RecordRequest received, NamespaceDefinition namespace, Deadline deadline) {
     Conversion conversion =
         RowUnits.convert(
             received, namespace, ContiguousSet.closedOpen(0, received.getIncrementsCount()));
@@ -31,19 +28,18 @@ record RecordCall(
       long asReceived = RequestFingerprint.of(received.getIncrementsList());
       // 100 major units must differ from another request's conversion to 100 minor units.
       current = received.getMajorUnits() ? asReceived ^ 2 : asReceived;
-      // Before format 6, a plain request is identified by its conversion, as 0.5.0 expects.
+      // An attempt from before format 6 identified a plain request by its conversion.
       legacy =
           received.getPartial() || conversion.request().equals(received)
               ? asReceived
               : RequestFingerprint.of(conversion.request().getIncrementsList());
     }
-    boolean storesCurrent = format6 && !received.getPartial();
+    boolean storesCurrent = !received.getPartial();
     long other = storesCurrent ? legacy : current;
     return new RecordCall(
         conversion,
         storesCurrent ? current : legacy,
         current == legacy ? 0 : other,
-        format6,
         deadline,
         new RowOutcomes(received, conversion.empty()));
   }

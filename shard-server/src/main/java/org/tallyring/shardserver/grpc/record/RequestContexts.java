@@ -72,7 +72,7 @@ final class RequestContexts {
       MetricDefinition then = units(now);
       if (context.getMetricsCount() == names.size()) {
         then = context.getMetrics(i);
-      } else if (call.format6() && current.namespace().containsDeletedMetrics(name)) {
+      } else if (current.namespace().containsDeletedMetrics(name)) {
         then = PLAIN;
       } else if (now.getName().isEmpty()) {
         // Nothing recorded the scale of this deleted metric.

@@ -26,8 +26,6 @@ import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
-import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.namespace.FormatGate;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.topology.range.RangeTable;
@@ -70,7 +68,6 @@ public final class RowRecorder {
   private final RangeTable table;
   private final BatchRouter router;
   private final NamespaceDirectory namespaces;
-  private final FormatGate formats;
   private final InstantSource clock;
   private final ScheduledExecutorService scheduler;
 
@@ -79,14 +76,12 @@ public final class RowRecorder {
       RangeTable table,
       BatchRouter router,
       NamespaceDirectory namespaces,
-      FormatGate formats,
       InstantSource clock,
       ScheduledExecutorService scheduler) {
     this.clusterId = clusterId;
     this.table = table;
     this.router = router;
     this.namespaces = namespaces;
-    this.formats = formats;
     this.clock = clock;
     this.scheduler = scheduler;
   }
@@ -132,8 +127,7 @@ public final class RowRecorder {
 
   private CompletableFuture<RecordResponse> record(
       RecordRequest request, NamespaceDefinition namespace, Deadline callDeadline) {
-    RecordCall call =
-        RecordCall.of(request, namespace, formats.allows(StorageFormat.V6), callDeadline);
+    RecordCall call = RecordCall.of(request, namespace, callDeadline);
     if (request.getRequestId().isEmpty()) {
       // No earlier attempt can have given them another outcome.
       call.conversion().empty().forEach(index -> call.outcomes().count(index, false));

@@ -28,7 +28,7 @@ final class ResumeTokenTest {
     for (int range = 0; range < ranges; range++) {
       positions.put(range, (1L << 50) + random.nextLong(spread));
     }
-    String token = ResumeToken.packed("main", positions);
+    String token = ResumeToken.of("main", positions);
 
     assertThat(token.length()).isLessThan(ServerLimits.DEFAULT.headerBytes() - 1_024);
     assertThat(ResumeToken.positions("main", ranges, token)).isEqualTo(positions);
@@ -36,9 +36,7 @@ final class ResumeTokenTest {
 
   @Test
   void everyEncodingIsValidOnlyForItsRangeCount() {
-    for (String token :
-        List.of(
-            RELEASED, ResumeToken.of("main", POSITIONS), ResumeToken.packed("main", POSITIONS))) {
+    for (String token : List.of(RELEASED, ResumeToken.of("main", POSITIONS))) {
       assertThat(ResumeToken.positions("main", 2, token)).isEqualTo(POSITIONS);
       for (int ranges : List.of(1, 4)) {
         assertThatThrownBy(() -> ResumeToken.positions("main", ranges, token))

@@ -16,7 +16,7 @@ import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.SketchCell;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -171,7 +171,7 @@ public final class BucketCounts {
     if (summary == null) {
       return exact.freezableBytes();
     }
-    return summary.entries() > 0 && owner.isAtLeast(StorageFormat.V5) ? summary.bytes() : 0;
+    return summary.entries() > 0 && owner.has(Feature.STORED_SKETCHES) ? summary.bytes() : 0;
   }
 
   /** See {@link ExactStore#freeze}. */

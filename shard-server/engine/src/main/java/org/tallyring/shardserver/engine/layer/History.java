@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.history.Blob;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -40,15 +41,20 @@ public final class History {
 
   /** Whether the journal has switched the range to the storage format that has history files. */
   public boolean isEnabled() {
-    return isAtLeast(StorageFormat.V3);
+    return has(Feature.HISTORY_FILES);
   }
 
   public int format() {
     return format;
   }
 
-  public boolean isAtLeast(int other) {
-    return format >= other;
+  public boolean has(Feature feature) {
+    return feature.isIn(format);
+  }
+
+  /** Whether the records of evicted namespaces stay on the heap. */
+  public boolean packsRecords() {
+    return has(Feature.EVICTION) && !has(Feature.BLOBS);
   }
 
   /** Switches to a storage format, unless the range already uses a newer one. */
@@ -69,7 +75,7 @@ public final class History {
 
   /** Whether evicted namespaces and small closed buckets move to blobs. */
   public boolean isPaging() {
-    return crowded && isAtLeast(StorageFormat.V6);
+    return crowded && has(Feature.BLOBS);
   }
 
   /** Returns an unused id. Any thread may call it. */

@@ -10,7 +10,7 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.state.SnapshotChecks;
 import org.tallyring.shardserver.history.Blob;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 
 /** Writes the snapshot pieces of blobs. An instance collects those that precede a namespace. */
 final class BlobPieces {
@@ -49,7 +49,7 @@ final class BlobPieces {
 
   void read(SnapshotBlob piece) {
     SnapshotChecks.require(
-        history.isAtLeast(StorageFormat.V6) && Blob.isBlob(piece.getId()) && piece.getLength() > 0,
+        history.has(Feature.BLOBS) && Blob.isBlob(piece.getId()) && piece.getLength() > 0,
         "the snapshot has an invalid blob");
     history.restoreBlobId(piece.getId());
     if (piece.getFileBytes() != 0) {

@@ -17,8 +17,8 @@ import org.tallyring.shardserver.engine.state.EvictionCost;
 import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.history.Blob;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFileWriter;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * A snapshot that names history files instead of holding their contents.
@@ -66,7 +66,7 @@ public final class Checkpoint {
       BlobFlush flush = new BlobFlush(state.history, newFile);
       boolean shares =
           state.history.isPaging()
-              || (state.history.isAtLeast(StorageFormat.V6)
+              || (state.history.has(Feature.BLOBS)
                   && state.namespaces.all().size() > MAX_UNSHARED_NAMESPACES);
       blobs = flush;
       locations = flush::locationOf;
@@ -140,7 +140,7 @@ public final class Checkpoint {
 
   /** Adds a namespace whose pieces follow. */
   NamespaceFlush add(NamespaceCounts namespace, int maxContentBytes) {
-    if (layers.isEmpty() || state.history.isAtLeast(StorageFormat.V6)) {
+    if (layers.isEmpty() || state.history.has(Feature.BLOBS)) {
       layers.add(new LayerFlush());
     }
     NamespaceFlush added =

@@ -18,7 +18,7 @@ import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.RuleEvaluator;
 import org.tallyring.shardserver.engine.state.SpanEvaluator;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 
 /** Writes and reads the snapshot pieces for the event log, window sealing and threshold state. */
 final class EventPieces {
@@ -52,7 +52,7 @@ final class EventPieces {
     long dropped = state.events.droppedThresholdNumber();
     List<Event> events = List.copyOf(state.events.thresholdEvents());
     steps.add(pieces -> pieces.addThresholds(lastNumber, dropped, events));
-    if (state.history.isAtLeast(StorageFormat.V6)) {
+    if (state.history.has(Feature.EVENT_BACKLOGS)) {
       Iterable<SnapshotEvents> backlogs = state.events.captureBacklogs();
       steps.add(pieces -> backlogs.forEach(pieces::addPart));
       List<SnapshotEvents> rules = state.events.rules().capture();
@@ -64,7 +64,7 @@ final class EventPieces {
       steps.add(pieces -> pieces.addSealing(uid, sealedUntil));
       NamespaceCounts namespace = held.counts();
       // Format 5 evicts no namespace with threshold state.
-      if (namespace != null && !state.history.isAtLeast(StorageFormat.V6)) {
+      if (namespace != null && !state.history.has(Feature.BLOBS)) {
         captureFired(namespace, steps);
       }
     }

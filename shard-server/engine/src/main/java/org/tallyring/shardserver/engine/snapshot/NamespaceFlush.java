@@ -18,7 +18,7 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceFiles;
 import org.tallyring.shardserver.engine.state.RangeNamespaces;
 import org.tallyring.shardserver.history.Blob;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.name.KeyRules;
 
 /**
@@ -52,7 +52,7 @@ final class NamespaceFlush {
     this.flushes = flushes;
     this.parts = parts;
     this.hasReferences = flushes && !files.isEmpty();
-    this.ownsFiles = namespace.history().isAtLeast(StorageFormat.V6);
+    this.ownsFiles = namespace.history().has(Feature.BLOBS);
     this.deletions = namespace.deletedKeys().count();
     this.purgedBefore = files.purgedDeletions();
     this.archives = files.archives();
@@ -86,7 +86,7 @@ final class NamespaceFlush {
   }
 
   boolean writesCompactSketches() {
-    return namespace.history().isAtLeast(StorageFormat.V5);
+    return namespace.history().has(Feature.STORED_SKETCHES);
   }
 
   /** Adds a bucket, and returns its layers. */

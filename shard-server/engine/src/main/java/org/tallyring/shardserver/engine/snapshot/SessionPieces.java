@@ -12,7 +12,7 @@ import org.tallyring.shardserver.engine.deduplication.RetainedResults;
 import org.tallyring.shardserver.engine.deduplication.Session;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 
 /** Writes and reads the snapshot pieces of sessions and their retained results. */
 final class SessionPieces {
@@ -38,7 +38,7 @@ final class SessionPieces {
   /** Freezes the sessions, so that another thread can write them. */
   SessionPieces(EngineState state, int maxContentBytes) {
     this.sessions = state.sessions.frozen();
-    this.compact = state.history.isAtLeast(StorageFormat.V5);
+    this.compact = state.history.has(Feature.NAMESPACE_SESSIONS);
     this.journalTimeMillis = state.journalTimeMillis;
     this.maxContentBytes = maxContentBytes;
   }

@@ -34,6 +34,7 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.BlobTable;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
@@ -167,7 +168,7 @@ public final class SnapshotReader {
   }
 
   private void readHead(SnapshotHead head) {
-    if (head.getFormat() >= StorageFormat.V3 && head.getFormat() <= StorageFormat.LATEST) {
+    if (Feature.HISTORY_FILES.isIn(head.getFormat()) && head.getFormat() <= StorageFormat.LATEST) {
       state.history.upgrade(head.getFormat());
     } else {
       requireEqual("format", head.getFormat(), SnapshotFormat.NUMBER);
@@ -221,7 +222,7 @@ public final class SnapshotReader {
       require(
           state.namespaces.find(header.getUid()) == null, "the snapshot has a duplicate namespace");
       state.namespaces.put(namespace);
-      if (state.history.format() == StorageFormat.V5) {
+      if (state.history.packsRecords()) {
         packed =
             new ChunkWriter(
                 SnapshotWriter.MAX_PIECE_BYTES,

@@ -38,6 +38,7 @@ import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceFiles;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -101,7 +102,7 @@ public final class SnapshotWriter {
       @Nullable Checkpoint checkpoint,
       Predicate<HeldNamespace> included) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
-    writer.writeHead(state, state.deletedNamespaceUids);
+    writer.writeHead(state, state.history.format(), state.deletedNamespaceUids);
     writer.parts.later(new SessionPieces(state, writer.maxContentBytes)::write);
     for (BatchRejected rejection : state.rejections.all()) {
       writer.parts.now(SnapshotPiece.newBuilder().setRejection(rejection).build());
@@ -125,7 +126,7 @@ public final class SnapshotWriter {
       CapturedSnapshot.Parts parts,
       Checkpoint checkpoint) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
-    writer.writeHead(state, Set.of());
+    writer.writeHead(state, Math.min(state.history.format(), StorageFormat.OF_BACKUPS), Set.of());
     writer.writeHeld(state, held, maxChunkBytes);
     return new CapturedSnapshot(parts, maxChunkBytes);
   }
@@ -157,13 +158,12 @@ public final class SnapshotWriter {
                 piece -> pieces.accept(SnapshotPiece.newBuilder().setEvents(piece).build())));
   }
 
-  private void writeHead(EngineState state, Set<Long> deletedUids) {
+  private void writeHead(EngineState state, int format, Set<Long> deletedUids) {
     parts.now(
         SnapshotPiece.newBuilder()
             .setHead(
                 SnapshotHead.newBuilder()
-                    .setFormat(
-                        state.history.isEnabled() ? state.history.format() : SnapshotFormat.NUMBER)
+                    .setFormat(state.history.isEnabled() ? format : SnapshotFormat.NUMBER)
                     .setRangeId(state.rangeId)
                     .setJournalTimeMillis(state.journalTimeMillis)
                     .setSessionsSweptAtMillis(state.sessions.sweptAtMillis())
@@ -227,7 +227,7 @@ public final class SnapshotWriter {
         .setWatermarkMillis(namespace.watermarkMillis())
         .setNextValueOrder(namespace.nextValueOrder());
 
-    if (wholeRange && namespace.history().isAtLeast(StorageFormat.V5)) {
+    if (wholeRange && namespace.history().has(Feature.METRIC_KEY_DELETIONS)) {
       header.setDeletions(namespace.deletedKeys().count());
     }
 
@@ -275,7 +275,7 @@ public final class SnapshotWriter {
       writePages(i, false, namespace.metrics().get(i).buckets().pages());
     }
     if (wholeRange
-        && namespace.history().isAtLeast(StorageFormat.V6)
+        && namespace.history().has(Feature.BLOBS)
         && namespace.definition().getRulesCount() > 0) {
       writeEvents(EventPieces.cutFired(namespace, maxContentBytes));
     }

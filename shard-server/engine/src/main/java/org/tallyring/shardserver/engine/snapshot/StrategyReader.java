@@ -16,7 +16,7 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -100,7 +100,7 @@ final class StrategyReader implements Strategy.Restore {
         log.restoreHit(slot, timeMillis, state.getDeltas(i));
       }
     }
-    if (merging && metric.log() != null && namespace.history().isAtLeast(StorageFormat.V4)) {
+    if (merging && metric.log() != null && namespace.history().has(Feature.COMPLETE_SWAPS)) {
       // Only one range gets the number of pruned hits, but keys of any range may have lost some.
       metric.noteOlderHitsMissing();
     }

@@ -12,8 +12,8 @@ import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.shardserver.history.Blob;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Stages a namespace from the backup of the same range. Slots stay, so its pages, layers and runs
@@ -40,7 +40,7 @@ public final class WholeStateRestore {
   }
 
   private static void stage(EngineState state, NamespaceRestored piece) {
-    require(state.history.isAtLeast(StorageFormat.V6), "the range has an older storage format");
+    require(state.history.has(Feature.BLOBS), "the range has an older storage format");
     EngineState source =
         SnapshotReader.read(
             state.rangeId, List.of(piece.getPieces().toByteArray()), HistoryFiles.NONE);

@@ -131,7 +131,7 @@ final class BaselineEvaluator extends WindowEvaluator {
     if (after < lowest || after <= before) {
       return false;
     }
-    if (isBeforeFormat6()) {
+    if (predatesIncidents()) {
       double deviations = rule().getAboveUsual();
       return format5(metric, time, keySlot)
           .filter(
@@ -245,7 +245,7 @@ final class BaselineEvaluator extends WindowEvaluator {
   @Override
   OptionalLong baseline(MetricCounts metric, Interval time, int keySlot, RuleStates states) {
     return OptionalLong.of(
-        isBeforeFormat6()
+        predatesIncidents()
             ? Math.round(format5(metric, time, keySlot).orElseThrow().median())
             : usual(metric, learned(metric, time, states), keySlot).expected());
   }

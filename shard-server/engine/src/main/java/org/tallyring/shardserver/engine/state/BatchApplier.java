@@ -14,7 +14,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.strategy.HitLog;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 
 /** Adds the rows of batches to their namespaces. Each range reuses one instance and its buffers. */
 public final class BatchApplier {
@@ -63,12 +63,12 @@ public final class BatchApplier {
       activity.note(accepted.getActiveDaysMap(), namespace.keys());
       return 0;
     }
-    stepwise = namespace.thresholds().hasRules() && state.history.isAtLeast(StorageFormat.V6);
+    stepwise = namespace.thresholds().hasRules() && state.history.has(Feature.INCIDENTS);
     if (!stepwise) {
       namespace.advanceWatermark(columns.highestTimeMillis(accepted));
     }
     expireEventIds(namespace, columns);
-    if (columns.rows() == 0 && state.history.isAtLeast(StorageFormat.V5)) {
+    if (columns.rows() == 0 && state.history.has(Feature.STRICT_QUOTAS)) {
       expireHits(namespace, columns, columns.baseTimeMillis(accepted));
     }
     // Filled lazily, so that only metrics that a row refers to are created.
@@ -164,7 +164,7 @@ public final class BatchApplier {
    */
   private static int firstDayOfNewKeys(NamespaceCounts namespace) {
     boolean untracked =
-        namespace.history().isAtLeast(StorageFormat.V4)
+        namespace.history().has(Feature.COMPLETE_SWAPS)
             && namespace.definition().getMetricsList().stream()
                 .anyMatch(MetricDefinition::hasHeavyHitters);
     return untracked ? KeyActivity.dayOf(namespace.watermarkMillis()) : KeyActivity.NEVER;
@@ -208,7 +208,7 @@ public final class BatchApplier {
         thresholds.readBefore(metric, columns, rows, from, namespace.keys());
       }
       metric.add(number, acceptedAtMillis, latenessMillis, rows, from, to, state.events);
-      if (metric.log() != null && state.history.isAtLeast(StorageFormat.V4)) {
+      if (metric.log() != null && state.history.has(Feature.LATE_HITS)) {
         metric.noteLateHits(number, acceptedAtMillis - latenessMillis, rows, from, to);
       }
       LabelledMetrics labelled = namespace.labelledMetrics();

@@ -12,7 +12,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 
 /** Drops the duplicate rows of one batch, and resolves the slots of the others. */
 final class Deduplicator {
@@ -66,10 +66,10 @@ final class Deduplicator {
     this.slotless = ids == null || withHistory ? slotless : new boolean[0];
     this.tick = EventIdTable.tickOf(journalTimeMillis);
     this.lookup = lookup;
-    boolean format4 = namespace.history().isAtLeast(StorageFormat.V4);
-    this.slotlessChecksSlots = format4;
+    boolean reservesSlots = namespace.history().has(Feature.RESERVED_SLOTS);
+    this.slotlessChecksSlots = reservesSlots;
     this.oneByOne =
-        (format4 && positions != null)
+        (reservesSlots && positions != null)
             || namespace.deletedKeys().count() > 0
             || (known != null && known.hasKeyless())
             || PositionColumn.hasUndo(columns);

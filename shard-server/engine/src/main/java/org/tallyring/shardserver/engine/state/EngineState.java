@@ -14,8 +14,8 @@ import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.history.Blob;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /** The state of a range: everything that its snapshot holds. */
 public final class EngineState {
@@ -63,7 +63,7 @@ public final class EngineState {
    * storage format 4, only the watermark counts.
    */
   public long ttlStartMillis() {
-    return history.isAtLeast(StorageFormat.V4) ? journalTimeMillis : Long.MIN_VALUE;
+    return history.has(Feature.TIMED_ENTRIES) ? journalTimeMillis : Long.MIN_VALUE;
   }
 
   /** The served namespaces that are loaded, then those that are being restored. */

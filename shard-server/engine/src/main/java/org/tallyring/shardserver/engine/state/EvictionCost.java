@@ -1,7 +1,5 @@
 package org.tallyring.shardserver.engine.state;
 
-import org.tallyring.shardserver.history.StorageFormat;
-
 /**
  * The writer's pause for evicting a namespace and loading it again, which decides when that is
  * done.
@@ -35,7 +33,7 @@ public enum EvictionCost {
    * so it can hold neither references nor threshold state, and flushes skip its namespace.
    */
   static boolean isPackableInFormat5(NamespaceCounts namespace) {
-    return namespace.history().format() == StorageFormat.V5
+    return namespace.history().packsRecords()
         && namespace.history().isCrowded()
         && namespace.size().bytes() <= MAX_LOW_BYTES
         && namespace.thresholds().bytes() == 0

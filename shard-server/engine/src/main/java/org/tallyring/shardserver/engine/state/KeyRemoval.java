@@ -9,7 +9,7 @@ import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.Deletions;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 
 /**
  * Deletes keys from one or all metrics of a namespace, on request or when their TTL expires. It
@@ -74,7 +74,7 @@ public final class KeyRemoval {
     BitSet slots = keys.slots();
     // Only a file could show whether heavy hitters hold a key, so the deletion assumes that they
     // do.
-    boolean byNameOnly = slots.isEmpty() && state.history.isAtLeast(StorageFormat.V5);
+    boolean byNameOnly = slots.isEmpty() && state.history.has(Feature.STORED_SKETCHES);
     List<MetricCounts> metrics =
         namespace.metrics().stream()
             .filter(metric -> affected.test(metric.name()))
@@ -90,7 +90,7 @@ public final class KeyRemoval {
         namespace.name(), affected, key -> !key.isEmpty() && keys.matches().test(key));
     for (MetricCounts metric : metrics) {
       metric.buckets().sorted().forEach(bucket -> bucket.removeKeys(keys.matches()));
-      if (!metric.strategy().usesSlots() && state.history.isAtLeast(StorageFormat.V5)) {
+      if (!metric.strategy().usesSlots() && state.history.has(Feature.STORED_SKETCHES)) {
         DeletedKeys deleted = namespace.deletedKeys();
         deleted.addNames(metric.name(), keys.names().get().setNumber(deleted.count() + 1).build());
       }
@@ -121,7 +121,7 @@ public final class KeyRemoval {
 
     EventIds ids = namespace.eventIds();
     int tick = EventIdTable.tickOf(state.journalTimeMillis);
-    if (ids != null && state.history.isAtLeast(StorageFormat.V4)) {
+    if (ids != null && state.history.has(Feature.RESERVED_SLOTS)) {
       // Restored ids carry the times of another journal, which can be ahead of this one.
       tick = Math.max(tick, ids.latestTick());
     }

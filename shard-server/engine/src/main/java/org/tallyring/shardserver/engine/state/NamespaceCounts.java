@@ -27,7 +27,7 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
@@ -175,7 +175,7 @@ public final class NamespaceCounts {
       if (!strategy.name().equals(metric.strategy().name())) {
         sources.forbidUndo(metric.name());
       }
-      if (!strategy.equals(metric.strategy()) && history.isAtLeast(StorageFormat.V4)) {
+      if (!strategy.equals(metric.strategy()) && history.has(Feature.COMPLETE_SWAPS)) {
         // An aggregator may have cached a result under the new definition before this range applied
         // it.
         metric.invalidateResults();
@@ -185,13 +185,13 @@ public final class NamespaceCounts {
           && definitionOf(metric.name()).getWhenFull() == WhenFull.WHEN_FULL_HEAVY_HITTERS) {
         metric.swapWhenFull(hitters, events);
       }
-      metric.swap(strategy, watermarkMillis, history.isAtLeast(StorageFormat.V5), events);
+      metric.swap(strategy, watermarkMillis, history.has(Feature.STRICT_QUOTAS), events);
       if (labelled != null) {
         labelled.swap(metric.name(), strategy, watermarkMillis);
       }
       addLabels(metric);
     }
-    if (activity != null && history.isAtLeast(StorageFormat.V4)) {
+    if (activity != null && history.has(Feature.COMPLETE_SWAPS)) {
       // A swap from heavy hitters gives slots to keys whose activity was not tracked.
       activity.noteUntracked(keys, today);
     }
@@ -233,7 +233,7 @@ public final class NamespaceCounts {
     LabelledCounts counts = labelled(metric.name());
     if (labels.size() > (counts == null ? 0 : counts.labels().size())) {
       // Labels can be added only when every shard reads this format.
-      history.upgrade(StorageFormat.V3);
+      history.upgrade(Feature.HISTORY_FILES.format());
       metric.invalidateResults();
       if (counts == null) {
         countByLabels(metric).adopt(metric);
@@ -464,7 +464,7 @@ public final class NamespaceCounts {
    */
   public void restoreLabelCutoff(MetricCounts metric) {
     LabelledCounts counts = labelled(metric.name());
-    if (counts != null && history.isAtLeast(StorageFormat.V4)) {
+    if (counts != null && history.has(Feature.COMPLETE_SWAPS)) {
       counts.counts().buckets().restoreFinestFrom(metric.buckets().finestFromMillis());
       counts.retire();
     }

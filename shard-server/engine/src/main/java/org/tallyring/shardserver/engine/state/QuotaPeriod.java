@@ -27,7 +27,7 @@ final class QuotaPeriod {
   private final MetricCounts metric;
   private final BucketWidth width;
   private final long nowMillis;
-  private final boolean format5;
+  private final boolean strict;
 
   /** 0 for a calendar window. */
   private final long spanMillis;
@@ -40,12 +40,12 @@ final class QuotaPeriod {
   /** Null without a horizon, and for a span beyond it. */
   private final @Nullable HitLog hits;
 
-  QuotaPeriod(MetricCounts metric, Window per, long spanMillis, long nowMillis, boolean format5) {
+  QuotaPeriod(MetricCounts metric, Window per, long spanMillis, long nowMillis, boolean strict) {
     this.metric = metric;
     this.width = metric.bucketWidth();
     this.spanMillis = spanMillis;
     this.nowMillis = nowMillis;
-    this.format5 = format5;
+    this.strict = strict;
     period = spanMillis > 0 ? untilNow(BASE, nowMillis - spanMillis + 1) : window(per);
     startMillis = spanMillis > 0 ? nowMillis - spanMillis + 1 : period.startMillis();
     HitLog log = metric.retainedHits();
@@ -71,7 +71,7 @@ final class QuotaPeriod {
     if (slot == KeyTable.NO_SLOT) {
       return 0;
     }
-    return format5 && (spanMillis > 0 || isDropped(startMillis))
+    return strict && (spanMillis > 0 || isDropped(startMillis))
         ? usageFrom(slot, startMillis)
         : metric.reads().countWithin(period, slot);
   }
@@ -113,7 +113,7 @@ final class QuotaPeriod {
     if (usage <= 0) {
       return 0;
     }
-    if (format5 && (hits != null || isDropped(startMillis))) {
+    if (strict && (hits != null || isDropped(startMillis))) {
       return firstStart(slot, usage - 1) + spanMillis;
     }
     BiPredicate<Long, Long> hasCount =

@@ -33,7 +33,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.history.Blob;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 
 /**
  * The namespaces that a range serves, indexed so that work follows the ones in use. Every change
@@ -320,7 +320,9 @@ public final class RangeNamespaces {
     if (measuredFormat == state.history.format() && measuredCrowded == state.history.isCrowded()) {
       return;
     }
-    if (measuredFormat == StorageFormat.V5 && state.history.isPaging()) {
+    if (Feature.EVICTION.isIn(measuredFormat)
+        && !Feature.BLOBS.isIn(measuredFormat)
+        && state.history.isPaging()) {
       // The records of format 5 can now be flushed.
       byUid
           .values()
@@ -467,7 +469,7 @@ public final class RangeNamespaces {
 
   private void trim(long maxIdle) {
     // Paging needs the sealing times. What such a snapshot holds outside its directory was loaded.
-    if (readingSnapshot && state.history.isAtLeast(StorageFormat.V6)) {
+    if (readingSnapshot && state.history.has(Feature.BLOBS)) {
       return;
     }
     followFormat();

@@ -10,7 +10,7 @@ import org.tallyring.proto.v1.RowResults;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -27,7 +27,7 @@ final class RowDecisions {
   private final NamespaceCounts namespace;
   private final BatchColumns columns;
   private final long nowMillis;
-  private final boolean format5;
+  private final boolean strict;
   private final RowResults.Builder results;
 
   /** The periods of recent quotas. Most rows of a batch share one. */
@@ -44,7 +44,7 @@ final class RowDecisions {
     this.columns = columns;
     this.nowMillis = nowMillis;
     this.results = results;
-    this.format5 = namespace.history().isAtLeast(StorageFormat.V5);
+    this.strict = namespace.history().has(Feature.STRICT_QUOTAS);
   }
 
   /** Whether adding a row would take its key above a maximum. */
@@ -76,7 +76,7 @@ final class RowDecisions {
       }
       return;
     }
-    QuotaDecision.Builder decision = decide(row, quota, rejected && format5);
+    QuotaDecision.Builder decision = decide(row, quota, rejected && strict);
     results.addCounts(decision.getCounts(decision.getTightest()));
     results.addResetTimesMillis(decision.getResetTimesMillis(decision.getTightest()));
     if (rejected) {
@@ -111,7 +111,7 @@ final class RowDecisions {
         leastRemaining = remaining;
       }
       decision.addCounts(usage).addResetTimesMillis(period.resetMillis(slot, usage));
-      if (format5 && activity != null && slot != KeyTable.NO_SLOT) {
+      if (strict && activity != null && slot != KeyTable.NO_SLOT) {
         activity.note(slot, period.lastDay());
       }
     }
@@ -125,7 +125,7 @@ final class RowDecisions {
           if (limit.lastMillis > 0 || limit.per == Window.WINDOW_WEEK) {
             metric(row).noteQuotaSpan(Math.max(1, limit.lastMillis));
           }
-          return new QuotaPeriod(metric(row), limit.per, limit.lastMillis, nowMillis, format5);
+          return new QuotaPeriod(metric(row), limit.per, limit.lastMillis, nowMillis, strict);
         });
   }
 

@@ -10,7 +10,7 @@ import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.Interval;
 
 /** Evaluates one threshold rule, and holds the state needed to fire once per crossing. */
@@ -56,8 +56,8 @@ public abstract class RuleEvaluator {
   }
 
   /** Whether the journal is of a storage format before 6, which must replay as it was applied. */
-  boolean isBeforeFormat6() {
-    return !namespace.history().isAtLeast(StorageFormat.V6);
+  boolean predatesIncidents() {
+    return !namespace.history().has(Feature.INCIDENTS);
   }
 
   /**
@@ -65,7 +65,7 @@ public abstract class RuleEvaluator {
    * one.
    */
   boolean isActive() {
-    return !Rules.isScheduled(rule) || isBeforeFormat6();
+    return !Rules.isScheduled(rule) || predatesIncidents();
   }
 
   /**

@@ -61,7 +61,7 @@ public final class SpanEvaluator extends RuleEvaluator {
   @Nullable Interval time(MetricCounts metric, int keySlot, long delta, long eventTimeMillis) {
     Interval span = spanOf(metric, eventTimeMillis);
     long latest = namespace().watermarkMillis();
-    if (span.endMillis() <= latest && delta > 0 && !isBeforeFormat6()) {
+    if (span.endMillis() <= latest && delta > 0 && !predatesIncidents()) {
       Long firedAt = fired.get(keySlot);
       long keptFrom = metric.reads().finestKeptFrom();
       long bucket = metric.bucketWidth().millis();

@@ -142,7 +142,7 @@ public final class Thresholds {
       EventLog events) {
     NamespaceCounts namespace = evaluator.namespace();
     ThresholdRule rule =
-        evaluator.isBeforeFormat6()
+        evaluator.predatesIncidents()
             ? evaluator.rule().toBuilder()
                 .clearBelow()
                 .clearBelowUsual()

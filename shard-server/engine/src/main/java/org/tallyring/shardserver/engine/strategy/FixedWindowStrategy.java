@@ -2,7 +2,7 @@ package org.tallyring.shardserver.engine.strategy;
 
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 
 /**
@@ -34,7 +34,7 @@ public record FixedWindowStrategy(BucketWidth bucketWidth, long horizonMillis) i
         ? null
         : new HitLog(
             horizonMillis,
-            () -> storageFormat.getAsInt() >= StorageFormat.V6 ? bucketWidth.millis() : 0);
+            () -> Feature.EXTENDED_HITS.isIn(storageFormat.getAsInt()) ? bucketWidth.millis() : 0);
   }
 
   @Override

@@ -1,0 +1,92 @@
+package org.tallyring.cli.cluster;
+
+import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.proto.v1.UpgradeRequest;
+import org.tallyring.proto.v1.UpgradeResponse;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "upgrade",
+    description = "Holds the storage format for a rollback, or finalizes an upgrade.",
+    footer = {"", "Examples:", "  tally upgrade hold", "  tally upgrade finalize"})
+public final class UpgradeCommand {
+
+  private static final String COLUMNS = "TSV columns: storage format, newest format.";
+
+  private UpgradeCommand() {}
+
+  public static CommandLine commandLine(Console console) {
+    return new CommandLine(new UpgradeCommand())
+        .addSubcommand(new Hold(console))
+        .addSubcommand(new Finalize(console));
+  }
+
+  private abstract static class Step extends AdminCommand {
+    @Mixin private OutputOption output = new OutputOption();
+
+    Step(Console console) {
+      super(console);
+    }
+
+    void print(UpgradeResponse response, String outcome) {
+      if (output.format() == OutputFormat.TABLE) {
+        console.out().println("storage format " + response.getStorageFormat() + " " + outcome);
+        console.out().flush();
+        return;
+      }
+      Listing listing = new Listing("formats", "storage_format", "newest_format");
+      listing.add(response.getStorageFormat(), response.getNewestFormat());
+      listing.print(output.format(), console.out());
+    }
+  }
+
+  @Command(
+      name = "hold",
+      description = {
+        "Keeps the current storage format, so that an upgrade can be rolled back.",
+        "Run it before the last old node stops. The hold lasts until `tally upgrade finalize`."
+      },
+      footer = {"", "Examples:", "  tally upgrade hold", COLUMNS})
+  private static final class Hold extends Step {
+    Hold(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      UpgradeResponse held =
+          callAdmin(stub -> stub.holdUpgrade(UpgradeRequest.getDefaultInstance()));
+      print(
+          held,
+          held.getStorageFormat() < held.getNewestFormat()
+              ? "is held, so you can roll back to the previous release"
+              : "is held for the next upgrade; earlier releases cannot read it");
+    }
+  }
+
+  @Command(
+      name = "finalize",
+      description = {
+        "Ends the hold, and switches to the newest storage format without a restart.",
+        "Every running node must be upgraded. No rollback is possible afterwards."
+      },
+      footer = {"", "Examples:", "  tally upgrade finalize", COLUMNS})
+  private static final class Finalize extends Step {
+    Finalize(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      print(
+          callAdmin(stub -> stub.finalizeUpgrade(UpgradeRequest.getDefaultInstance())),
+          "is in use, and the upgrade is final");
+    }
+  }
+}

@@ -1,0 +1,59 @@
+package org.tallyring.shardserver.history;
+
+/**
+ * The changes to what a range stores, or to what applying an entry does, by the {@link
+ * StorageFormat} that introduced them. The engine consults the range's format, so that an old
+ * journal replays as it was applied. A shard consults the cluster's format, and only for features
+ * that are newer than {@link StorageFormat#OLDEST_WRITTEN}.
+ */
+public enum Feature {
+  /** History files, corrections and decimals. */
+  HISTORY_FILES(3),
+  /** Definitions and restores advance journal time, from which a first key TTL runs. */
+  TIMED_ENTRIES(4),
+  /** An event id stays valid when its key is deleted or loses its slot. */
+  RESERVED_SLOTS(4),
+  /** Strategy swaps and restores keep the activity of keys, cutoffs and cached results valid. */
+  COMPLETE_SWAPS(4),
+  /** A late hit invalidates cached spans. */
+  LATE_HITS(4),
+  /** A deleted namespace loses its threshold events. */
+  ERASED_EVENTS(4),
+  /** Deletions of keys from one metric. */
+  METRIC_KEY_DELETIONS(5),
+  /** Sessions are stored compactly, and request ids are deleted with their namespace. */
+  NAMESPACE_SESSIONS(5),
+  /** Sketches move to history files. */
+  STORED_SKETCHES(5),
+  /** Quotas hold through refunds, swaps and a key TTL, and empty batches expire hits. */
+  STRICT_QUOTAS(5),
+  /** A namespace can be stored as one record, and so be evicted. */
+  EVICTION(5),
+  /** Records and pages leave the heap, and each namespace has its own files. */
+  BLOBS(6),
+  /** Threshold events are retained per namespace. */
+  EVENT_BACKLOGS(6),
+  /** Rules have incidents, the model of usual counts, and a watermark per row. */
+  INCIDENTS(6),
+  /** A retried request keeps its outcome after a change of definitions or a restore. */
+  REQUEST_CONTEXTS(6),
+  /** A fixed window retains its hits one bucket longer. */
+  EXTENDED_HITS(6),
+  /** The reference to a snapshot locates its event id filters. */
+  FILTER_REGIONS(6);
+
+  private final int format;
+
+  Feature(int format) {
+    this.format = format;
+  }
+
+  /** The first format that has it. */
+  public int format() {
+    return format;
+  }
+
+  public boolean isIn(int other) {
+    return other >= format;
+  }
+}
