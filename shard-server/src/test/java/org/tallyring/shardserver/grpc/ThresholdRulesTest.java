@@ -29,8 +29,7 @@ import org.tallyring.shardserver.namespace.NamespaceEditor;
 class ThresholdRulesTest {
 
   private final MapStore store = new MapStore();
-  private final NamespaceEditor editor =
-      new NamespaceEditor(store, () -> 0);
+  private final NamespaceEditor editor = new NamespaceEditor(store, () -> 0);
 
   private static ThresholdRule.Builder rule(String name) {
     return ThresholdRule.newBuilder()
