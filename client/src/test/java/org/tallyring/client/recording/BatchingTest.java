@@ -188,17 +188,39 @@ final class BatchingTest {
 
   @Test
   void aFewCallersDoNotWaitForEachOthersShards() {
-    harness.cluster.delays(() -> ROUND_TRIP);
-    for (int call = 0; call < 100; call++) {
-      var unused = harness.record(key(call % 2, 0), 1);
-      harness.advance(ROUND_TRIP);
-    }
+    measureRoundTrips();
     var unused = harness.record(key(0, 0), 1);
     harness.loop.runAll();
     CompletableFuture<RecordResult> other = harness.record(key(1, 0), 1);
     harness.advance(ROUND_TRIP);
 
     assertThat(other).isCompleted();
+  }
+
+  @Test
+  void aHungShardStopsDelayingTheCallersOfAnother() {
+    measureRoundTrips();
+    harness.cluster.faults(
+        request -> request.getBatch().getRangeId() == 0 ? Fault.ANSWER_LOST : Fault.NONE);
+    for (int caller = 0; caller < 10; caller++) {
+      var unused = harness.record(key(0, caller), 1);
+    }
+    harness.advance(Round.MAX_WAIT);
+
+    // The first call follows a pause, and would not wait in any case.
+    for (int call = 0; call < 3; call++) {
+      CompletableFuture<RecordResult> other = harness.record(key(1, 0), 1);
+      harness.advance(ROUND_TRIP);
+      assertThat(other).isCompletedWithValue(RecordResult.APPLIED);
+    }
+  }
+
+  private void measureRoundTrips() {
+    harness.cluster.delays(() -> ROUND_TRIP);
+    for (int call = 0; call < 100; call++) {
+      var unused = harness.record(key(call % 2, 0), 1);
+      harness.advance(ROUND_TRIP);
+    }
   }
 
   private static void callRepeatedly(RecorderHarness harness, Random keys) {

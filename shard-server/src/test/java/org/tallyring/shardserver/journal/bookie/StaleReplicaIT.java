@@ -186,12 +186,7 @@ final class StaleReplicaIT {
     write(10);
     copyA();
     write(5);
-    // A copy that is too recent for its generation to differ.
-    Path generation = directory.resolve("a").resolve(GenerationFile.NAME);
-    await().until(() -> Files.exists(generation));
-    stop("a", "b");
-    FileUtils.copyFileToDirectory(generation.toFile(), directory.resolve("copy").toFile());
-    rollBackA();
+    stopAndRollBackAWithinItsGeneration();
 
     start("a", "spare");
     assertThat(awaitRecovery()).isEqualTo(written.subList(0, 10));
@@ -215,14 +210,18 @@ final class StaleReplicaIT {
     write(10);
     copyA();
     write(5);
-    try (LedgerHandle evidence = writer.createLedger(2, 2, 2, DigestType.CRC32C, PASSWORD)) {
-      evidence.addEntry(new byte[1]);
-    }
+    LedgerHandle evidence = writer.createLedger(2, 2, 2, DigestType.CRC32C, PASSWORD);
+    evidence.addEntry(new byte[1]);
+    evidence.close();
     assertThat(acceptLoss("a")).isEmpty();
-    stop("a", "b");
-    rollBackA();
+    stopAndRollBackAWithinItsGeneration();
 
     start("a", "spare");
+    await().until(() -> problem("a").contains("stale or damaged"));
+    // After this restart in the middle of the repair, only the stored finding shows the damage.
+    writer.deleteLedger(evidence.getId());
+    stop("a");
+    start("a");
     assertThatThrownBy(this::recover).isInstanceOf(BKException.class);
     await().until(() -> problem("a").contains("the end of ledger " + ledger.getId()));
     assertThatThrownBy(this::recover).isInstanceOf(BKException.class);
@@ -327,6 +326,15 @@ final class StaleReplicaIT {
 
   private void rollBackA() throws IOException {
     replace("a", "copy");
+  }
+
+  /** Simulates a copy that is too recent for its generation to differ. */
+  private void stopAndRollBackAWithinItsGeneration() throws IOException {
+    Path generation = directory.resolve("a").resolve(GenerationFile.NAME);
+    await().until(() -> Files.exists(generation));
+    stop("a", "b");
+    FileUtils.copyFileToDirectory(generation.toFile(), directory.resolve("copy").toFile());
+    rollBackA();
   }
 
   private void replace(String id, String copy) throws IOException {
