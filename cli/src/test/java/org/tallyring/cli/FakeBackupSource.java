@@ -27,13 +27,13 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /** Serves incremental backups of one range with one history file, whose id is always the same. */
-final class FakeBackupSource implements AutoCloseable {
+public final class FakeBackupSource implements AutoCloseable {
 
   /** A server of release 0.4.0 has an empty id and the token 0. */
-  record Cluster(String id, long defaultUid, long token, String history) {}
+  public record Cluster(String id, long defaultUid, long token, String history) {}
 
   final AtomicInteger filesSent = new AtomicInteger();
-  volatile Cluster cluster = new Cluster("", 0, 0, "");
+  public volatile Cluster cluster = new Cluster("", 0, 0, "");
 
   /** The default namespace's revision after it was listed. */
   volatile long revision;
@@ -43,7 +43,7 @@ final class FakeBackupSource implements AutoCloseable {
 
   private final Server server;
 
-  FakeBackupSource() throws IOException {
+  public FakeBackupSource() throws IOException {
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Admin())
@@ -52,7 +52,7 @@ final class FakeBackupSource implements AutoCloseable {
             .start();
   }
 
-  String address() {
+  public String address() {
     return "127.0.0.1:" + server.getPort();
   }
 

@@ -194,14 +194,4 @@ final class IncrementalBackupTest {
     assertThat(run("backups prune --keep 1").err()).contains(manifest + " is damaged", "delete");
     assertThat(new DirectoryStore(directory).list("")).hasSize(4);
   }
-
-  @Test
-  void aFirstBackupThatDiedInItsFirstWriteIsResumed() throws IOException {
-    Files.createFile(directory.resolve(".lock"));
-    Files.writeString(directory.resolve(".write"), "half a block");
-
-    String id = backUp(A);
-
-    assertThat(intactBackups()).containsExactly(id);
-  }
 }

@@ -83,7 +83,10 @@ public final class BackupCommand extends AdminCommand {
 
   @Override
   public void run() {
-    Supplier<ObjectStore> store = endpoint.store("--to", to, console);
+    backUpTo(endpoint.store("--to", to, console));
+  }
+
+  void backUpTo(Supplier<ObjectStore> store) {
     boolean isIncremental =
         incremental || S3Location.isUrl(to) || BackupRepository.existsIn(Path.of(to));
     if (keep != null && (keep < 1 || !isIncremental)) {
