@@ -8,19 +8,17 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Calendar;
 import java.util.Date;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
+import org.tallyring.testkit.MainClasses;
 
 final class ArchitectureTest {
 
   private static final JavaClasses CLASSES =
-      new ClassFileImporter()
-          .withImportOption(new ImportOption.DoNotIncludeTests())
-          .importPackages("org.tallyring.aggregator");
+      new ClassFileImporter().importUrls(MainClasses.in("aggregator"));
 
   /** JDK calls whose results depend on more than their arguments. */
   private static final DescribedPredicate<JavaAccess<?>> AMBIENT_STATE =

@@ -5,15 +5,13 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
+import org.tallyring.testkit.MainClasses;
 
 final class ClientArchitectureTest {
 
-  private final JavaClasses client =
-      new ClassFileImporter()
-          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-          .importPackages("org.tallyring.client");
+  private static final JavaClasses CLASSES =
+      new ClassFileImporter().importUrls(MainClasses.in("client"));
 
   @Test
   void clientDoesNotDependOnServerLibraries() {
@@ -27,7 +25,7 @@ final class ClientArchitectureTest {
             "org.apache.bookkeeper..",
             "com.linecorp.armeria..",
             "io.netty..")
-        .check(client);
+        .check(CLASSES);
   }
 
   @Test
@@ -38,7 +36,7 @@ final class ClientArchitectureTest {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("org.tallyring.client", "..client.recording..")
-        .check(client);
+        .check(CLASSES);
   }
 
   @Test
@@ -52,7 +50,7 @@ final class ClientArchitectureTest {
         .orShould()
         .dependOnClassesThat()
         .haveFullyQualifiedName("org.tallyring.client.TallyringMetrics")
-        .check(client);
+        .check(CLASSES);
   }
 
   @Test
@@ -65,7 +63,7 @@ final class ClientArchitectureTest {
         .should()
         .haveNameMatching(
             ".*\\.(CountedOutcome|Labels|MetricCatalog|Recorder|RecordingSettings|Row(.Kind|Quota|Resolver)?|SourceSection)")
-        .check(client);
+        .check(CLASSES);
   }
 
   @Test
@@ -79,6 +77,6 @@ final class ClientArchitectureTest {
         .callMethod(System.class, "currentTimeMillis")
         .orShould()
         .callMethod(Thread.class, "sleep", long.class)
-        .check(client);
+        .check(CLASSES);
   }
 }

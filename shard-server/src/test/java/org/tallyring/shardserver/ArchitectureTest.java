@@ -6,15 +6,26 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.core.importer.Location;
+import com.tngtech.archunit.core.importer.Locations;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.LocationProvider;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.Set;
 import org.tallyring.shardserver.loop.LoggingScheduler;
+import org.tallyring.testkit.MainClasses;
 
 /** The allowed dependencies between the packages of a shard server. */
-@AnalyzeClasses(packages = "org.tallyring.shardserver", importOptions = DoNotIncludeTests.class)
+@AnalyzeClasses(locations = ArchitectureTest.ShardClasses.class)
 final class ArchitectureTest {
+
+  static final class ShardClasses implements LocationProvider {
+    @Override
+    public Set<Location> get(Class<?> test) {
+      return Locations.of(MainClasses.in("shardserver"));
+    }
+  }
 
   @ArchTest
   static final ArchRule subpackagesAreFreeOfCycles =

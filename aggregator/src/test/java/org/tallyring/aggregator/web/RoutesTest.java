@@ -10,7 +10,6 @@ import com.linecorp.armeria.server.annotation.Post;
 import com.linecorp.armeria.server.annotation.Put;
 import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.annotation.Annotation;
@@ -26,6 +25,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.tallyring.testkit.MainClasses;
 
 /** Checks that the server, the OpenAPI document and the manual have the same routes. */
 final class RoutesTest {
@@ -94,9 +94,7 @@ final class RoutesTest {
   static Set<String> served() {
     Set<String> routes = new TreeSet<>();
     new ClassFileImporter()
-            .withImportOption(new ImportOption.DoNotIncludeTests())
-            .importPackages(RestServices.class.getPackageName())
-            .stream()
+        .importUrls(MainClasses.in("aggregator.web")).stream()
             .flatMap(type -> type.getMethods().stream())
             .forEach(
                 method -> {

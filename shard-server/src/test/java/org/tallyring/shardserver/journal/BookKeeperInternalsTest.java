@@ -8,12 +8,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.net.BookieId;
 import org.junit.jupiter.api.Test;
+import org.tallyring.testkit.MainClasses;
 
 /** Limits the code that must be checked when BookKeeper is upgraded; see CONTRIBUTING.md. */
 final class BookKeeperInternalsTest {
@@ -37,9 +37,6 @@ final class BookKeeperInternalsTest {
         .haveNameNotMatching(".*\\.journal\\.ledger\\.(" + LEDGER_ADAPTERS + ")(\\$.*)?")
         .should()
         .dependOnClassesThat(resideInAPackage("org.apache.bookkeeper..").and(not(CLIENT_API)))
-        .check(
-            new ClassFileImporter()
-                .withImportOption(new DoNotIncludeTests())
-                .importPackagesOf(RangeJournals.class));
+        .check(new ClassFileImporter().importUrls(MainClasses.in("shardserver.journal")));
   }
 }
