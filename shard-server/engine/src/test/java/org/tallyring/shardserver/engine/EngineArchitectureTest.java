@@ -12,6 +12,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.CacheMode;
 import com.tngtech.archunit.lang.ArchRule;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -23,7 +24,11 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /** The engine is pure, and its packages are free of cycles. */
-@AnalyzeClasses(packages = "org.tallyring.shardserver", importOptions = DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = "org.tallyring.shardserver",
+    importOptions = DoNotIncludeTests.class,
+    // Cached classes would slow down each full collection of HeapAccountTest.
+    cacheMode = CacheMode.PER_CLASS)
 final class EngineArchitectureTest {
 
   /** Protobuf needs the array streams, and the exceptions that their signatures declare. */

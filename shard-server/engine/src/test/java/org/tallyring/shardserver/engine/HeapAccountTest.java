@@ -7,6 +7,7 @@ import static org.tallyring.shardserver.engine.Batches.NOON;
 import static org.tallyring.shardserver.engine.Batches.UID;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
 import java.util.Random;
@@ -297,10 +298,12 @@ final class HeapAccountTest {
     assertThat(ofKind).as("the part of %s", kind).isGreaterThan(accounted / 3);
   }
 
-  /** The serial collector leaves some garbage in place in three of four full collections. */
+  /** The serial collector leaves some garbage in place, except in every n-th full collection. */
   private static long liveHeap() {
+    var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    int n = Integer.parseInt(jvm.getVMOption("MarkSweepAlwaysCompactCount").getValue());
     long least = Long.MAX_VALUE;
-    for (int i = 0; i < 4; i++) {
+    for (int i = 0; i < n; i++) {
       System.gc();
       least = Math.min(least, usedAfterCollection());
     }

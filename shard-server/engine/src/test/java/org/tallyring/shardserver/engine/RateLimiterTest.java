@@ -26,6 +26,7 @@ import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.proto.v1.SlidingWindow;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
 
 /** Quota decisions against a plain list of hits. A journal of format 4 must replay as it did. */
@@ -35,14 +36,27 @@ class RateLimiterTest {
   private static final long DAY = 1_440 * MINUTE;
   private static final String KEY = "acme";
 
-  private record Hit(long time, long delta) {}
+  private record Hit(long time, long delta, long monthEnd) {
+    Hit(long time, long delta) {
+      this(
+          time,
+          delta,
+          Instant.ofEpochMilli(time)
+                  .atZone(ZoneOffset.UTC)
+                  .toLocalDate()
+                  .withDayOfMonth(1)
+                  .plusMonths(1)
+                  .toEpochDay()
+              * DAY);
+    }
+  }
 
   private final Random random = new Random(Seed.get());
   private final NamespaceDefinition.Builder definition =
       NamespaceDefinition.newBuilder().setKeyTtlMillis(DAY);
   private final MetricDefinition.Builder calls = definition.addMetricsBuilder().setName("calls");
   private final List<Hit> hits = new ArrayList<>();
-  private ModelCluster cluster = new ModelCluster(1, 5, Seed.get());
+  private ModelCluster cluster = new ModelCluster(1, StorageFormat.LATEST, Seed.get());
   private long now = Batches.NOON;
 
   @ParameterizedTest
@@ -259,19 +273,15 @@ class RateLimiterTest {
   }
 
   private static long expiry(Hit hit, Quota limit) {
-    return limit.getLastMillis() > 0
-        ? hit.time + limit.getLastMillis()
-        : Instant.ofEpochMilli(hit.time)
-                .atZone(ZoneOffset.UTC)
-                .toLocalDate()
-                .withDayOfMonth(1)
-                .plusMonths(1)
-                .toEpochDay()
-            * DAY;
+    return limit.getLastMillis() > 0 ? hit.time + limit.getLastMillis() : hit.monthEnd;
   }
 
   private long used(Quota limit, long time) {
-    return hits.stream().filter(hit -> expiry(hit, limit) > time).mapToLong(Hit::delta).sum();
+    long sum = 0;
+    for (Hit hit : hits) {
+      sum += expiry(hit, limit) > time ? hit.delta : 0;
+    }
+    return sum;
   }
 
   private long waitFor(long delta, List<Quota> limits) {
