@@ -13,6 +13,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.LocationProvider;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.Set;
+import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.testkit.MainClasses;
 
@@ -86,6 +87,11 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .haveNameMatching("org\\.tallyring\\..*\\.InMemory.*");
+
+  /** That constructor starts in the latest format, which would change how old entries apply. */
+  @ArchTest
+  static final ArchRule replaysChooseTheirFormat =
+      noClasses().should().callConstructor(RangeEngine.class, int.class);
 
   /** The JDK's scheduler hides exceptions, and ends a periodic task at the first one. */
   @ArchTest

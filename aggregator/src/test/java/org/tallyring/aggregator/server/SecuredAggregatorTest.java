@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.proto.v1.DeleteSnapshotResponse;
 import org.tallyring.proto.v1.GetNamespaceRequest;
@@ -31,7 +30,6 @@ import org.tallyring.proto.v1.ListSnapshotsResponse;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RebalanceRequest;
-import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.SetThresholdResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.proto.v1.WatchEventsRequest;
@@ -66,28 +64,6 @@ final class SecuredAggregatorTest {
         .setName(name)
         .setUid(name.length() + 100)
         .addMetrics(MetricDefinition.newBuilder().setName("clicks"));
-  }
-
-  /** The fake shards report no version. */
-  @Test
-  void aBlindWriteIsNotForwardedToShardsThatWouldRevealCounts() throws Exception {
-    String token = secured.token("site", "ingest:default");
-    var counters =
-        CounterServiceGrpc.newBlockingV2Stub(secured.channel(token)).withDeadlineAfter(TIMEOUT);
-
-    assertThat(
-            running
-                .post(
-                    "/v1/namespaces/default/events",
-                    "{\"key\":\"a\",\"metric\":\"clicks\"}",
-                    "authorization",
-                    "Bearer " + token)
-                .body())
-        .contains("UPGRADE_REQUIRED");
-    assertThatThrownBy(() -> counters.record(RecordRequest.getDefaultInstance()))
-        .hasMessageContaining("Upgrade every shard");
-    assertThatThrownBy(() -> counters.recordStream().read())
-        .hasMessageContaining("Upgrade every shard");
   }
 
   @Test

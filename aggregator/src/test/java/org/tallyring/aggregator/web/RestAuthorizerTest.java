@@ -104,6 +104,8 @@ final class RestAuthorizerTest {
       POST /v1/snapshots: admin:shop admin:*
       POST /v1/snapshots/{snapshot}/restore: admin:*
       POST /v1/track: write:shop admin:shop admin:*
+      POST /v1/upgrade/finalize: admin:*
+      POST /v1/upgrade/hold: admin:*
       PUT /v1/namespaces/{namespace}/limits: admin:*
       PUT /v1/namespaces/{namespace}/metrics/{metric}: admin:shop admin:*
       PUT /v1/namespaces/{namespace}/metrics/{metric}/labels/{label}: admin:shop admin:*

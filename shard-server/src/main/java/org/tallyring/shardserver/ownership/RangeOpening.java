@@ -21,6 +21,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
@@ -100,7 +101,7 @@ final class RangeOpening {
     this.snapshots = snapshots;
     this.leases = shard.leases();
     this.surrenderedEpoch = leases.endedEpochs().applyAsLong(rangeId);
-    this.engine = new RangeEngine(rangeId);
+    this.engine = new RangeEngine(rangeId, HistoryFiles.NONE, StorageFormat.INITIAL);
     this.times = new RecoveryTimes(environment::nanos);
   }
 
@@ -225,7 +226,7 @@ final class RangeOpening {
     Rebuild(HistoryFiles files, List<JournalEntry> discards) {
       this.files = files;
       this.discards = discards;
-      engine = new RangeEngine(rangeId, files);
+      engine = new RangeEngine(rangeId, files, StorageFormat.INITIAL);
     }
 
     @Override

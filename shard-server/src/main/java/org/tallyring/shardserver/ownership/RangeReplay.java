@@ -11,6 +11,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.StateDifference;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredEntry;
@@ -65,7 +66,7 @@ final class RangeReplay {
     this.stored = stored;
     this.captured = captured;
     this.executor = executor;
-    this.engine = new RangeEngine(rangeId, history);
+    this.engine = new RangeEngine(rangeId, history, StorageFormat.INITIAL);
   }
 
   CompletableFuture<RangeVerification> run() {

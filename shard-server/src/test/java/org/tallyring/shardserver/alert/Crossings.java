@@ -18,6 +18,8 @@ import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /** An event source that emits threshold events on demand. */
@@ -37,9 +39,12 @@ final class Crossings implements EventSource {
   int reads;
 
   Crossings(int rangeId) {
+    this(rangeId, StorageFormat.LATEST);
+  }
+
+  Crossings(int rangeId, int format) {
     this.rangeId = rangeId;
-    engine = new RangeEngine(rangeId);
-    useFormat(5);
+    engine = new RangeEngine(rangeId, HistoryFiles.NONE, format);
     define(UID, NAMESPACE);
   }
 

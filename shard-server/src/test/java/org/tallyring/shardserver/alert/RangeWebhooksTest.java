@@ -15,14 +15,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.ManualScheduler;
 
 /**
@@ -36,7 +35,7 @@ class RangeWebhooksTest {
       Webhook.newBuilder().setName("pager").setUrl("http://receiver").build();
 
   private final ManualScheduler time = new ManualScheduler();
-  private final Crossings range = new Crossings(RANGE);
+  private Crossings range = new Crossings(RANGE);
   private final DeliveryStore store = new InMemoryCluster().connect(8, Runnable::run).deliveries();
   private final List<String> delivered = new ArrayList<>();
   private @Nullable String failureReason;
@@ -268,10 +267,8 @@ class RangeWebhooksTest {
     assertThat(delivered).isEqualTo(range.ids("main"));
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {5, 6})
-  void evictedEventsAreReportedOnce(int format) {
-    range.useFormat(format);
+  @Test
+  void evictedEventsAreReportedOnce() {
     RangeWebhooks first = owner();
     serve(first, targets(PAGER));
     advance(Duration.ofSeconds(1));
@@ -284,9 +281,10 @@ class RangeWebhooksTest {
 
   @Test
   void pendingAlertsSurviveTheBurstOfAnotherNamespaceAndAFailover() {
+    range = new Crossings(RANGE, /* format= */ 5);
     RangeWebhooks first = ownerWithFailedAlerts(3);
     List<String> pending = range.ids("main");
-    range.useFormat(6);
+    range.useFormat(StorageFormat.LATEST);
     range.crossIn(1, 10_000);
     advance(Duration.ofSeconds(1));
     failOver(first);
@@ -297,6 +295,7 @@ class RangeWebhooksTest {
 
   @Test
   void aFailedAlertThatFormat5DoesNotStoreIsGivenUp() {
+    range = new Crossings(RANGE, /* format= */ 5);
     RangeWebhooks first = ownerWithFailedAlerts(1);
     range.crossIn(1, 1_024);
     advance(Duration.ofSeconds(10));
@@ -307,10 +306,8 @@ class RangeWebhooksTest {
     assertThat(stored().getFailure()).isEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {5, 6})
-  void aNamespaceWithoutPendingAlertsGivesUpNothing(int format) {
-    range.useFormat(format);
+  @Test
+  void aNamespaceWithoutPendingAlertsGivesUpNothing() {
     all.put("quiet", new WebhookTarget("quiet", -2, PAGER, ByteString.EMPTY));
     RangeWebhooks first = owner();
     serve(first, targets(PAGER));
@@ -326,7 +323,6 @@ class RangeWebhooksTest {
 
   @Test
   void eachAlertIsDeliveredOrGivenUpAcrossFailovers() {
-    range.useFormat(6);
     Random random = new Random(1);
     RangeWebhooks owner = ownerWithFailedAlerts(1);
     long fired = 1;
@@ -351,7 +347,6 @@ class RangeWebhooksTest {
 
   @Test
   void alertsThatAWebhookHasSkippedAreNotGivenUp() {
-    range.useFormat(6);
     range.cross(2_100);
     RangeWebhooks first = owner();
     serve(

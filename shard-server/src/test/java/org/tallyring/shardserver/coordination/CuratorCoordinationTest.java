@@ -351,7 +351,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
 
     assertThatThrownBy(() -> CuratorCoordination.connect(shortTimeout).close())
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContainingAll("[old]", "Stop all shards", "0.3.0");
+        .hasMessageContainingAll("[old]", "Stop all shards", "one release at a time");
     assertThat(running.sessionState()).isEqualTo(SessionState.CONNECTED);
   }
 

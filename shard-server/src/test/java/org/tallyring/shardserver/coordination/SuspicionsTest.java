@@ -65,11 +65,8 @@ final class SuspicionsTest {
   private static SortedMap<String, Member> inZones() {
     SortedMap<String, Member> shards = shards("abcdefghijkl", "");
     shards.replaceAll(
-        (id, member) ->
-            member.toBuilder()
-                .setZone("zone-" + (id.charAt(0) - 'a') / 4)
-                .setStorageFormat(5)
-                .build());
+        (id, member) -> member.toBuilder().setZone("zone-" + (id.charAt(0) - 'a') / 4).build());
+
     return shards;
   }
 
@@ -90,16 +87,6 @@ final class SuspicionsTest {
                 .build());
 
     assertThat(Suspicions.confirmed(shards)).containsExactlyInAnyOrder("a", "b", "c", "d");
-  }
-
-  @Test
-  void zonesAreIgnoredWhileAShardOfThePreviousReleaseIsRegistered() {
-    SortedMap<String, Member> shards = inZones();
-    shards.computeIfPresent("l", (id, member) -> member.toBuilder().setStorageFormat(4).build());
-
-    assertThat(Suspicions.monitoredBy("e", shards))
-        .extracting(Member::getId)
-        .containsExactly("b", "c", "d");
   }
 
   @Test

@@ -10,7 +10,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -40,8 +39,7 @@ final class BlindWritesTest {
     cluster = new ShardCluster(grpc);
   }
 
-  private void upgradeAndCount() {
-    cluster.upgrade();
+  private void countSecret() {
     AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
         .createMetric(
             CreateMetricRequest.newBuilder()
@@ -87,7 +85,7 @@ final class BlindWritesTest {
 
   @Test
   void aWriteThatReadsIsRejectedWhateverTheCount() {
-    upgradeAndCount();
+    countSecret();
 
     for (boolean partial : List.of(false, true)) {
       assertThat(writesThatRead(COUNTED, partial))
@@ -101,7 +99,7 @@ final class BlindWritesTest {
 
   @Test
   void aBlindRetryDoesNotGetTheCountsOfTheFirstAttempt() {
-    upgradeAndCount();
+    countSecret();
 
     for (RecordRequest.Builder request :
         List.of(
@@ -127,18 +125,12 @@ final class BlindWritesTest {
 
   @Test
   void overflowsDoNotRevealTheCount() {
-    upgradeAndCount();
+    countSecret();
 
     long added = room(COUNTED, true);
 
     assertThat(Long.MAX_VALUE - added).isNotEqualTo(SECRET);
     assertThat(Long.MAX_VALUE - added - room(COUNTED, false)).isEqualTo(SECRET);
     assertThat(record(request(EMPTY, "stock", (1L << 62) - 1)).getApplied()).isEqualTo(1);
-  }
-
-  @Test
-  void aBlindWriteIsNotForwardedToAnOlderOwner() {
-    assertThat(Errors.reasonOf(record(request(COUNTED, "clicks", 1)).getError()))
-        .isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
   }
 }

@@ -45,7 +45,6 @@ final class CountedReadsTest {
   @BeforeEach
   void startWithFrequentSnapshots() {
     cluster = new ShardCluster(grpc, new RangeSettings(1, 1, 64 << 20));
-    cluster.upgrade();
     admin = AdminServiceGrpc.newBlockingStub(cluster.channel(ShardCluster.SECOND));
   }
 

@@ -71,7 +71,6 @@ final class DirectWritesTest {
 
   @Test
   void aRetryOverGrpcIsADuplicateDespiteAnUnpairedSurrogate() throws Exception {
-    cluster.upgrade();
     RecordRequest.Builder request = clicks(1, 2).setPartial(true);
     request.getIncrementsBuilder(0).putLabels("title", "truncated " + Character.MIN_HIGH_SURROGATE);
     assertThat(direct(request).get().getApplied()).isEqualTo(1);

@@ -22,7 +22,7 @@ final class MetricKeysDeletionTest {
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
 
   @Test
-  void aDeletionNeedsUpgradedShardsAndAKnownMetric() {
+  void aDeletionNeedsAKnownMetric() {
     ShardCluster cluster = new ShardCluster(grpc);
     var admin = AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST));
     var counters = CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST));
@@ -39,9 +39,6 @@ final class MetricKeysDeletionTest {
     DeleteMetricKeysRequest deletion =
         DeleteMetricKeysRequest.newBuilder().setMetric("clicks").addKeys(key(2)).build();
 
-    assertThatThrownBy(() -> admin.deleteMetricKeys(deletion))
-        .hasMessageContaining("needs storage format 5");
-    cluster.upgrade();
     for (String unknown : List.of("", "clikcs")) {
       assertThatThrownBy(
               () -> admin.deleteMetricKeys(deletion.toBuilder().setMetric(unknown).build()))

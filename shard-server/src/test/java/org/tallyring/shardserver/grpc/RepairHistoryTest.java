@@ -72,14 +72,12 @@ final class RepairHistoryTest {
 
   @Test
   void aReadableFileIsNeverDiscarded() {
-    cluster.upgrade();
-
     assertThat(repair(file)).isEmpty();
     assertThat(record("order-1").getDuplicate()).isEqualTo(1);
   }
 
   @Test
-  void damageIsReportedUntilItIsDiscardedInFormat4() {
+  void damageIsReportedUntilItIsDiscarded() {
     cluster.journals.historyFiles().damage(file);
     DamagedHistory ids =
         DamagedHistory.newBuilder()
@@ -97,7 +95,6 @@ final class RepairHistoryTest {
 
   @Test
   void aRangeWhoseReplayNeedsTheFileOpensAfterTheDiscard() {
-    cluster.upgrade();
     // A duplicate adds nothing to the head, so it stays in the journal after the last snapshot.
     record("order-1");
     cluster.abandon(RANGE);
@@ -113,7 +110,6 @@ final class RepairHistoryTest {
 
   @Test
   void aRangeThatALateEventInADamagedSketchHasFailedOpensAfterTheDiscard() {
-    cluster.upgrade();
     CreateMetricRequest.Builder users = CreateMetricRequest.newBuilder().setNamespace("default");
     users.getMetricBuilder().setName("users").getDistinctBuilder();
     AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST)).createMetric(users.build());

@@ -101,7 +101,6 @@ final class RequestRetryTest {
 
   @Test
   void aRetryRepeatsRejectionsWhoseCauseHasPassedEvenUnderAnotherOwner() {
-    cluster.upgrade();
     createMetric(MetricDefinition.newBuilder().setName("stock").setMinimum(0));
     RecordRequest.Builder request =
         request(
@@ -145,7 +144,6 @@ final class RequestRetryTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aRetryRejectsTheSameEventsAfterTheirMetricIsCreated(boolean returnsCounts) {
-    cluster.upgrade();
     RecordRequest.Builder request = request(0).setReturnCounts(returnsCounts);
     List<String> outcomes = new ArrayList<>();
     // The second range is on another shard.
@@ -172,7 +170,6 @@ final class RequestRetryTest {
   }
 
   private void startWithRevenue() {
-    cluster.upgrade();
     cluster.assign(ShardCluster.UNOWNED, SECOND);
     createMetric(MetricDefinition.newBuilder().setName("revenue").setScale(2));
   }
@@ -289,22 +286,6 @@ final class RequestRetryTest {
   }
 
   @Test
-  void aRetryIsRecognizedAcrossTheSwitchToFormat6() {
-    createMetric(MetricDefinition.newBuilder().setName("revenue").setScale(2));
-    RecordRequest.Builder request =
-        plain(
-                order(0, 0).removeAmounts("clicks"),
-                increment("revenue", 0, 5).setEventTimeMillis(NOW))
-            .setReturnCounts(true);
-    RecordResponse first = counters.record(request.build());
-    cluster.upgrade();
-
-    assertThat(record(request)).containsExactly("APPLIED", "DUPLICATE");
-    assertThat(counters.record(request.build()).getCountsList()).isEqualTo(first.getCountsList());
-    assertThat(count("revenue", 0)).isEqualTo(500);
-  }
-
-  @Test
   void anAmountThatConvertsToThatOfAnotherRequestIsAConflict() {
     startWithRevenue();
     record(plain(increment("revenue", 0, 100)));
@@ -319,7 +300,6 @@ final class RequestRetryTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aShardsOwnRetryIsNoDuplicate(boolean blind) {
-    cluster.upgrade();
     record(request(0, click("old")));
     cluster.journals.failNextAppend(0, /* isInJournal= */ true);
 
@@ -330,7 +310,6 @@ final class RequestRetryTest {
 
   @Test
   void anAggregatorsOwnRetryIsNoDuplicate() {
-    cluster.upgrade();
     record(request(0, click("old")));
     RecordRequest.Builder request = request(1, click("new"), click("old"), click(""));
     record(request);
@@ -341,7 +320,6 @@ final class RequestRetryTest {
 
   @Test
   void aRejectedEventLeavesItsOtherAmountsToLaterEvents() {
-    cluster.upgrade();
     createMetric(MetricDefinition.newBuilder().setName("a").setMinimum(0));
     createMetric(MetricDefinition.newBuilder().setName("b").setMinimum(0));
     record(request(0, increment("a", 0, 1)));
@@ -363,7 +341,6 @@ final class RequestRetryTest {
 
   @Test
   void aFailedRequestCanBeRetriedAsAPartialOne() {
-    cluster.upgrade();
     createMetric(MetricDefinition.newBuilder().setName("stock").setMinimum(0));
     RecordRequest.Builder request =
         request(0, increment("clicks", 0, 1), increment("stock", 0, -1), increment("clicks", 2, 1));
@@ -377,7 +354,6 @@ final class RequestRetryTest {
 
   @Test
   void aRejectionIsNotRepeatedToOtherIncrementsWithTheSameRequestId() {
-    cluster.upgrade();
     record(request(0, increment("clicks", 0, 1), increment("typo", 0, 1)));
 
     assertThat(record(request(0, increment("clicks", 0, 5))))
@@ -387,7 +363,6 @@ final class RequestRetryTest {
   /** Each request skips some ranges, has one or two parts, and may have an invalid row. */
   @Test
   void eachRequestOfASeriesCountsOnceAndASupersededOneNever() {
-    cluster.upgrade();
     Random random = new Random(56);
     long[] expected = new long[ShardCluster.UNOWNED];
     List<RecordRequest.Builder> sent = new ArrayList<>();
@@ -422,7 +397,6 @@ final class RequestRetryTest {
 
   @Test
   void anAgeMovesTheEventTimeButNotTheIdentityOfAnEventId() {
-    cluster.upgrade();
     Increment.Builder identified =
         increment("clicks", 0, 1).setEventId(ByteString.copyFromUtf8("order-1"));
     int hour = 3_600_000;

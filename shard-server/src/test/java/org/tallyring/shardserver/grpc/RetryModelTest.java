@@ -108,7 +108,6 @@ final class RetryModelTest {
   void startCluster() {
     cluster = new ShardCluster(grpc);
     cluster.assign(ShardCluster.UNOWNED, SECOND);
-    cluster.upgrade();
     shards = List.of(cluster.channel(FIRST), cluster.channel(SECOND));
     admin = AdminServiceGrpc.newBlockingStub(shards.get(0));
     admin.createNamespace(

@@ -223,7 +223,7 @@ final class ShardCluster {
                     }));
     join(
         Member.newBuilder()
-            .setStorageFormat(StorageFormat.OLDEST_WRITTEN)
+            .setStorageFormat(StorageFormat.LATEST)
             .setId(id)
             .setAddress(address)
             .setWeight(1)
@@ -350,14 +350,6 @@ final class ShardCluster {
   /** Removes a shard from the members, and publishes the change. */
   void drop(String id) {
     connection(id).leave();
-    tell();
-  }
-
-  /** Makes both shards announce the latest storage format. */
-  void upgrade() {
-    List.copyOf(members.values())
-        .forEach(member -> join(member.toBuilder().setStorageFormat(StorageFormat.LATEST).build()));
-    journals.allowFormat(StorageFormat.LATEST);
     tell();
   }
 

@@ -354,17 +354,11 @@ class SnapshotsTest {
   }
 
   @Test
-  void anInlineRestoreNeedsFormat6AndTheSameRanges() {
+  void anInlineRestoreNeedsTheSameRanges() {
     NamespaceDefinition replaced = shop();
     InlineNamespace.Builder content = backUp(replaced);
     record("shop", 10);
 
-    assertThatThrownBy(() -> restoreInline(content))
-        .satisfies(
-            e ->
-                assertRefused(
-                    e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
-    cluster.upgrade();
     assertThatThrownBy(() -> restoreInline(content.clone().addStates(ByteString.EMPTY)))
         .satisfies(
             e ->

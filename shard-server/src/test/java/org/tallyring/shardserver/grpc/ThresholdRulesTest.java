@@ -75,7 +75,7 @@ class ThresholdRulesTest {
   }
 
   @Test
-  void labelFiltersAreValidatedAndWaitUntilEveryShardIsUpgraded() {
+  void labelFiltersAreValidated() {
     MetricDefinition.Builder sales =
         MetricDefinition.newBuilder().setName("sales").addLabels("country");
     editor.addMetric("shop", sales.build()).join();

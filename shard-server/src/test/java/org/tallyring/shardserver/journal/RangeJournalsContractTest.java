@@ -830,12 +830,10 @@ public abstract class RangeJournalsContractTest {
   @Test
   void anOpenJournalFollowsTheAllowedFormat() {
     RangeJournal journal = open(newRange());
-    assertThat(journal.allowedFormat()).isEqualTo(StorageFormat.OLDEST_WRITTEN);
-    journals().allowFormat(StorageFormat.LATEST);
-    int allowed = journal.allowedFormat();
-    journals().allowFormat(StorageFormat.OLDEST_WRITTEN);
-
-    assertThat(allowed).isEqualTo(StorageFormat.LATEST);
+    for (int format : List.of(StorageFormat.OLDEST_WRITTEN, StorageFormat.LATEST)) {
+      journals().allowFormat(format);
+      assertThat(journal.allowedFormat()).isEqualTo(format);
+    }
   }
 
   /** Stores a snapshot that needs these history files. */

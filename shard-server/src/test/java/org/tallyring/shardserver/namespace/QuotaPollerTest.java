@@ -41,8 +41,8 @@ final class QuotaPollerTest {
     CompletableFuture<Void> requestGate = new CompletableFuture<>();
     boolean losesResponses;
 
-    Shard(String id, int format) {
-      member = Member.newBuilder().setId(id).setStorageFormat(format).build();
+    Shard(String id) {
+      member = Member.newBuilder().setId(id).build();
       poller =
           new QuotaPoller(id, () -> view, quotas, (to, request) -> shard(to.getId()).call(request));
       requestGate.complete(null);
@@ -54,18 +54,12 @@ final class QuotaPollerTest {
     }
 
     private TellUseResponse respond(TellUseRequest request) {
-      TellUseResponse.Builder response =
-          switch (member.getStorageFormat()) {
-            case 4 -> TellUseResponse.newBuilder();
-            case 5 -> quotas.changesSince(request.getSince()).toBuilder();
-            default -> quotas.exchange(request).toBuilder();
-          };
-      request.getNamespaceUidsList().forEach(uid -> response.addUses(quotas.of(uid).use()));
+      TellUseResponse response = quotas.exchange(request);
       transferred += request.getOthersCount() + response.getChangesCount();
       if (losesResponses) {
         throw new IllegalStateException("timed out");
       }
-      return response.build();
+      return response;
     }
   }
 
@@ -73,8 +67,8 @@ final class QuotaPollerTest {
     return requireNonNull(shards.get(id));
   }
 
-  private Quotas start(String id, int format) {
-    shards.put(id, new Shard(id, format));
+  private Quotas start(String id) {
+    shards.put(id, new Shard(id));
     return shard(id).quotas;
   }
 
@@ -114,7 +108,7 @@ final class QuotaPollerTest {
 
   @Test
   void aHundredShardsMakeUnder200CallsPerSecond() {
-    List<Quota> quotas = IntStream.range(0, 100).mapToObj(i -> start("s" + i, 6).of(1)).toList();
+    List<Quota> quotas = IntStream.range(0, 100).mapToObj(i -> start("s" + i).of(1)).toList();
     controller = "s42";
     poll();
     assertThat(calls).as("without limits").isZero();
@@ -135,8 +129,8 @@ final class QuotaPollerTest {
   @Test
   void onlyChangesAreTransferred() {
     limit(10_000);
-    Quotas own = start("a", 6);
-    Quotas peer = start("b", 6);
+    Quotas own = start("a");
+    Quotas peer = start("b");
     namespaces.values().forEach(namespace -> peer.of(namespace).holdKeys("range", 3));
     assertThat(List.of(poll(), poll())).containsExactly(20_000, 0);
 
@@ -154,7 +148,7 @@ final class QuotaPollerTest {
   @Test
   void aNewControllerSendsNoPartialSums() {
     limit(1);
-    List.of("a", "b", "c").forEach(id -> start(id, 6).of(1).holdMemory("range", 5));
+    List.of("a", "b", "c").forEach(id -> start(id).of(1).holdMemory("range", 5));
     poll();
 
     controller = "b";
@@ -174,13 +168,13 @@ final class QuotaPollerTest {
   }
 
   @Test
-  void sumsAreExactAfterRestartsElectionsAndLostCallsInAMixedCluster() {
+  void sumsAreExactAfterRestartsElectionsAndLostCalls() {
     limit(3);
     Random random = new Random(88);
     for (int step = 0; step < 1_000; step++) {
       String id = "s" + random.nextInt(6);
       switch (shards.containsKey(id) ? random.nextInt(8) : 0) {
-        case 0 -> start(id, Math.min(6, 4 + random.nextInt(5)));
+        case 0 -> start(id);
         case 1 -> shards.remove(id);
         case 2 -> controller = id;
         default ->
@@ -208,7 +202,6 @@ final class QuotaPollerTest {
             .mapToLong(each -> each.quotas.of(namespace).use().getMemory())
             .sum();
     assertThat(shards.values())
-        .filteredOn(each -> each.member.getStorageFormat() == 6)
         .allSatisfy(each -> assertThat(each.quotas.of(namespace).memory()).isEqualTo(total));
   }
 }

@@ -18,7 +18,6 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.journal.StoredJournal;
@@ -34,7 +33,6 @@ final class ErasureScheduleTest {
   private OwnedRange range;
 
   ErasureScheduleTest() {
-    harness.journals.allowFormat(StorageFormat.LATEST);
     range = harness.open();
   }
 

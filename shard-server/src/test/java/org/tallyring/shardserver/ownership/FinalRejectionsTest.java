@@ -11,7 +11,6 @@ import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /** A rejected retry, and the delayed first attempt that arrives after the stock was replenished. */
 final class FinalRejectionsTest {
@@ -27,9 +26,7 @@ final class FinalRejectionsTest {
 
   private final RangeHarness harness = new RangeHarness();
 
-  FinalRejectionsTest() {
-    harness.journals.allowFormat(StorageFormat.LATEST);
-  }
+  FinalRejectionsTest() {}
 
   private List<String> send(OwnedRange range, int session, RecordBatch batch) {
     harness.submit(range, session, batch, SHOP);

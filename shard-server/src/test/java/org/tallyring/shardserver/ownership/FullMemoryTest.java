@@ -14,7 +14,6 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -307,7 +306,7 @@ final class FullMemoryTest {
     assertThat(before).isGreaterThan(memory.headBytes());
     assertThat(memory.isUnderPressure()).isFalse();
 
-    harness.journals.allowFormat(5);
+    harness.journals.allowFormat(StorageFormat.LATEST);
     maintainAfter(Duration.ofSeconds(10));
     maintainAfter(Duration.ofSeconds(10));
 
@@ -316,7 +315,6 @@ final class FullMemoryTest {
 
   @Test
   void hitsExpireByTheEventTimeOfRejectedBatchesAndNotByTheClock() {
-    harness.journals.allowFormat(StorageFormat.LATEST);
     NamespaceDefinition.Builder sliding = shop();
     sliding.getMetricsBuilder(0).getSlidingWindowBuilder().setHorizonMillis(60_000);
     send(sliding, keys("k", 20_000));
@@ -354,11 +352,8 @@ final class FullMemoryTest {
         .setBaseTimeMillis(RangeHarness.NOON + Duration.ofDays(day - 10L).toMillis());
   }
 
-  /** Format 5 cannot store the activity. */
-  @ParameterizedTest
-  @CsvSource({"6, 102", "5, 2"})
-  void theKeysOfRejectedBatchesDoNotExpire(int format, long count) {
-    harness.journals.allowFormat(format);
+  @Test
+  void theKeysOfRejectedBatchesDoNotExpire() {
     NamespaceDefinition.Builder expiring = shop().setKeyTtlMillis(Duration.ofDays(1).toMillis());
     expiring.getLimitsBuilder().setMaxMemory(1_000);
     send(expiring, onDay(0, "live", "idle").addDeltas(100).addDeltas(1));
@@ -373,16 +368,15 @@ final class FullMemoryTest {
     send(expiring, onDay(1, "live"));
     send(expiring, onDay(2, "live"));
 
-    assertThat(harness.count(range, "live")).isEqualTo(count);
+    assertThat(harness.count(range, "live")).isEqualTo(102);
     assertThat(harness.count(range, "idle")).isZero();
     var unused = range.term().release();
     harness.settle();
-    assertThat(harness.count(harness.open(), "live")).isEqualTo(count);
+    assertThat(harness.count(harness.open(), "live")).isEqualTo(102);
   }
 
   @Test
   void aKeyNextToARejectedRowIsJournaledOnceADay() {
-    harness.journals.allowFormat(StorageFormat.LATEST);
     NamespaceDefinition.Builder expiring = shop().setKeyTtlMillis(Duration.ofDays(1).toMillis());
     send(expiring, onDay(0, "live", "other"));
     fillReserve(0.1);
@@ -414,7 +408,6 @@ final class FullMemoryTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aLimiterDecidesForItsKeysUpToTwiceMaxMemory(boolean sliding) {
-    harness.journals.allowFormat(StorageFormat.LATEST);
     NamespaceDefinition.Builder limiter = shop();
     if (sliding) {
       limiter.getMetricsBuilder(0).getSlidingWindowBuilder().setHorizonMillis(60_000);

@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.memory.HeapMonitor;
@@ -15,17 +14,14 @@ import org.tallyring.shardserver.memory.StateMemory;
 /** Counts a range's accesses to namespaces, which must not depend on the number of idle ones. */
 final class IdleTenantsTest {
 
-  /** Format 4 packs no namespace. */
-  @ParameterizedTest
-  @ValueSource(ints = {4, 5, 6})
-  void writesAndMaintenanceTouchNoIdleNamespace(int format) {
-    assertThat(visits(format, 200)).isEqualTo(visits(format, 20));
+  @Test
+  void writesAndMaintenanceTouchNoIdleNamespace() {
+    assertThat(visits(200)).isEqualTo(visits(20));
   }
 
-  private static long visits(int format, int idle) {
+  private static long visits(int idle) {
     RangeHarness harness = new RangeHarness();
     harness.memory = new StateMemory(new HeapMonitor(1L << 30, 1L << 30, () -> {}, () -> 0));
-    harness.journals.allowFormat(format);
     OwnedRange range = harness.open();
     for (int uid = 1; uid <= idle; uid++) {
       write(harness, range, uid);

@@ -25,7 +25,6 @@ final class PrefetchQueueTest {
 
   PrefetchQueueTest() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 1_000);
-    harness.journals.allowFormat(6);
     range = harness.open();
     for (int uid = 1; uid <= TENANTS; uid++) {
       submit(uid, uid);

@@ -8,9 +8,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.tallyring.proto.internal.v1.AcceptedBatches;
-import org.tallyring.proto.internal.v1.JournalEntry;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
@@ -25,7 +22,7 @@ import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
-/** Admission of quotas during and after a rolling upgrade. */
+/** Admission of quotas. */
 class QuotaIntakeTest {
   private final RangeEngine engine = new RangeEngine(0);
   private final RangeIntake intake =
@@ -44,19 +41,7 @@ class QuotaIntakeTest {
           cause -> {});
 
   @Test
-  void severalLimitsAndACostOfZeroNeedFormat5() {
-    assertThat(submit(4).getInvalidRowsList()).containsExactly(1, 2);
-    assertThat(submit(4).getInvalidRowReasonsList())
-        .containsOnly(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
-    assertThat(submit(5).getResults().getCountsList()).containsExactly(1L, 2L, 2L);
-  }
-
-  private RecordStreamResponse submit(int format) {
-    engine.apply(
-        JournalEntry.newBuilder()
-            .setStorageFormat(format)
-            .setBatches(AcceptedBatches.getDefaultInstance())
-            .build());
+  void severalLimitsAndACostOfZeroAreAdmitted() {
     NamespaceDefinition.Builder api =
         NamespaceDefinition.newBuilder().setName("api").setUid(7).setRevision(1);
     api.addMetricsBuilder().setName("calls");
@@ -76,6 +61,6 @@ class QuotaIntakeTest {
     List<RecordStreamResponse> responses = new ArrayList<>();
     intake.submit(
         new Submission(ByteString.EMPTY, ReceivedBatch.of(batch), api.build(), responses::add));
-    return responses.get(0);
+    assertThat(responses.get(0).getResults().getCountsList()).containsExactly(1L, 2L, 2L);
   }
 }

@@ -35,7 +35,6 @@ final class RangeFlushTest {
 
   RangeFlushTest() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 16);
-    harness.journals.allowFormat(StorageFormat.LATEST);
   }
 
   private static RecordBatch event(int id) {
@@ -59,18 +58,19 @@ final class RangeFlushTest {
   }
 
   @Test
-  void aRangeStaysInFormat4UntilEveryShardReadsFormat5() {
-    harness.journals.allowFormat(4);
+  void aRangeStaysInItsFormatUntilTheClusterSwitchesAndNeverReturns() {
+    harness.journals.allowFormat(StorageFormat.OLDEST_WRITTEN);
     OwnedRange range = harness.open();
     sendEvents(range, 1, 1);
-    assertThat(harness.<Integer>ask(range, engine -> engine.history().format())).isEqualTo(4);
+    assertThat(harness.<Integer>ask(range, engine -> engine.history().format()))
+        .isEqualTo(StorageFormat.OLDEST_WRITTEN);
 
-    harness.journals.allowFormat(5);
+    harness.journals.allowFormat(StorageFormat.LATEST);
     sendEvents(range, 2, 2);
-    harness.journals.allowFormat(4);
+    harness.journals.allowFormat(StorageFormat.OLDEST_WRITTEN);
 
     assertThat(harness.<Integer>ask(harness.open(), engine -> engine.history().format()))
-        .isEqualTo(5);
+        .isEqualTo(StorageFormat.LATEST);
   }
 
   @Test

@@ -134,7 +134,6 @@ final class StandbysTest {
   StandbysTest() {
     harness.memory = memory;
     harness.settings = new RangeSettings(400, Long.MAX_VALUE, Long.MAX_VALUE, 4_096);
-    harness.journals.allowFormat(StorageFormat.LATEST);
     standbys =
         new Standbys(
             harness.context(STANDBY),
@@ -153,8 +152,7 @@ final class StandbysTest {
   private ClusterView view(String... members) {
     TreeMap<String, Member> live = new TreeMap<>();
     for (String id : members) {
-      live.put(
-          id, Member.newBuilder().setId(id).setStorageFormat(StorageFormat.OLDEST_WRITTEN).build());
+      live.put(id, Member.newBuilder().setId(id).setStorageFormat(StorageFormat.LATEST).build());
     }
     return ClusterView.of(
         ClusterConfig.newBuilder().setRangeCount(1).build(),

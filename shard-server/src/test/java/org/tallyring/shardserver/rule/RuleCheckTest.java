@@ -78,7 +78,7 @@ class RuleCheckTest {
   }
 
   private void apply(RangeEngine range, JournalEntry.Builder entry) {
-    range.apply(entry.setStorageFormat(6).setAcceptedAtMillis(now).build());
+    range.apply(entry.setAcceptedAtMillis(now).build());
   }
 
   private void hit(String key, long delta, long millis) {

@@ -34,6 +34,7 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * The state machine of one range: a deterministic fold over its journal. Not thread-safe: the
@@ -76,13 +77,15 @@ public final class RangeEngine {
    */
   private long batches;
 
-  public RangeEngine(int rangeId, HistoryFiles files) {
+  /** Creates an empty engine. To replay a journal, start in {@link StorageFormat#INITIAL}. */
+  public RangeEngine(int rangeId, HistoryFiles files, int format) {
     this(new EngineState(rangeId, files, new NamespaceCodec()));
+    history.useFormat(format);
   }
 
-  /** Creates an empty engine that is never flushed. */
+  /** Creates an engine for a test or benchmark, in the latest format. It is never flushed. */
   public RangeEngine(int rangeId) {
-    this(rangeId, HistoryFiles.NONE);
+    this(rangeId, HistoryFiles.NONE, StorageFormat.LATEST);
   }
 
   private RangeEngine(EngineState state) {

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** Checks that both ways to restore a namespace's backup give its state. */
 final class BackupChecks {
@@ -25,7 +26,7 @@ final class BackupChecks {
         .isEqualTo(expected);
     backup = requireNonNull(source.engine.snapshots().captureWithReferences(uid, CHUNK_BYTES));
     NamespaceDefinition definition = requireNonNull(source.engine.reads().definition(uid));
-    JournalEntry.Builder staged = JournalEntry.newBuilder().setStorageFormat(6);
+    JournalEntry.Builder staged = JournalEntry.newBuilder().setStorageFormat(StorageFormat.LATEST);
     staged
         .getNamespaceRestoredBuilder()
         .setNamespaceUid(uid)

@@ -100,7 +100,7 @@ class CorrectionsTest {
     NamespaceDefinition.Builder definition = definition().setKeyTtlMillis(2 * DAY);
     FlushingEngine flushing = started(definition, seed);
     RangeEngine plain = new RangeEngine(FlushingEngine.RANGE);
-    plain.apply(FlushingEngine.withHistory(Rows.defined(definition)));
+    plain.apply(Rows.defined(definition));
     Model model = new Model();
     List<Row> recent = new ArrayList<>();
     int ids = 0;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
@@ -25,6 +26,9 @@ import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.history.Feature;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
@@ -124,7 +128,13 @@ class EventsModelTest {
     private long journalTimeMillis;
     List<EventSummary> emitted = new ArrayList<>();
 
-    Oracle(BucketWidth bucket) {
+    private final boolean incidents;
+
+    /** Supplies the retention cutoffs in the middle of a batch. */
+    private final RangeEngine rowByRow = new RangeEngine(RANGE);
+
+    Oracle(BucketWidth bucket, boolean incidents) {
+      this.incidents = incidents;
       this.bucket = bucket;
     }
 
@@ -134,6 +144,7 @@ class EventsModelTest {
         return;
       }
       definitions.put(definition.getUid(), definition);
+      rowByRow.apply(Batches.definition(definition.toBuilder()));
       emitted.add(
           new EventSummary(
               EventKind.EVENT_KIND_METRICS_UPDATED.name(),
@@ -216,9 +227,8 @@ class EventsModelTest {
       metrics.computeIfAbsent(uid, id -> new ArrayList<>());
       seal();
       Set<WindowKey> corrected = new HashSet<>();
-      for (long time : batch.getTimeOffsetsMillisList()) {
-        watermarks.merge(uid, time, Math::max);
-      }
+      boolean hasRules = definitions.containsKey(uid) && definitions.get(uid).getRulesCount() > 0;
+      RangeEngine cutoffs = incidents && hasRules ? rowByRow : after;
       int start = 0;
       for (int row = 0; row < batch.getKeyLengthsCount(); row++) {
         ByteString key = batch.getKeys().substring(start, start + batch.getKeyLengths(row));
@@ -228,6 +238,10 @@ class EventsModelTest {
           metrics.get(uid).add(metric);
         }
         long time = batch.getTimeOffsetsMillis(row);
+        if (watermarks.merge(uid, time, Math::max) == time) {
+          rowByRow.apply(
+              Batches.batch().namespace(uid, "ns-" + uid).row(BUCKETED, "k", 1, time).entry());
+        }
         if (metric.equals(SLIDING)) {
           highest.merge(uid, time, Math::max);
         }
@@ -238,7 +252,7 @@ class EventsModelTest {
             continue;
           }
           WindowKey window = new WindowKey(uid, metric, level, level.start(time));
-          if (window.startMillis() < Scans.of(after).keptFrom(uid, level)) {
+          if (window.startMillis() < Scans.of(cutoffs).keptFrom(uid, level)) {
             continue;
           }
           if (windows.add(window) && end(window) <= marks.getOrDefault(uid, Long.MIN_VALUE)) {
@@ -259,7 +273,7 @@ class EventsModelTest {
           }
           counts.merge(new Cell(window, key), batch.getDeltas(row), Long::sum);
         }
-        checkRules(uid, batch.getNamespace(), metric, key, time, batch.getDeltas(row), after);
+        checkRules(uid, batch.getNamespace(), metric, key, time, batch.getDeltas(row), cutoffs);
       }
     }
 
@@ -317,13 +331,32 @@ class EventsModelTest {
         RangeEngine engine) {
       Interval span = span(rule, time);
       long keptFrom = keptFrom(counted, span, engine);
-      if (span.startMillis() < keptFrom) {
-        return;
-      }
       RuleKey key = new RuleKey(counted.uid, rule.getName(), counted.key);
       long firedEnd = firedAt.getOrDefault(key, Long.MIN_VALUE);
       boolean isFiring = firedEnd > keptFrom;
       if (isFiring && span.endMillis() < firedEnd) {
+        return;
+      }
+      if (incidents) {
+        // The first retained span that contains the hit and reaches the limit. Only a hit raises a
+        // sum.
+        long earliest = keptFrom + span.endMillis() - span.startMillis() - span.width().millis();
+        span =
+            Stream.concat(
+                    Stream.of(earliest),
+                    hits.getOrDefault(counted, List.of()).stream().map(Hit::timeMillis))
+                .filter(
+                    end ->
+                        end >= Math.max(time, earliest)
+                            && end <= watermarks.getOrDefault(counted.uid, time))
+                .sorted()
+                .map(end -> span(rule, end))
+                .filter(
+                    later -> later.startMillis() <= time && sum(counted, later) >= rule.getLimit())
+                .findFirst()
+                .orElse(span);
+      }
+      if (span.startMillis() < keptFrom) {
         return;
       }
       long mark = rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit();
@@ -394,7 +427,14 @@ class EventsModelTest {
     final List<List<ThresholdRule>> rules =
         new ArrayList<>(Arrays.asList(List.of(), List.of(), List.of()));
 
-    History(long seed) {
+    /**
+     * The search for later spans is exact only without negative deltas. So namespace 1 then has
+     * none, and namespace 2 has no spans.
+     */
+    final boolean incidents;
+
+    History(long seed, int format) {
+      incidents = Feature.INCIDENTS.isIn(format);
       random = new Random(seed);
       bucket = new BucketWidth(BUCKETS[random.nextInt(BUCKETS.length)]);
     }
@@ -417,7 +457,7 @@ class EventsModelTest {
       String name = "rule-" + random.nextInt(4);
       changed.removeIf(rule -> rule.getName().equals(name));
       if (random.nextInt(4) > 0) {
-        changed.add(rule(name));
+        changed.add(rule(name, uid));
       }
       rules.set(uid, changed);
       NamespaceDefinition.Builder definition =
@@ -442,14 +482,14 @@ class EventsModelTest {
       return Batches.definition(definition);
     }
 
-    private ThresholdRule rule(String name) {
+    private ThresholdRule rule(String name, int uid) {
       long limit = 1 + random.nextInt(8);
       ThresholdRule.Builder rule =
           ThresholdRule.newBuilder()
               .setName(name)
               .setMetric(METRICS[random.nextInt(2)])
               .setLimit(limit);
-      boolean isSpan = random.nextInt(2) == 0;
+      boolean isSpan = random.nextInt(2) == 0 && !(incidents && uid == 2);
       boolean isSliding = rule.getMetric().equals(SLIDING);
       if (isSpan && isSliding) {
         rule.setSpanMillis(1 + random.nextLong(random.nextBoolean() ? 2_000 : HORIZON));
@@ -483,7 +523,7 @@ class EventsModelTest {
               case 1 -> random.nextLong(2 * HOUR);
               default -> random.nextInt(999);
             };
-        long delta = random.nextInt(9) - 4L;
+        long delta = incidents && uid == 1 ? random.nextInt(3) : random.nextInt(9) - 4L;
         batch.row(
             METRICS[random.nextInt(2)],
             "k" + random.nextInt(4),
@@ -507,10 +547,15 @@ class EventsModelTest {
 
   @Property
   void eventsMatchTheOracleAcrossSnapshotsAndReplays(@ForAll long seed) {
-    History history = new History(seed);
-    Oracle oracle = new Oracle(history.bucket);
-    RangeEngine straight = new RangeEngine(RANGE);
-    RangeEngine restored = new RangeEngine(RANGE);
+    check(seed, StorageFormat.LATEST);
+    check(seed, Feature.INCIDENTS.format() - 1);
+  }
+
+  private static void check(long seed, int format) {
+    History history = new History(seed, format);
+    Oracle oracle = new Oracle(history.bucket, history.incidents);
+    RangeEngine straight = new RangeEngine(RANGE, HistoryFiles.NONE, format);
+    RangeEngine restored = new RangeEngine(RANGE, HistoryFiles.NONE, format);
     for (int i = 0; i < 120; i++) {
       JournalEntry entry = history.next();
       if (entry.hasNamespaceDefined()) {

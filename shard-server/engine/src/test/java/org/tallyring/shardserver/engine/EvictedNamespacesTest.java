@@ -22,6 +22,7 @@ import org.tallyring.shardserver.engine.snapshot.StateDifferences;
 import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.StoredPart;
 import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -37,7 +38,7 @@ final class EvictedNamespacesTest {
   private final Random random = new Random(Seed.get());
   private final FlushingEngine range = new FlushingEngine(Seed.get());
   private final List<JournalEntry> journal = new ArrayList<>();
-  private int format = 6;
+  private int format = StorageFormat.LATEST;
   private long now = Batches.NOON;
 
   private void apply(JournalEntry entry) {
@@ -111,7 +112,7 @@ final class EvictedNamespacesTest {
   }
 
   private void assertEqualsReplay() {
-    RangeEngine replay = new RangeEngine(FlushingEngine.RANGE, range.files);
+    RangeEngine replay = new RangeEngine(FlushingEngine.RANGE, range.files, StorageFormat.INITIAL);
     replay.evict(1L << 40, 1L << 40, 0);
     journal.forEach(replay::apply);
     assertThat(range.engine.reads().eventCount()).isEqualTo(replay.reads().eventCount());
@@ -127,7 +128,7 @@ final class EvictedNamespacesTest {
     format = 5;
     define();
     for (int i = 0; i < 500; i++) {
-      format = i < 100 ? 5 : 6;
+      format = i < 100 ? 5 : StorageFormat.LATEST;
       now += random.nextLong(HOUR);
       int uid = 1 + random.nextInt(random.nextBoolean() ? 4 : TENANTS);
       // Two tenants get layers and runs. A late event reads the layers of sketches, so none may get
@@ -200,7 +201,7 @@ final class EvictedNamespacesTest {
     apply(Batches.definition(definition(1)));
     apply(tenant(1).row("m", key(1), 1, now - 5 * HOUR).row("m", key(1), 1, now).entry());
     range.flush();
-    format = 6;
+    format = StorageFormat.LATEST;
     define();
     range.engine.evictAll();
     assertThat(range.engine.history().awaitsRewrite()).isTrue();

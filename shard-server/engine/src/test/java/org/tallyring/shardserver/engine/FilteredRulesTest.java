@@ -18,7 +18,6 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.event.EventQuery;
-import org.tallyring.shardserver.history.StorageFormat;
 
 /** Threshold rules with label filters. */
 final class FilteredRulesTest {
@@ -37,7 +36,7 @@ final class FilteredRulesTest {
     FlushingEngine flushing = new FlushingEngine(seed);
     RangeEngine oracle = new RangeEngine(FlushingEngine.RANGE);
     flushing.apply(FlushingEngine.withHistory(defined(1, List.of())));
-    oracle.apply(defined(1, List.of()).toBuilder().setStorageFormat(StorageFormat.LATEST).build());
+    oracle.apply(defined(1, List.of()));
     for (int i = 0; i < 60; i++) {
       // Add the rules when counts already exist.
       if (i == 5) {

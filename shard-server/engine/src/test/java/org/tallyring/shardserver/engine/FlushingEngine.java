@@ -52,7 +52,7 @@ final class FlushingEngine {
 
   FlushingEngine(int rangeId, long seed) {
     this.rangeId = rangeId;
-    engine = new RangeEngine(rangeId, files);
+    engine = new RangeEngine(rangeId, files, StorageFormat.INITIAL);
     random = new Random(seed);
   }
 

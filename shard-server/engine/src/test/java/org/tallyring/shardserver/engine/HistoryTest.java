@@ -42,6 +42,7 @@ import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.InMemoryHistory;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.name.KeyRules;
@@ -202,7 +203,8 @@ class HistoryTest {
   void theStateEqualsThatOfAnEngineThatNeverFlushes(@ForAll long seed) {
     Random random = new Random(seed);
     FlushingEngine flushing = new FlushingEngine(seed);
-    RangeEngine plain = new RangeEngine(FlushingEngine.RANGE);
+    RangeEngine plain =
+        new RangeEngine(FlushingEngine.RANGE, HistoryFiles.NONE, StorageFormat.INITIAL);
     List<Row> sent = new ArrayList<>();
     long now = NOON;
     for (int i = 0; i < 100; i++) {
@@ -318,7 +320,7 @@ class HistoryTest {
   void aFrozenScanDoesNotChangeWhenTheEngineContinuesAndFlushes(@ForAll long seed) {
     Random random = new Random(seed);
     InMemoryHistory files = new InMemoryHistory();
-    RangeEngine engine = new RangeEngine(0, files);
+    RangeEngine engine = new RangeEngine(0, files, StorageFormat.LATEST);
     engine.apply(FlushingEngine.withHistory(Rows.defined(definition(1))));
     AtomicLong lastFile = new AtomicLong();
     List<Runnable> checks = new ArrayList<>();

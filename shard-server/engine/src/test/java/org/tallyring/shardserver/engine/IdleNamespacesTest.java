@@ -13,6 +13,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.snapshot.NamespaceCodec;
 import org.tallyring.shardserver.engine.state.CountsVersion;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
 import org.tallyring.topology.window.Interval;
@@ -50,7 +51,8 @@ final class IdleNamespacesTest {
   @Test
   void packingChangesNoSnapshotAndNoEvent() {
     Random random = new Random(Seed.get());
-    RangeEngine unpacked = new RangeEngine(FlushingEngine.RANGE);
+    RangeEngine unpacked =
+        new RangeEngine(FlushingEngine.RANGE, HistoryFiles.NONE, StorageFormat.INITIAL);
     unpacked.evict(1L << 40, 1L << 40, 0);
     long now = NOON;
     for (int i = 0; i < 1_500; i++) {

@@ -18,6 +18,8 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.Scans.Breakdown;
 import org.tallyring.shardserver.engine.snapshot.StateDifference;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -33,7 +35,8 @@ final class LabelledUsersTest {
   void estimatesAreWithinTheirErrorAndDoNotDependOnFlushesOrRestores(@ForAll long seed) {
     Random random = new Random(seed);
     FlushingEngine flushing = new FlushingEngine(seed);
-    RangeEngine plain = new RangeEngine(FlushingEngine.RANGE);
+    RangeEngine plain =
+        new RangeEngine(FlushingEngine.RANGE, HistoryFiles.NONE, StorageFormat.INITIAL);
     Map<String, Set<String>> users = new HashMap<>();
     int population = random.nextBoolean() ? 30 : 3_000;
     int switchesFormat = random.nextInt(10);

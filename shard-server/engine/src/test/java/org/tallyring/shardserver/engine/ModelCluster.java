@@ -13,6 +13,8 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -35,7 +37,7 @@ final class ModelCluster {
     this.format = format;
     for (int range = 0; range < ranges; range++) {
       owners.add(new FlushingEngine(range, seed + range));
-      replicas.add(new RangeEngine(range));
+      replicas.add(new RangeEngine(range, HistoryFiles.NONE, StorageFormat.INITIAL));
     }
   }
 

@@ -171,6 +171,7 @@ public final class NaiveEngine {
     if (from.equals(to)) {
       return;
     }
+    correct(uid, metric.name);
     long kept = keptFrom(uid, metric.name, WindowLevel.MINUTE, from);
     boolean folds = to.millis() % from.millis() == 0;
     long since = folds ? kept : watermarks.getOrDefault(uid, 0L) + 1;
@@ -222,15 +223,14 @@ public final class NaiveEngine {
         duplicates.add(row.number);
       }
     }
-    late.forEach(window -> revisions.merge(window, 1L, Long::sum));
     late.stream()
-        .map(WindowKey::metric)
-        .distinct()
-        .forEach(
-            metric ->
-                lateCorrections
-                    .computeIfAbsent(uid, unused -> new TreeMap<>())
-                    .merge(metric, 1L, Long::sum));
+        .filter(window -> window.level() != WindowLevel.ALL)
+        .forEach(window -> revisions.merge(window, 1L, Long::sum));
+    late.stream().map(WindowKey::metric).distinct().forEach(metric -> correct(uid, metric));
+  }
+
+  private void correct(long uid, String metric) {
+    lateCorrections.computeIfAbsent(uid, unused -> new TreeMap<>()).merge(metric, 1L, Long::sum);
   }
 
   private void count(AcceptedBatch accepted, Row row, Set<WindowKey> late) {
@@ -274,6 +274,10 @@ public final class NaiveEngine {
       logs.computeIfAbsent(metric, unused -> new ArrayList<>())
           .add(new Hit(row.key, row.time, row.delta * row.repeats));
       latestHits.merge(metric, row.time, Math::max);
+      // A late hit corrects its metric, but revises no window.
+      if (row.time + lateness < accepted.getAcceptedAtMillis()) {
+        late.add(new WindowKey(uid, row.metric, WindowLevel.ALL, 0));
+      }
     }
     hits.merge(metric, row.repeats, Long::sum);
     keys.computeIfAbsent(uid, unused -> new HashSet<>()).add(row.key);

@@ -20,6 +20,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** The size, snapshots and expiry of request ids, producer sessions and final rejections. */
 final class RequestIdsTest {
@@ -29,7 +30,7 @@ final class RequestIdsTest {
   private static final long MINUTE = 60_000;
   private static final long OTHER_UID = UID + 1;
 
-  private final RangeEngine engine = new RangeEngine(0);
+  private final RangeEngine engine = new RangeEngine(0, HistoryFiles.NONE, StorageFormat.INITIAL);
 
   private void useFormat(int format) {
     engine.apply(
@@ -78,7 +79,7 @@ final class RequestIdsTest {
 
   @Test
   void aRequestTakesLessThan40BytesOnTheHeapAndInASnapshot() {
-    useFormat(5);
+    useFormat(StorageFormat.LATEST);
     fill();
 
     assertThat(restored().sessions.bytes(UID)).isBetween(24L * REQUESTS, 34L * REQUESTS);
@@ -87,7 +88,7 @@ final class RequestIdsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {4, 5})
+  @ValueSource(ints = {4, 5, StorageFormat.LATEST})
   void aSnapshotKeepsEveryResult(int format) {
     useFormat(format);
     fill();
@@ -110,12 +111,12 @@ final class RequestIdsTest {
     }
     assertThat(requireNonNull(state.sessions.results(session(-1), 1)).getCountsList())
         .isEqualTo(LongStream.rangeClosed(1, REQUESTS).boxed().toList());
-    assertThat(state.sessions.bytes(UID) + state.sessions.bytes(format == 5 ? OTHER_UID : 0))
+    assertThat(state.sessions.bytes(UID) + state.sessions.bytes(format >= 5 ? OTHER_UID : 0))
         .isEqualTo(state.sessions.bytes());
   }
 
   @ParameterizedTest
-  @CsvSource({"4,false", "4,true", "5,false"})
+  @CsvSource({"4,false", "4,true", "5,false", StorageFormat.LATEST + ",false"})
   void clockEntriesFreeRequestIdsAfterTheirHour(int format, boolean deleted) {
     useFormat(format);
     fill();
@@ -135,7 +136,7 @@ final class RequestIdsTest {
 
   @Test
   void clockEntriesFreeTheRejectionsOfARangeWithoutNamespaces() {
-    useFormat(5);
+    useFormat(StorageFormat.LATEST);
     reject(UID, 1);
 
     tick(1, 60);
@@ -146,7 +147,7 @@ final class RequestIdsTest {
 
   @Test
   void aDeletionFreesOnlyTheRequestIdsOfItsNamespace() {
-    useFormat(5);
+    useFormat(StorageFormat.LATEST);
     fill();
     request(batch().namespace(OTHER_UID, "other"), -1, 1);
     reject(UID, -2);

@@ -24,6 +24,8 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** Alerts depend neither on batches nor, for limits, on the arrival order. */
 class RuleArrivalTest {
@@ -54,8 +56,8 @@ class RuleArrivalTest {
       int format,
       List<List<Hit>> batches,
       boolean restarts) {
-    RangeEngine engine = new RangeEngine(0);
-    engine.apply(Batches.definition(namespace).toBuilder().setStorageFormat(format).build());
+    RangeEngine engine = new RangeEngine(0, HistoryFiles.NONE, format);
+    engine.apply(Batches.definition(namespace));
     for (List<Hit> hits : batches) {
       Batches batch = Batches.batch();
       hits.forEach(hit -> batch.row("m", hit.key, hit.delta, hit.millis));
@@ -95,13 +97,18 @@ class RuleArrivalTest {
             rule("hourly", 20).setWindow(Window.WINDOW_HOUR).setAboveUsual(1),
             rule("daily", 0).setWindow(Window.WINDOW_DAY).setAboveUsual(1));
 
-    List<Event> oneByOne = alerts(namespace, 6, Lists.partition(hits, 1), false);
+    List<Event> oneByOne = alerts(namespace, StorageFormat.LATEST, Lists.partition(hits, 1), false);
 
     assertThat(oneByOne)
         .extracting(event -> event.getThresholdExceeded().getRule())
         .contains("hour", "span", "hourly", "daily");
-    assertThat(alerts(namespace, 6, List.of(hits), false)).isEqualTo(oneByOne);
-    assertThat(alerts(namespace, 6, Lists.partition(hits, random.nextInt(2, 30)), true))
+    assertThat(alerts(namespace, StorageFormat.LATEST, List.of(hits), false)).isEqualTo(oneByOne);
+    assertThat(
+            alerts(
+                namespace,
+                StorageFormat.LATEST,
+                Lists.partition(hits, random.nextInt(2, 30)),
+                true))
         .isEqualTo(oneByOne);
   }
 
@@ -146,7 +153,7 @@ class RuleArrivalTest {
                 metric,
                 rule("span", 8).setSpanMillis(5 * MINUTE),
                 rule("hour", slides ? Long.MAX_VALUE : 10).setWindow(Window.WINDOW_HOUR)),
-            6,
+            StorageFormat.LATEST,
             Lists.partition(hits, random.nextInt(1, 200)),
             false);
 
@@ -169,7 +176,7 @@ class RuleArrivalTest {
     var namespace = namespace(metric, rule("span", 5).setSpanMillis(5 * MINUTE));
     List<List<Hit>> late =
         List.of(List.of(new Hit("a", 4, NOON), new Hit("a", 1, NOON - 2 * MINUTE)));
-    assertThat(alerts(namespace, 6, late, false)).hasSize(1);
+    assertThat(alerts(namespace, StorageFormat.LATEST, late, false)).hasSize(1);
     assertThat(alerts(namespace, 5, late, false)).isEmpty();
   }
 
@@ -182,7 +189,7 @@ class RuleArrivalTest {
     assertThat(
             alerts(
                 namespace,
-                6,
+                StorageFormat.LATEST,
                 List.of(List.of(new Hit("old", 9, NOON - DAY), new Hit("new", 9, NOON))),
                 false))
         .extracting(event -> event.getKey().toStringUtf8())

@@ -21,6 +21,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.StoredPart;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -51,7 +52,8 @@ final class StoredSketchesTest {
   @Property(tries = 5)
   void noEstimateDependsOnTheFlushSchedule(@ForAll long seed) {
     Random random = new Random(seed);
-    List<ModelCluster> all = Stream.generate(() -> cluster(5, seed)).limit(3).toList();
+    List<ModelCluster> all =
+        Stream.generate(() -> cluster(StorageFormat.LATEST, seed)).limit(3).toList();
     for (int step = 0; step < 40; step++) {
       long now = NOON + step * HOUR;
       JournalEntry entry = randomEntry(random, now);
@@ -164,7 +166,7 @@ final class StoredSketchesTest {
 
   @Test
   void aFlushDuringARestoreDoesNotConvertMorrisCounters() {
-    ModelCluster cluster = new ModelCluster(2, 5, 1);
+    ModelCluster cluster = new ModelCluster(2, StorageFormat.LATEST, 1);
     definition.addMetricsBuilder().setName("m");
     cluster.applyEverywhere(redefined(), NOON);
     // The first range is left with empty exact buckets, and the second gets Morris counters.
@@ -186,7 +188,7 @@ final class StoredSketchesTest {
 
   @Test
   void aDiscardedBucketStaysInexactInEveryRangeOfARestore() {
-    ModelCluster cluster = cluster(5, 1);
+    ModelCluster cluster = cluster(StorageFormat.LATEST, 1);
     METRICS.forEach(metric -> visit(cluster, metric, List.of("lost")));
     cluster.owner(0).flush();
     List<StoredPart> lost = cluster.owner(0).engine.history().storedParts().get();
@@ -209,7 +211,7 @@ final class StoredSketchesTest {
   /** The memory budget reserves the size of a range for its snapshot. */
   @Test
   void aSnapshotOfSmallSketchesIsNoLargerThanTheirHeap() {
-    ModelCluster cluster = cluster(5, 1);
+    ModelCluster cluster = cluster(StorageFormat.LATEST, 1);
     visit(cluster, "users", IntStream.range(0, 3_000).mapToObj(i -> "k" + i).toList());
     RangeEngine engine = cluster.owner(0).engine;
 
@@ -222,7 +224,7 @@ final class StoredSketchesTest {
 
   @Test
   void theCountsOfManyKeysTakeFewReads() {
-    ModelCluster cluster = cluster(5, 1);
+    ModelCluster cluster = cluster(StorageFormat.LATEST, 1);
     FlushingEngine owner = cluster.owner(0);
     List<String> keys = IntStream.range(0, 1_000).mapToObj(i -> "k" + i).toList();
     visit(cluster, "users", keys);
@@ -252,7 +254,7 @@ final class StoredSketchesTest {
 
   @Test
   void largeSketchesAreContinuedInEveryBlockOfALayer() {
-    ModelCluster cluster = cluster(5, 1);
+    ModelCluster cluster = cluster(StorageFormat.LATEST, 1);
     visit(cluster, "users", List.of());
     for (int round = 0; round < 10; round++) {
       Batches batch = Batches.batch();
@@ -270,7 +272,7 @@ final class StoredSketchesTest {
 
   @Test
   void aLateHeavyHitterLeavesItsBucketOnDisk() {
-    ModelCluster cluster = cluster(5, 1);
+    ModelCluster cluster = cluster(StorageFormat.LATEST, 1);
     FlushingEngine owner = cluster.owner(0);
     for (int round = 0; round < 3; round++) {
       owner.files.setUnavailable(true);
@@ -284,7 +286,7 @@ final class StoredSketchesTest {
 
   @Test
   void aHeavyHitterIsDeletedWithoutReadingFilesAndThenErased() {
-    ModelCluster cluster = cluster(5, 1);
+    ModelCluster cluster = cluster(StorageFormat.LATEST, 1);
     FlushingEngine owner = cluster.owner(0);
     visit(cluster, "hitters", List.of("secret", "public"));
     owner.flush();

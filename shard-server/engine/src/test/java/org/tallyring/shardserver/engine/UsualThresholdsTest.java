@@ -16,6 +16,7 @@ import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.history.HistoryFiles;
 
 /** Anomaly rules before storage format 6, whose journals must replay unchanged. */
 class UsualThresholdsTest {
@@ -23,7 +24,7 @@ class UsualThresholdsTest {
   private static final long HOUR = 3_600_000L;
   private static final long WEEK = 7 * 24 * HOUR;
 
-  private RangeEngine engine = new RangeEngine(0);
+  private RangeEngine engine = new RangeEngine(0, HistoryFiles.NONE, 5);
 
   private void define(long limit, double aboveUsual) {
     engine.apply(

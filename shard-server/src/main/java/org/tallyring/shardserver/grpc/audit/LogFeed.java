@@ -21,6 +21,8 @@ import org.tallyring.proto.v1.LoggedBatches;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.ownership.AppliedJournal;
@@ -98,7 +100,7 @@ final class LogFeed {
         fail(notKept());
         return;
       }
-      replay = new RangeEngine(request.getRangeId());
+      replay = new RangeEngine(request.getRangeId(), HistoryFiles.NONE, StorageFormat.INITIAL);
       pump();
       return;
     }

@@ -23,6 +23,7 @@ import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplitTest;
+import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
@@ -125,6 +126,7 @@ class SourcePositionsTest {
 
   @Test
   void aPositionOfFormat2CoversTheMetricsThatExistedAtTheUpgrade() {
+    engine = new RangeEngine(0, HistoryFiles.NONE, StorageFormat.INITIAL);
     engine.apply(defining("orders", "units"));
     assertThat(counts("orders", 5)).isTrue();
     engine = RangeEngine.restore(0, engine.snapshots().write(4096));

@@ -22,6 +22,8 @@ import org.tallyring.shardserver.engine.Scans.Breakdown;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -223,8 +225,8 @@ class LabelledCountsTest {
   }
 
   @Test
-  void setOverTheLimitsIsNotANewCounter() {
-    RangeEngine engine = new RangeEngine(3);
+  void setOverTheLimitsIsNotANewCounterInFormat2() {
+    RangeEngine engine = new RangeEngine(3, HistoryFiles.NONE, StorageFormat.INITIAL);
     NamespaceDefinition definition = definition(1, 60_000).build();
     engine.apply(Batches.definition(definition.toBuilder()));
     engine.apply(Batches.batch().row("a", 1).labels("country", "DE").entry());
@@ -270,8 +272,8 @@ class LabelledCountsTest {
   }
 
   @Test
-  void limitsTheNumberOfSetsPerKey() {
-    RangeEngine engine = new RangeEngine(3);
+  void limitsTheNumberOfSetsPerKeyInFormat2() {
+    RangeEngine engine = new RangeEngine(3, HistoryFiles.NONE, StorageFormat.INITIAL);
     engine.apply(Batches.definition(definition(1, 60_000)));
     for (int i = 0; i < 2_000; i++) {
       engine.apply(
