@@ -6,12 +6,22 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.history.StorageFormat;
 
-/** Keeps a starting shard out of a cluster that has {@linkplain ClusterView#outdated old} ones. */
+/** Keeps a starting shard out of a cluster that has shards from before the previous release. */
 final class OutdatedShards {
   private static final Logger log = LoggerFactory.getLogger(OutdatedShards.class);
 
   private OutdatedShards() {}
+
+  /** A shard of the previous release only gets no ranges once the format has switched. */
+  private static List<String> tooOld(ClusterView view) {
+    return view.members().values().stream()
+        .filter(member -> FormatSwitch.readBy(member) < StorageFormat.OLDEST_WRITTEN)
+        .map(Member::getId)
+        .toList();
+  }
 
   /**
    * Blocks while outdated shards are registered, for at most two session timeouts. By then the
@@ -21,7 +31,7 @@ final class OutdatedShards {
    * @throws IllegalStateException if an outdated shard is still registered
    */
   static void requireNone(ClusterWatch watch, Duration sessionTimeout) throws InterruptedException {
-    List<String> outdated = watch.view().outdated();
+    List<String> outdated = tooOld(watch.view());
     if (outdated.isEmpty()) {
       return;
     }
@@ -29,14 +39,14 @@ final class OutdatedShards {
     CountDownLatch gone = new CountDownLatch(1);
     watch.listen(
         view -> {
-          if (view.outdated().isEmpty()) {
+          if (tooOld(view).isEmpty()) {
             gone.countDown();
           }
         });
     if (!gone.await(2 * sessionTimeout.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new IllegalStateException(
           "cannot join the cluster: the live shards "
-              + watch.view().outdated()
+              + tooOld(watch.view())
               + " are too old for a rolling upgrade. Stop all shards and then start the new ones,"
               + " or upgrade one release at a time."
               + " See docs/guides/upgrades.md");
