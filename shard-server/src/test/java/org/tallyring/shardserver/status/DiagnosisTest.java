@@ -214,6 +214,6 @@ final class DiagnosisTest {
     assertStatus("healthy", "abcd", "MIXED_VERSIONS[]", "FORMAT_HELD[a]");
 
     maintenance.clearHoldingShards().setStorageFormat(7);
-    assertStatus("degraded", "abcd", "RELEASE_TOO_OLD[b]", "REBALANCING[]", "MIXED_VERSIONS[]");
+    assertStatus("degraded", "", "RELEASE_TOO_OLD[b]", "REBALANCING[]", "MIXED_VERSIONS[]");
   }
 }
