@@ -88,6 +88,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getBackUpRangeMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getRecordTaskSuccessMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getCountReplicasMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getRepairTimeMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getHoldUpgradeMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getFinalizeUpgradeMethod(), CHANGE_CLUSTER);
 

@@ -6,7 +6,6 @@ import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -27,6 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ChrootCreation;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
@@ -59,6 +59,7 @@ public final class ServerGroup implements AutoCloseable {
       Executors.newCachedThreadPool(
           new ThreadFactoryBuilder().setNameFormat("server-group").setDaemon(true).build());
 
+  private final ShardClock clock = ShardClock.system();
   private final Deque<AutoCloseable> dependencies = new ArrayDeque<>();
   private final Map<String, ShardServer> shardsByAddress = new LinkedHashMap<>();
   private final List<Supplier<Health>> checks = new CopyOnWriteArrayList<>();
@@ -145,7 +146,7 @@ public final class ServerGroup implements AutoCloseable {
   public ShardServer startShard(ShardSettings settings, Coordination coordination)
       throws IOException {
     BookKeeperJournals journals =
-        closeOnStop(BookKeeperJournals.connect(settings.journal(), coordination.ranges()));
+        closeOnStop(BookKeeperJournals.connect(settings.journal(), coordination.ranges(), clock));
     journals.openConnections();
     journals.register(metrics());
     ShardServer shard = startShard(settings.server(), coordination, journals);
@@ -157,13 +158,7 @@ public final class ServerGroup implements AutoCloseable {
       ShardServerSettings settings, Coordination coordination, BookKeeperJournals journals)
       throws IOException {
     ShardServer shard =
-        ShardServer.start(
-            settings,
-            coordination,
-            journals,
-            journals.archive(),
-            InstantSource.system(),
-            metrics());
+        ShardServer.start(settings, coordination, journals, journals.archive(), clock, metrics());
     shardsByAddress.put(settings.host() + ":" + shard.port(), shard);
     return shard;
   }
@@ -204,6 +199,11 @@ public final class ServerGroup implements AutoCloseable {
                 shardsByAddress.forEach(
                     (address, shard) ->
                         started.addInProcessShard(address, shard::collectTopK, shard::record)));
+  }
+
+  /** The time of all its servers. */
+  public ShardClock clock() {
+    return clock;
   }
 
   public PrometheusMeterRegistry metrics() {

@@ -3,7 +3,6 @@ package org.tallyring.standalone;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -116,6 +115,7 @@ public final class StandaloneCluster implements AutoCloseable {
                 .withRetention(settings.journalRetention())
                 .withZooKeeperSessionTimeout(Duration.ofMillis(SESSION_TIMEOUT_MILLIS)),
             coordinations.get(0).join().ranges(),
+            servers.clock(),
             bookie);
     servers.closeOnStop(journals);
     ranges = coordinations.get(0).join().watch().view().config().getRangeCount();
@@ -150,7 +150,7 @@ public final class StandaloneCluster implements AutoCloseable {
         HOST,
         settings.port(),
         seeds,
-        InstantSource.system(),
+        servers.clock(),
         metrics,
         settings.sites(),
         settings.security(),

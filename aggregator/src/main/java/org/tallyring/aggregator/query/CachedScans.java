@@ -37,6 +37,8 @@ final class CachedScans {
   private final ClusterScans scans;
   private final ScanCache cache;
   private final CollectedRankings collected;
+  private long latestMillis;
+  private long returns;
 
   CachedScans(ClusterScans scans, ScanCache cache, CollectedRankings collected) {
     this.scans = scans;
@@ -51,6 +53,13 @@ final class CachedScans {
             level ->
                 collected.covers(
                     new RankingKey(plan.namespace().getUid(), plan.metric().getName(), level)));
+  }
+
+  /** Counts how often time has returned. A window that was final before that is open again. */
+  private synchronized long returnsUpTo(long nowMillis) {
+    returns += latestMillis - nowMillis > SETTLING_MILLIS ? 1 : 0;
+    latestMillis = nowMillis;
+    return returns;
   }
 
   int rangeCount() {
@@ -119,7 +128,7 @@ final class CachedScans {
                     built.toByteString(),
                     lifetime,
                     corrections,
-                    collected.ownershipChanges()),
+                    collected.ownershipChanges() + returnsUpTo(nowMillis)),
                 abandoned,
                 shared -> scans.run(built, shared))
             : scans.run(built, abandoned);

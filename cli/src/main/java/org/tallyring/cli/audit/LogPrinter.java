@@ -134,6 +134,12 @@ final class LogPrinter {
                       entry.getRuleChecked().getRule(),
                       "incidents",
                       entry.getRuleChecked().getIncidents())));
+      case TIME_RETURNED_MILLIS ->
+          List.of(
+              line(
+                  "time_returned",
+                  "",
+                  Map.of("to", EventText.time(entry.getTimeReturnedMillis()))));
       case AVAILABLE_SINCE_MILLIS ->
           List.of(
               line("uptime", "", Map.of("since", EventText.time(entry.getAvailableSinceMillis()))));

@@ -33,9 +33,16 @@ import picocli.CommandLine.Parameters;
     description = {
       "Reports history that cannot be read from the bookies, and discards it on request.",
       "Without --discard it changes nothing, and fails if there is damage. Files are also"
-          + " unreadable while their bookies are down, so check `tally bookies` first."
+          + " unreadable while their bookies are down, so check `tally bookies` first.",
+      "With --time, it instead repairs ranges that a wrong clock has left in the future."
     },
-    footer = {"", "Examples:", "  tally repair", "  tally repair 3 --discard 1742"})
+    footer = {
+      "",
+      "Examples:",
+      "  tally repair",
+      "  tally repair 3 --discard 1742",
+      "  tally repair --time --dry-run"
+    })
 public final class RepairCommand implements Callable<Integer> {
 
   private final Console console;
@@ -54,6 +61,11 @@ public final class RepairCommand implements Callable<Integer> {
       description = "Discard the unreadable contents of these history files, comma-separated.")
   private List<Long> discard = new ArrayList<>();
 
+  @Option(
+      names = "--time",
+      description = "Set the time of all ranges back to the servers' clocks, which must be right.")
+  private boolean time;
+
   private record Found(int rangeId, DamagedHistory damage) {}
 
   public RepairCommand(Console console) {
@@ -62,6 +74,15 @@ public final class RepairCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (time) {
+      if (!rangeIds.isEmpty() || !discard.isEmpty()) {
+        throw CliException.usage("--time cannot be used with RANGE or --discard");
+      }
+      try (ServerConnection connection = server.connection()) {
+        new TimeRepair(console, connection).run(confirmation, output.format());
+      }
+      return ExitCode.DONE;
+    }
     for (int rangeId : rangeIds) {
       if (rangeId < 0) {
         throw CliException.usage("RANGE", rangeId, "0 or more");

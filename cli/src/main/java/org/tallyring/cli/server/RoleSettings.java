@@ -91,12 +91,15 @@ final class RoleSettings {
   }
 
   static AggregatorConfig of(
-      AggregatorRoleConfig config, ServerSecurity security, PrometheusMeterRegistry metrics) {
+      AggregatorRoleConfig config,
+      ServerSecurity security,
+      InstantSource clock,
+      PrometheusMeterRegistry metrics) {
     return new AggregatorConfig(
         config.host(),
         config.port(),
         config.seeds().stream().map(HostPort::toString).toList(),
-        InstantSource.system(),
+        clock,
         metrics,
         config.sites(),
         security,

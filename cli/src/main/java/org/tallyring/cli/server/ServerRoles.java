@@ -3,6 +3,7 @@ package org.tallyring.cli.server;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -134,7 +135,7 @@ public final class ServerRoles implements Roles {
                   RoleSettings.of(config.bookie()),
                   RoleSettings.of(
                       shard, security, new NodeRoles(config.bookie().id(), voter.isPresent())),
-                  metrics -> RoleSettings.of(aggregator, security, metrics),
+                  metrics -> RoleSettings.of(aggregator, security, servers.clock(), metrics),
                   shard.drainTimeout());
           var unusedReady =
               node.ready()
@@ -259,7 +260,8 @@ public final class ServerRoles implements Roles {
     try {
       ServerSecurity security = SecuritySetup.of(config.security());
       AggregatorServer aggregator =
-          AggregatorServer.start(RoleSettings.of(config, security, ProcessMetrics.registry()));
+          AggregatorServer.start(
+              RoleSettings.of(config, security, InstantSource.system(), ProcessMetrics.registry()));
       printReady("aggregator", scheme(security) + config.host(), aggregator.port());
       Foreground.run(aggregator::closeGracefully);
     } catch (RuntimeException e) {

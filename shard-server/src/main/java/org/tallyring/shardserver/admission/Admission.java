@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.admission;
 
-import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -8,6 +7,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.clock.ShardClock.Reading;
 import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
@@ -30,7 +30,6 @@ public final class Admission {
   private final RangeEngine engine;
   private final WritePipeline pipeline;
   private final BatchValidator validator;
-  private final InstantSource clock;
   private final PendingDefinitions definitions;
   private final FinalRejections finalRejections;
   private final SessionCheck sessions;
@@ -44,19 +43,17 @@ public final class Admission {
       RangeEngine engine,
       WritePipeline pipeline,
       BatchValidator validator,
-      InstantSource clock,
       StateReservation reservation,
       Quotas quotas) {
     this.engine = engine;
     this.pipeline = pipeline;
     this.validator = validator;
-    this.clock = clock;
     changed = engine.stats().watch();
     DryRun dryRun = engine.dryRun();
     RateCheck rate = new RateCheck(quotas);
     definitions = new PendingDefinitions(engine.reads());
     finalRejections = new FinalRejections(dryRun, pipeline);
-    sessions = new SessionCheck(dryRun, pipeline, rate, clock.millis());
+    sessions = new SessionCheck(dryRun, pipeline, rate, pipeline.now().millis());
     minimums = new MinimumCheck(dryRun, pipeline);
     keyLimit = new KeyLimitCheck(engine, quotas);
     MemoryCheck memory = new MemoryCheck(engine, pipeline, reservation, quotas);
@@ -134,8 +131,9 @@ public final class Admission {
   }
 
   private Candidate candidate(Submission submission, Prefetch prefetch) {
+    Reading now = pipeline.now();
     return new Candidate(
-        submission, definitions, clock.millis(), engine.journalTimeMillis(), prefetch, columns);
+        submission, definitions, now.millis(), pipeline.acceptance(now), prefetch, columns);
   }
 
   private @Nullable Verdict checkSize(Candidate batch) {

@@ -7,6 +7,7 @@ import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.clock.ShardClock.Reading;
 import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
@@ -36,7 +37,7 @@ final class Candidate {
       Submission submission,
       PendingDefinitions definitions,
       long nowMillis,
-      long journalTimeMillis,
+      Reading acceptance,
       Prefetch prefetch,
       BatchColumns columns) {
     this.submission = submission;
@@ -49,7 +50,8 @@ final class Candidate {
         AcceptedBatch.newBuilder()
             .setSessionId(submission.sessionId())
             .setNamespaceUid(namespace.getUid())
-            .setAcceptedAtMillis(Math.max(nowMillis, journalTimeMillis))
+            .setAcceptedAtMillis(acceptance.millis())
+            .setUnconfirmedMillis(acceptance.unconfirmedMillis())
             .setAgeMillis(submission.batch().ageMillis())
             .setAgesPlainRows(submission.batch().ageMillis() != 0)
             .addAllMetricVersions(CountedRow.metricVersions(inEffect, submission.batch().metrics()))

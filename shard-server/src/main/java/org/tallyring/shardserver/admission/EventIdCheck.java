@@ -14,6 +14,7 @@ import org.tallyring.shardserver.engine.batch.IdentifiedRow;
 import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.engine.time.JournalTime;
 
 /**
  * Rejects rows whose event id was used for another increment. A duplicate is not a conflict; it is
@@ -80,7 +81,8 @@ final class EventIdCheck implements Check {
       InFlight known = inFlight.get(event);
       boolean conflicting =
           known == null
-              ? dryRun.conflicts(uid, row, accepted.getAcceptedAtMillis(), batch.prefetch.lookup())
+              ? dryRun.conflicts(
+                  uid, row, JournalTime.confirmedMillisOf(accepted), batch.prefetch.lookup())
               : known.payload != row.payload();
       if (conflicting) {
         conflicts.add(conflict(row.row()));

@@ -11,6 +11,7 @@ import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.engine.dryrun.MinimumSimulation;
 import org.tallyring.shardserver.engine.dryrun.MinimumSimulation.Counter;
+import org.tallyring.shardserver.engine.time.JournalTime;
 
 /**
  * Rejects rows that would take a count below its metric's minimum.
@@ -69,7 +70,8 @@ final class MinimumCheck implements Check {
         return new Verdict.AwaitIdle();
       }
       List<RowViolation> below =
-          simulation.violations(batch.accepted().getAcceptedAtMillis(), batch.prefetch.lookup());
+          simulation.violations(
+              JournalTime.confirmedMillisOf(batch.accepted()), batch.prefetch.lookup());
       if (!below.isEmpty()) {
         return batch.reject(BatchViolation.of(below));
       }

@@ -4,7 +4,6 @@ import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
@@ -38,7 +38,7 @@ public final class Alerts implements AutoCloseable {
   private final IntFunction<Optional<EventSource>> ranges;
   private final DeliveryStore store;
   private final ScheduledExecutorService executor;
-  private final InstantSource clock;
+  private final ShardClock clock;
   private final DeliveryMeters meters;
   private final Map<Integer, Served> served = new HashMap<>();
   private final ListMultimap<String, WebhookTarget> targets = ArrayListMultimap.create();
@@ -65,7 +65,7 @@ public final class Alerts implements AutoCloseable {
       IntFunction<Optional<EventSource>> ranges,
       DeliveryStore store,
       ScheduledExecutorService executor,
-      InstantSource clock,
+      ShardClock clock,
       MeterRegistry registry) {
     this.cluster = cluster;
     this.shardId = shardId;
@@ -184,7 +184,7 @@ public final class Alerts implements AutoCloseable {
         executor,
         (target, progress, save) ->
             new WebhookDispatcher(
-                target, cluster, source, used, progress, save, executor, clock, meters));
+                target, cluster, source, used, progress, save, executor, clock::confirmed, meters));
   }
 
   @Override

@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.environment;
 
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -9,6 +8,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.random.RandomGenerator;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.memory.StateMemory;
 
 /**
@@ -19,8 +19,8 @@ import org.tallyring.shardserver.memory.StateMemory;
  */
 public interface Environment {
 
-  /** The wall clock, which can step in either direction. */
-  InstantSource clock();
+  /** The time of day, which can step in either direction. */
+  ShardClock clock();
 
   /** A monotonic clock that keeps running while the process is paused. */
   long nanos();

@@ -1,18 +1,18 @@
 package org.tallyring.shardserver.environment;
 
 import java.security.SecureRandom;
-import java.time.InstantSource;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.random.RandomGenerator;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.memory.StateMemory;
 
 /** The environment of a real process: platform threads and the JVM's monotonic clock. */
-public record SystemEnvironment(InstantSource clock, StateMemory memory) implements Environment {
+public record SystemEnvironment(ShardClock clock, StateMemory memory) implements Environment {
 
   private static final ScheduledThreadPoolExecutor TIMER =
       LoggingScheduler.daemon("shard-timeouts");
@@ -23,7 +23,7 @@ public record SystemEnvironment(InstantSource clock, StateMemory memory) impleme
   }
 
   /** Uses the heap budget of this process. */
-  public SystemEnvironment(InstantSource clock) {
+  public SystemEnvironment(ShardClock clock) {
     this(clock, StateMemory.ofProcess());
   }
 

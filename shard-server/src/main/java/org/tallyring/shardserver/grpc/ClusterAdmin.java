@@ -77,6 +77,7 @@ public final class ClusterAdmin {
     admin.observed(AdminServiceGrpc.getVerifyRangesMethod(), verifications::begin);
     var repairs = new HistoryRepairs(shardId, watch, ranges.repair(), peers, blocking);
     admin.observed(AdminServiceGrpc.getRepairHistoryMethod(), repairs::begin);
+    admin.guarded(AdminServiceGrpc.getRepairTimeMethod(), new TimeRepairs(routing)::repair);
     var logs = new JournalLogs(routing.owners, watch, ranges, peers);
     admin.observed(AdminServiceGrpc.getReadLogMethod(), logs::begin);
     var counted =

@@ -2,7 +2,6 @@ package org.tallyring.shardserver.grpc;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.time.InstantSource;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,6 +39,7 @@ import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.internal.v1.WatchRangeEventsRequest;
 import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
@@ -69,7 +69,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   private final RangeSnapshots snapshots;
   private final RangeCorrections corrections;
   private final RuleMonitor rules;
-  private final InstantSource clock;
+  private final ShardClock clock;
   private final Executor executor;
   private final Set<ForwardedBatches> forwarded = ConcurrentHashMap.newKeySet();
   private volatile boolean closing;
@@ -85,7 +85,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       RangeSnapshots snapshots,
       RangeCorrections corrections,
       RuleMonitor rules,
-      InstantSource clock,
+      ShardClock clock,
       Executor executor) {
     this.ranges = ranges;
     this.counts = counts;
@@ -114,7 +114,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void tellTime(TellTimeRequest request, StreamObserver<TellTimeResponse> call) {
-    call.onNext(TellTimeResponse.newBuilder().setNowMillis(clock.millis()).build());
+    call.onNext(TellTimeResponse.newBuilder().setNowMillis(clock.wall().millis()).build());
     call.onCompleted();
   }
 

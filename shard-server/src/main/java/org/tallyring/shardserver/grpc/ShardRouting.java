@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.grpc;
 
-import java.time.InstantSource;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.call.MovingRangeRetries;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
@@ -55,7 +55,7 @@ public final class ShardRouting {
     router = new BatchRouter(shard.table().rangeCount(), ranges, owners, forwarding, namespaces);
   }
 
-  InstantSource clock() {
+  ShardClock clock() {
     return shard.environment().clock();
   }
 }

@@ -6,7 +6,6 @@ import io.grpc.ServerBuilder;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +23,7 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventWatches;
@@ -89,7 +89,7 @@ public final class ShardServices implements AutoCloseable {
     ShardRanges ranges = routing.ranges;
     ClusterWatch watch = routing.watch;
     NamespaceDirectory namespaces = routing.namespaces;
-    InstantSource clock = routing.clock();
+    ShardClock clock = routing.clock();
 
     auth = new AuthInterceptor(security.authenticator());
     limit = new CallLimitInterceptor(calls);

@@ -22,6 +22,7 @@ import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.clock.RangeTime;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.event.EventPage;
@@ -166,6 +167,15 @@ public final class OwnedRange implements EventSource {
                 (sent, next) ->
                     submission.respond(
                         next == null ? BatchResponses.recovering(rangeId) : next.toBuilder()));
+  }
+
+  public RangeTime time() {
+    return term.time();
+  }
+
+  /** Sets journal time to the clock. Fails if the range is not serving. */
+  public CompletableFuture<Void> repairTime() {
+    return term.append(RangeIntake::repairTime);
   }
 
   /**

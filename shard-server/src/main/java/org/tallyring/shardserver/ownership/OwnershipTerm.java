@@ -3,7 +3,6 @@ package org.tallyring.shardserver.ownership;
 import static com.google.common.base.Throwables.getRootCause;
 
 import java.nio.ByteBuffer;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.shardserver.clock.RangeTime;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.journal.JournalHealth;
@@ -46,7 +47,7 @@ final class OwnershipTerm {
 
   private final int rangeId;
   private final ShardContext shard;
-  private final InstantSource clock;
+  private final ShardClock clock;
   private final Executor loop;
   private final StateMemory memory;
   private final Quotas quotas;
@@ -70,6 +71,7 @@ final class OwnershipTerm {
   private CompletableFuture<Void> whenOpen = CompletableFuture.completedFuture(null);
 
   private volatile @Nullable String openFailure;
+  private volatile RangeTime time = RangeTime.NONE;
 
   OwnershipTerm(
       int rangeId, ShardContext shard, RangeExecutors executors, Quotas quotas, Runnable onLost) {
@@ -293,7 +295,9 @@ final class OwnershipTerm {
   private void serve(RangeOpening.Opened opened) {
     RangeEngine engine = opened.engine();
     RangeJournal journal = opened.journal();
-    ReadLease lease = new ReadLease(shard.leases(), rangeId, journal.epoch(), this::appendEmpty);
+    ReadLease lease =
+        new ReadLease(
+            shard.leases(), rangeId, journal.epoch(), () -> append(RangeIntake::appendEmpty));
     RangeIntake intake =
         new RangeIntake(
             rangeId,
@@ -309,6 +313,7 @@ final class OwnershipTerm {
             this::applied,
             this::lost);
     served = new ServedRange(opened, intake, clock, meters);
+    time = RangeTime.of(engine.time());
     snapshots.serve(served);
     dispatcher.begin(
         new RangeQueries(
@@ -328,21 +333,31 @@ final class OwnershipTerm {
         "range {}: serving at epoch {}, {} keys", rangeId, journal.epoch(), engine.stats().keys());
   }
 
-  private CompletableFuture<Void> appendEmpty() {
+  /** Appends on the loop, and fails if the range is not serving. */
+  CompletableFuture<Void> append(Function<RangeIntake, CompletableFuture<Void>> append) {
     return dispatcher.onLoop(
         () -> {
           ServedRange open = serving();
           return open == null
               ? CompletableFuture.failedFuture(
                   new JournalLostException("range " + rangeId + " is not serving"))
-              : open.intake().appendEmpty();
+              : append.apply(open.intake());
         });
+  }
+
+  RangeTime time() {
+    return time;
   }
 
   private void applied(Position position, JournalEntry entry) {
     ServedRange open = Objects.requireNonNull(served, "served");
     RangeEngine engine = open.engine();
     open.applied(position);
+    time = RangeTime.of(engine.time());
+    if (entry.hasTimeReturned()) {
+      // Idle namespaces follow with a clock entry.
+      maintain();
+    }
     reservation.applied(engine, entry, clock.millis());
     eventListeners.wake(engine.reads().eventCount());
     shard.notifier().signal();
@@ -375,8 +390,10 @@ final class OwnershipTerm {
             open.intake().reportKeys();
             open.intake().retryDefinitions();
             reservation.measure(open.engine(), clock.millis());
+            open.intake().returnTimeIfDue();
             if (memory.isUnderPressure()
-                || clock.millis() - open.engine().journalTimeMillis() >= IDLE_MILLIS) {
+                || !open.engine().time().aheadUids().isEmpty()
+                || clock.millis() - time.millis() >= IDLE_MILLIS) {
               open.intake().advanceTime();
             }
             if (open.journal().allowedFormat() > open.engine().history().format()

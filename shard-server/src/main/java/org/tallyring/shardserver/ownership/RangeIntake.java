@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
 import io.grpc.StatusRuntimeException;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -22,6 +21,8 @@ import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.admission.Verdict;
 import org.tallyring.shardserver.admission.WritePipeline;
+import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.clock.ShardClock.Reading;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.journal.JournalLostException;
@@ -49,7 +50,7 @@ final class RangeIntake implements WritePipeline {
   private final int rangeId;
   private final RangeEngine engine;
   private final RangeJournal journal;
-  private final InstantSource clock;
+  private final RangeClock clock;
 
   private final Consumer<Throwable> onLost;
   private final GroupAppend groupAppend;
@@ -67,7 +68,7 @@ final class RangeIntake implements WritePipeline {
       RangeEngine engine,
       RangeJournal journal,
       BatchValidator validator,
-      InstantSource clock,
+      ShardClock clock,
       Executor loop,
       StateReservation reservation,
       Quotas quotas,
@@ -78,7 +79,7 @@ final class RangeIntake implements WritePipeline {
     this.rangeId = rangeId;
     this.engine = engine;
     this.journal = journal;
-    this.clock = clock;
+    this.clock = new RangeClock(clock, engine.time(), journal, this::enqueueUnstamped);
 
     this.onLost = onLost;
     this.groupAppend =
@@ -92,7 +93,7 @@ final class RangeIntake implements WritePipeline {
             this::acknowledge,
             this::onIdle,
             this::lose);
-    this.admission = new Admission(engine, this, validator, clock, reservation, quotas);
+    this.admission = new Admission(engine, this, validator, reservation, quotas);
     this.waiting =
         new PrefetchQueue(loop, journal.history().lookups(), groupAppend, this::completeDrains);
   }
@@ -104,7 +105,22 @@ final class RangeIntake implements WritePipeline {
 
   /** Admits or rejects a batch. The response goes to the submission's callback. */
   void submit(Submission submission) {
+    returnTimeIfDue();
     waiting.add(new WaitingBatch(submission));
+  }
+
+  /** See {@link RangeClock#returnIfDue}. */
+  void returnTimeIfDue() {
+    if (clock.returnIfDue()) {
+      flush();
+    }
+  }
+
+  /** See {@link RangeClock#repair}. */
+  CompletableFuture<Void> repairTime() {
+    CompletableFuture<Void> repaired = clock.repair();
+    flush();
+    return repaired;
   }
 
   /**
@@ -113,6 +129,7 @@ final class RangeIntake implements WritePipeline {
    * cannot be read.
    */
   CompletableFuture<Void> append(JournalEntry control) {
+    returnTimeIfDue();
     return appendUnstamped(stamped(control));
   }
 
@@ -202,6 +219,16 @@ final class RangeIntake implements WritePipeline {
   }
 
   @Override
+  public Reading now() {
+    return clock.now();
+  }
+
+  @Override
+  public Reading acceptance(Reading now) {
+    return clock.acceptance(now);
+  }
+
+  @Override
   public int maxBatchBytes() {
     return journal.maxEntryBytes() - PendingWrite.Batch.ENVELOPE_BYTES;
   }
@@ -212,7 +239,11 @@ final class RangeIntake implements WritePipeline {
   }
 
   private JournalEntry stamped(JournalEntry control) {
-    return control.toBuilder().setAcceptedAtMillis(clock.millis()).build();
+    Reading now = clock.now();
+    return control.toBuilder()
+        .setAcceptedAtMillis(now.millis())
+        .setUnconfirmedMillis(now.unconfirmedMillis())
+        .build();
   }
 
   private CompletableFuture<Void> enqueueUnstamped(JournalEntry control) {
@@ -228,11 +259,11 @@ final class RangeIntake implements WritePipeline {
 
   @Override
   public void advanceTime() {
-    long now = clock.millis();
+    Reading now = clock.now();
     if (!groupAppend.isLost()
-        && Elapsed.atLeast(CLOCK_ENTRY_INTERVAL_MILLIS, lastClockEntryMillis, now)) {
-      lastClockEntryMillis = now;
-      JournalEntry time = engine.clockEntry(now);
+        && Elapsed.atLeast(CLOCK_ENTRY_INTERVAL_MILLIS, lastClockEntryMillis, now.millis())) {
+      lastClockEntryMillis = now.millis();
+      JournalEntry time = engine.clockEntry(now.millis(), now.unconfirmedMillis());
       if (time != null) {
         var unused = appendUnstamped(time);
       }

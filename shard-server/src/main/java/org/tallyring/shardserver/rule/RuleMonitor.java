@@ -30,6 +30,7 @@ import org.tallyring.proto.internal.v1.Uptime;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
@@ -84,6 +85,7 @@ public final class RuleMonitor implements AutoCloseable {
   private Map<Job, RuleCheck> previous = Map.of();
   private Map<Job, RuleCheck> checks = new HashMap<>();
   private boolean scheduled;
+  private long latestCheckMillis;
 
   /**
    * Does nothing before {@link #start}.
@@ -167,6 +169,10 @@ public final class RuleMonitor implements AutoCloseable {
     }
   }
 
+  private boolean hasReturnedFrom(long millis) {
+    return millis - clock.millis() >= ShardClock.MIN_RETURN_MILLIS;
+  }
+
   private void round() {
     long started = clock.millis();
     previous = checks;
@@ -216,7 +222,13 @@ public final class RuleMonitor implements AutoCloseable {
     if (owned.isEmpty() || thread.isShutdown()) {
       return;
     }
-    RuleCounts counts = new RuleCounts(namespace, rule, clock.millis(), scanner);
+    if (hasReturnedFrom(latestCheckMillis)) {
+      // They would wait for the time that the wrong clock has shown them.
+      checks = new HashMap<>();
+      previous = Map.of();
+    }
+    latestCheckMillis = clock.millis();
+    RuleCounts counts = new RuleCounts(namespace, rule, latestCheckMillis, scanner);
     try {
       for (OwnedRange range : owned) {
         Job job = new Job(namespace.getUid(), rule, range);
@@ -256,6 +268,9 @@ public final class RuleMonitor implements AutoCloseable {
     }
     RuleChecked.Builder outcome = RuleChecked.newBuilder();
     check.run(counts, state, new Downtime(uptimes), outcome);
+    if (hasReturnedFrom(counts.windows().nowMillis())) {
+      return false;
+    }
     if (Rules.isScheduled(rule) && !state.getProgress().hasStartedMillis()) {
       outcome.getProgressBuilder().setStartedMillis(counts.windows().nowMillis());
       // The range may have no key of the namespace.

@@ -44,6 +44,6 @@ final class UptimeTracker {
   /** The current uptime; empty during an outage. */
   synchronized Optional<Uptime> at(long nowMillis) {
     return Optional.ofNullable(current)
-        .filter(uptime -> nowMillis - uptime.getEndMillis() <= MAX_GAP_MILLIS);
+        .filter(uptime -> Math.abs(nowMillis - uptime.getEndMillis()) <= MAX_GAP_MILLIS);
   }
 }

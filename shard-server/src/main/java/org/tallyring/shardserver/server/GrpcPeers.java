@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.TellTimeRequest;
+import org.tallyring.proto.internal.v1.TellTimeResponse;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.RangeListing;
@@ -31,12 +32,13 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
   }
 
   @Override
-  public CompletableFuture<?> heartbeat(Member peer) {
+  public CompletableFuture<Long> heartbeat(Member peer) {
     return Calls.toFuture(
-        heartbeats
-            .ranges(peer.getAddress())
-            .withDeadlineAfter(HEARTBEAT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .tellTime(TellTimeRequest.getDefaultInstance()));
+            heartbeats
+                .ranges(peer.getAddress())
+                .withDeadlineAfter(HEARTBEAT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .tellTime(TellTimeRequest.getDefaultInstance()))
+        .thenApply(TellTimeResponse::getNowMillis);
   }
 
   @Override

@@ -12,6 +12,8 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,11 +24,18 @@ import org.tallyring.shardserver.environment.Environment;
 
 /**
  * Sends heartbeats to the shards that this one monitors, and reports those that do not respond. See
- * {@link Suspicions}. It has its own thread and connections, so that other work does not delay it.
+ * {@link Suspicions}. The responses are also the votes for its clock. It has its own thread and
+ * connections, so that other work does not delay it.
  */
 final class PeerMonitor implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
+
+  /** With this shard's own, the fewest clocks that outvote a wrong one. */
+  private static final int MIN_PEERS = 2;
+
+  /** The error of a vote is at most half of this. */
+  private static final Duration MAX_ROUND_TRIP = Duration.ofSeconds(1);
 
   private static final class Peer {
     final FailureDetector detector;
@@ -80,13 +89,50 @@ final class PeerMonitor implements AutoCloseable {
     return suspected;
   }
 
-  private synchronized List<Long> check() {
+  /** Collects the votes for the clock once. Completes with whether every peer has voted. */
+  synchronized CompletableFuture<Boolean> compareClocks() {
+    followMembers();
+    return environment
+        .orTimeout(
+            CompletableFuture.allOf(
+                monitored.stream().map(this::heartbeat).toArray(CompletableFuture<?>[]::new)),
+            MAX_ROUND_TRIP)
+        .handle((all, failure) -> failure == null);
+  }
+
+  private void followMembers() {
     SortedMap<String, Member> previous = registered;
     registered = watch.view().registered();
     if (!registered.equals(previous)) {
-      monitored = Suspicions.monitoredBy(shardId, registered);
+      List<Member> assigned = Suspicions.monitoredBy(shardId, registered);
+      monitored =
+          Stream.concat(assigned.stream(), registered.values().stream())
+              .filter(member -> !member.getId().equals(shardId))
+              .distinct()
+              .limit(Math.max(MIN_PEERS, assigned.size()))
+              .toList();
       peers.keySet().retainAll(monitored.stream().map(Member::getIncarnation).toList());
+      environment
+          .clock()
+          .setPeers(monitored.stream().map(Member::getId).collect(Collectors.toSet()));
     }
+  }
+
+  private CompletableFuture<Void> heartbeat(Member member) {
+    long sentAt = environment.nanos();
+    return calls
+        .heartbeat(member)
+        .thenAccept(
+            millis -> {
+              Duration roundTrip = Duration.ofNanos(environment.nanos() - sentAt);
+              if (roundTrip.compareTo(MAX_ROUND_TRIP) <= 0) {
+                environment.clock().vote(member.getId(), millis + roundTrip.toMillis() / 2);
+              }
+            });
+  }
+
+  private synchronized List<Long> check() {
+    followMembers();
     boolean allLate =
         peers.size() > 1 && peers.values().stream().allMatch(peer -> peer.detector.isLate());
     List<Long> silent = new ArrayList<>();
@@ -112,7 +158,7 @@ final class PeerMonitor implements AutoCloseable {
   }
 
   private void sendHeartbeat(Member member, Peer peer) {
-    CompletableFuture<?> response = calls.heartbeat(member);
+    CompletableFuture<?> response = heartbeat(member);
     peer.awaited = true;
     var unused = response.whenComplete((time, failure) -> completed(peer, failure));
   }

@@ -11,8 +11,11 @@ public interface Peers {
 
   HandOffRequests handOffs();
 
-  /** Fails with the root cause {@link java.net.ConnectException} if the peer's port is closed. */
-  CompletableFuture<?> heartbeat(Member peer);
+  /**
+   * Returns the peer's wall clock. Fails with the root cause {@link java.net.ConnectException} if
+   * the peer's port is closed.
+   */
+  CompletableFuture<Long> heartbeat(Member peer);
 
   /** The status of the ranges that the peer serves. */
   CompletableFuture<List<RangeStatus>> listRanges(Member peer);

@@ -41,6 +41,9 @@ public final class Shard implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(Shard.class);
 
+  /** The first heartbeats may time out in a process that has just started. */
+  private static final int CLOCK_ATTEMPTS = 5;
+
   private final String id;
   private final ShardServerSettings settings;
   private final Coordination coordination;
@@ -54,6 +57,7 @@ public final class Shard implements AutoCloseable {
   private final PeerMonitor monitor;
   private final WriteOutages outages;
   private final FormatHold formats;
+  private final ClockMonitor clocks;
 
   /** Null before the start. */
   private volatile @Nullable MemberLifecycle lifecycle;
@@ -93,6 +97,8 @@ public final class Shard implements AutoCloseable {
         new Controller(id, coordination, planning, listing, environment.clock(), scheduler);
     monitor = new PeerMonitor(id, watch, peers, settings.failureTimeout(), environment);
     formats = new FormatHold(id, settings.maxFormat(), coordination);
+    clocks = new ClockMonitor(id, environment.clock());
+    clocks.follow(watch.view());
     outages =
         new WriteOutages(
             id, rangeId -> ranges.find(rangeId).map(OwnedRange::isWritable).orElse(false));
@@ -141,6 +147,7 @@ public final class Shard implements AutoCloseable {
             view -> {
               journals.allowFormat(Math.min(view.format(), StorageFormat.LATEST));
               formats.follow();
+              clocks.follow(view);
               ranges.reconcile(view);
               starting.follow(view);
             });
@@ -152,7 +159,20 @@ public final class Shard implements AutoCloseable {
     }
     repeat(() -> checkWrites(starting), Duration.ofSeconds(1));
     repeat(formats::follow, Duration.ofSeconds(1));
+    repeat(clocks::logChanges, Duration.ofSeconds(1));
     repeat(ranges::maintain, Duration.ofSeconds(10));
+  }
+
+  /** Blocks for a few seconds at most, so that a wrong clock is outvoted before the shard joins. */
+  void compareClocks() {
+    boolean complete = settings.isSingleProcess();
+    for (int i = 0; i < CLOCK_ATTEMPTS && !complete; i++) {
+      complete = monitor.compareClocks().join();
+    }
+  }
+
+  ClockMonitor clockMonitor() {
+    return clocks;
   }
 
   /** Publishes the registration if it has changed. */
@@ -179,7 +199,7 @@ public final class Shard implements AutoCloseable {
     if (outages.check(view)) {
       if (outages.unwritable().isEmpty()) {
         log.info("{}: all its ranges are writable again", id);
-      } else if (!registration.hasJoined() && health(false) == ShardHealth.NOT_SERVING) {
+      } else if (!registration.hasJoined() && health() == ShardHealth.NOT_SERVING) {
         log.info("{}: {} ranges are still recovering or moving", id, outages.unwritable().size());
       } else {
         log.warn(
@@ -204,7 +224,7 @@ public final class Shard implements AutoCloseable {
   }
 
   /** Whether the shard serves its assigned ranges and can reach its dependencies. */
-  ShardHealth health(boolean clockIsSkewed) {
+  ShardHealth health() {
     if (view().suspected().contains(id)) {
       return ShardHealth.UNREACHABLE;
     }
@@ -219,7 +239,7 @@ public final class Shard implements AutoCloseable {
     if (!isConnected()) {
       return ShardHealth.DISCONNECTED;
     }
-    if (clockIsSkewed) {
+    if (context.environment().clock().isSkewed()) {
       return ShardHealth.CLOCK_SKEW;
     }
     if (degradedRanges() > 0) {
@@ -240,7 +260,7 @@ public final class Shard implements AutoCloseable {
    */
   public boolean isReady() {
     MemberLifecycle started = lifecycle;
-    return started != null && started.hasJoined() && health(false).isServing();
+    return started != null && started.hasJoined() && health().isServing();
   }
 
   boolean isConnected() {

@@ -7,12 +7,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.SessionState;
 
-/** Drains this shard on its own initiative: before it stops, or when its clock is skewed. */
+/** Drains this shard before it stops. */
 final class ShardDrain {
 
   private static final Logger log = LoggerFactory.getLogger(ShardDrain.class);
@@ -26,21 +25,6 @@ final class ShardDrain {
   ShardDrain(String shardId, Coordination coordination) {
     this.shardId = shardId;
     this.coordination = coordination;
-  }
-
-  /** Requests a drain. Like an operator's request, it lasts until this process exits. */
-  void request() {
-    var unused =
-        new Drains(coordination)
-            .add(shardId)
-            .exceptionally(
-                failure -> {
-                  log.warn(
-                      "{}: cannot drain its ranges: {}",
-                      shardId,
-                      Errors.unwrap(failure).getMessage());
-                  return 0;
-                });
   }
 
   /** See {@link ShardServer#drain}. */

@@ -15,6 +15,7 @@ import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Task;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.memory.StateMemory;
@@ -30,8 +31,7 @@ final class ShardGauges {
       String zone,
       Shard shard,
       ShardEndpoint endpoint,
-      ClockSkewMonitor clocks,
-      InstantSource clock) {
+      ShardClock clock) {
     Tags tags = Tags.of("shard", shardId);
     FunctionCounter.builder("tallyring.received.bytes", endpoint, ShardEndpoint::receivedBytes)
         .description("Bytes of messages received over the network")
@@ -112,10 +112,7 @@ final class ShardGauges {
         "Lag of an event archive relative to the journal that is retained for it",
         s -> ofHolds(s, (range, hold) -> JournalHolds.used(range, hold, clock.millis())));
     TimeGauge.builder(
-            "tallyring.clock.error",
-            clocks,
-            TimeUnit.MILLISECONDS,
-            monitor -> monitor.error().toMillis())
+            "tallyring.clock.error", clock, TimeUnit.MILLISECONDS, ShardClock::errorMillis)
         .description("Clock skew relative to the other shards; positive when ahead")
         .tags(tags)
         .register(registry);

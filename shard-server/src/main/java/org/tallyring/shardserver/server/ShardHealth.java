@@ -17,7 +17,8 @@ public enum ShardHealth implements Health {
   REJECTS_WRITES(
       "degraded: writes are rejected, because the heap is full or a flush to the bookies is stuck"),
   /** Serves every range, but its clock is skewed. */
-  CLOCK_SKEW("degraded: the clock differs from the other shards by more than 1 s"),
+  CLOCK_SKEW(
+      "degraded: the clock has stepped back, or differs from the other shards by more than 1 s"),
   /** Has a session, but counts as failed because it does not respond to its peers. */
   UNREACHABLE(
       "not serving: the other shards cannot reach this shard; check shard.host and the network"),

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +26,7 @@ import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.alert.Alerts;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.environment.SystemEnvironment;
@@ -45,7 +45,7 @@ import org.tallyring.shardserver.ownership.UsageSampler;
 import org.tallyring.shardserver.status.Problem;
 import org.tallyring.shardserver.status.StatusReports;
 
-/** Serves a {@link Shard} over gRPC, and runs its webhooks and its clock and replica monitors. */
+/** Serves a {@link Shard} over gRPC, and runs its webhooks and its replica monitor. */
 public final class ShardServer implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ShardServer.class);
@@ -64,7 +64,6 @@ public final class ShardServer implements AutoCloseable {
   private final ShardEndpoint endpoint;
   private final UsageSampler usageSampler;
   private final Alerts alerts;
-  private final ClockSkewMonitor clocks;
   private final ReplicaMonitor replicas;
   private final ShardDrain drain;
 
@@ -73,7 +72,7 @@ public final class ShardServer implements AutoCloseable {
       Coordination coordination,
       RangeJournals journals,
       SnapshotArchive archive,
-      InstantSource clock,
+      ShardClock clock,
       MeterRegistry registry) {
     this.settings = settings;
     this.coordination = coordination;
@@ -116,9 +115,6 @@ public final class ShardServer implements AutoCloseable {
         new ShardEndpoint(
             address, services, threads, settings.security(), settings.limits(), clock);
     this.drain = new ShardDrain(settings.shardId(), coordination);
-    this.clocks =
-        new ClockSkewMonitor(
-            settings.shardId(), coordination.watch(), peers.channels(), clock, drain::request);
     this.alerts =
         new Alerts(
             settings.cluster(),
@@ -131,8 +127,7 @@ public final class ShardServer implements AutoCloseable {
     SecurityMeters.register(registry, settings.security(), settings.host());
     LoadMeters.register(
         registry, settings.shardId(), settings.limits(), calls, endpoint::connections);
-    ShardGauges.register(
-        registry, settings.shardId(), settings.zone(), shard, endpoint, clocks, clock);
+    ShardGauges.register(registry, settings.shardId(), settings.zone(), shard, endpoint, clock);
   }
 
   /**
@@ -149,7 +144,7 @@ public final class ShardServer implements AutoCloseable {
       Coordination coordination,
       RangeJournals journals,
       SnapshotArchive archive,
-      InstantSource clock,
+      ShardClock clock,
       MeterRegistry registry)
       throws IOException {
     ShardServer server =
@@ -171,10 +166,8 @@ public final class ShardServer implements AutoCloseable {
    */
   public static void connectColocated(List<ShardServer> neighbours) {
     List<ShardServices> colocated = neighbours.stream().map(each -> each.services).toList();
-    List<String> ids = neighbours.stream().map(each -> each.settings.shardId()).toList();
     for (ShardServer server : neighbours) {
       server.services.setColocated(colocated);
-      server.clocks.setColocated(ids);
     }
   }
 
@@ -200,7 +193,7 @@ public final class ShardServer implements AutoCloseable {
   private void start() throws IOException {
     String address = settings.host() + ":" + endpoint.start();
     requireUniqueId(address);
-    clocks.requireSynchronized();
+    shard.compareClocks();
     Member fixed =
         Member.newBuilder()
             .setAddress(address)
@@ -213,7 +206,6 @@ public final class ShardServer implements AutoCloseable {
     coordination.watch().listen(this::changed);
     replicas.start(shard::updateRegistration);
     usageSampler.start();
-    clocks.start(shard.scheduler());
     watchSecurityFiles();
     log.info("{} is listening on {}", settings.shardId(), address);
   }
@@ -250,7 +242,7 @@ public final class ShardServer implements AutoCloseable {
 
   /** Whether the shard serves its assigned ranges and can reach its dependencies. */
   public ShardHealth health() {
-    return shard.health(clocks.isSkewed());
+    return shard.health();
   }
 
   /** The part of a status that only this shard knows. */
@@ -266,7 +258,7 @@ public final class ShardServer implements AutoCloseable {
                     .setHeapBytes(memory.usedBytes())
                     .setHeapLimitBytes(memory.limitBytes()));
     memory.problem().map(Problem.HEAP_SHORT::of).ifPresent(status::addProblems);
-    clocks.warning().map(Problem.CLOCK_SKEW::of).ifPresent(status::addProblems);
+    shard.clockMonitor().report(shard.ranges().all(), status);
     shard.ranges().openFailure().map(Problem.RANGE_CANNOT_OPEN::of).ifPresent(status::addProblems);
     if (!shard.isConnected()) {
       status.addProblems(

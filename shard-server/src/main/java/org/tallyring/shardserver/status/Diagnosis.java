@@ -23,6 +23,7 @@ import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.proto.v1.JournalTimes;
 import org.tallyring.proto.v1.NodeStatus;
 import org.tallyring.proto.v1.StatusProblem;
 import org.tallyring.proto.v1.Task;
@@ -64,6 +65,7 @@ final class Diagnosis {
       diagnosis.checkBookies();
       diagnosis.checkReplicas();
     }
+    diagnosis.checkJournalTimes();
     diagnosis.checkReleases();
     diagnosis.checkTasks();
     diagnosis.checkArchives();
@@ -243,6 +245,26 @@ final class Diagnosis {
       add(
           Problem.STORAGE_UNKNOWN.of(
               "the replicas of stored data cannot be counted", seen.nodeOf(view.controller())));
+    }
+  }
+
+  private void checkJournalTimes() {
+    List<JournalTimes> times =
+        seen.reports().values().stream().map(GetStatusResponse::getJournalTimes).toList();
+    int ranges = times.stream().mapToInt(JournalTimes::getRangesAhead).sum();
+    long ahead = times.stream().mapToLong(JournalTimes::getAheadMillis).max().orElse(0);
+    long misdated = times.stream().mapToLong(JournalTimes::getMisdatedIncrements).sum();
+    if (ranges > 0) {
+      add(
+          Problem.JOURNAL_AHEAD.of(
+              "the time of %s of %s ranges is up to %s ahead of the clock, so increments count in later windows and quotas do not refill"
+                  .formatted(ranges, view.ranges().size(), Problem.duration(ahead))));
+    }
+    if (misdated > 0) {
+      add(
+          Problem.INCREMENTS_MISDATED.of(
+              misdated
+                  + " increments were accepted while the clock was ahead; those without an event time count in all time, and in the windows of that clock"));
     }
   }
 

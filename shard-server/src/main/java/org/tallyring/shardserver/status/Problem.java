@@ -43,6 +43,9 @@ public enum Problem {
       "Start or replace the missing nodes, then wait with `tally bookies --wait 1h`"),
   STORAGE_UNKNOWN(Severity.WARNING, "Check ZooKeeper, and read the log of this shard"),
   CLOCK_SKEW(Severity.WARNING, "Synchronize its clock with NTP"),
+  CLOCK_STEPPED_BACK(
+      Severity.WARNING, "Correct the clock. If it is right now, run `tally repair --time`"),
+  JOURNAL_AHEAD(Severity.WARNING, "Check the clocks. If they are right, run `tally repair --time`"),
   CERTIFICATE_EXPIRING(Severity.WARNING, CertificateFiles.RENEWAL_ADVICE),
   NODE_DRAINED(Severity.WARNING, "Restart it to give it ranges again, or stop and remove it"),
   RELEASE_TOO_OLD(Severity.WARNING, "Stop it now, and upgrade it"),
@@ -51,6 +54,11 @@ public enum Problem {
       "Run `tally export --events` again, with --skip-gap after a gap. Add --retain 0s to end the archive"),
   BACKUP_OLD(Severity.WARNING, "Run `tally backup`, and check its schedule"),
   REBALANCING(Severity.NOTICE, "Wait: the ranges move automatically"),
+  CLOCK_JUMPED(
+      Severity.NOTICE,
+      "If it is wrong, correct it within an hour of the jump, before data expires by it"),
+  INCREMENTS_MISDATED(
+      Severity.NOTICE, "No action is needed; see \"Wrong clocks\" in docs/reference/time.md"),
   SHARD_FAILED(Severity.NOTICE, "Start it again, unless it is removed"),
   MIXED_VERSIONS(Severity.NOTICE, "Finish the upgrade; see docs/guides/upgrades.md"),
   POINT_OF_NO_RETURN(
@@ -80,6 +88,20 @@ public enum Problem {
   Problem(Severity severity, String remedy) {
     this.severity = severity;
     this.remedy = remedy;
+  }
+
+  /** Formats a length of time for a message. */
+  public static String duration(long millis) {
+    double seconds = millis / 1e3;
+    if (seconds < 120) {
+      return String.format(Locale.ROOT, "%.1f s", seconds);
+    }
+    if (seconds < 2 * 3_600) {
+      return Math.round(seconds / 60) + " minutes";
+    }
+    return seconds < 2 * 86_400
+        ? Math.round(seconds / 3_600) + " hours"
+        : Math.round(seconds / 86_400) + " days";
   }
 
   /** Describes an occurrence on some processes, or without any on the whole cluster. */

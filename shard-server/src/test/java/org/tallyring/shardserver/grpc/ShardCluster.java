@@ -39,6 +39,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamRequest;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.controller.Rebalancer.Rebalancing;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
@@ -165,7 +166,8 @@ final class ShardCluster {
     coordination.namespaces().tamper(DEFAULT.getName(), before -> DEFAULT);
     connection.holdViews();
     connections.put(id, connection);
-    Environment environment = new SystemEnvironment(() -> Instant.ofEpochMilli(nowMillis));
+    Environment environment =
+        new SystemEnvironment(ShardClock.trusting(() -> Instant.ofEpochMilli(nowMillis)));
     RangeLoops loops = new RangeLoops(id, loopsPerShard, environment);
     grpc.closeAtEnd(loops);
     ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();

@@ -9,7 +9,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
@@ -19,13 +18,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.environment.SystemEnvironment;
 
 final class LoggingSchedulerTest {
   private final Logger logger = (Logger) LoggerFactory.getLogger(LoggingScheduler.class);
   private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
   private final ScheduledExecutorService scheduler =
-      new SystemEnvironment(InstantSource.system()).newScheduler("timer");
+      new SystemEnvironment(ShardClock.system()).newScheduler("timer");
 
   @BeforeEach
   void captureLog() {

@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.clock.RangeTime;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -17,6 +23,7 @@ import org.tallyring.topology.window.WindowLevel;
 final class ClockStepTest {
 
   private static final long HOUR = 3_600_000;
+  private static final long YEAR = 8_760 * HOUR;
   private static final int SESSION = 1;
 
   private final RangeHarness harness = new RangeHarness();
@@ -84,6 +91,59 @@ final class ClockStepTest {
 
     assertThat(inHour(next, 1)).isEqualTo(2);
     assertThat(inHour(next, -2)).isZero();
+  }
+
+  private OwnedRange startProcess() {
+    harness.journals.allowFormat(StorageFormat.LATEST);
+    harness.clock = new ShardClock(() -> Instant.ofEpochMilli(harness.now), () -> harness.nanos);
+    return harness.open();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anUnconfirmedJumpExpiresNothingAndTimeReturns(boolean restarts) {
+    OwnedRange owner = startProcess();
+    record(owner, withEventId(1, "x", "order-1"));
+    harness.now += YEAR;
+    for (int sequence = 2; sequence <= 3; sequence++) {
+      owner = restarts ? startProcess() : owner;
+      record(owner, RangeHarness.batch(sequence, "x"));
+    }
+    harness.now -= YEAR;
+    owner = restarts ? startProcess() : owner;
+    record(owner, RangeHarness.batch(4, "x"));
+    record(owner, withEventId(5, "x", "order-1"));
+
+    assertThat(inHour(owner, 0)).isEqualTo(2);
+    assertThat(harness.count(owner, "x")).isEqualTo(4);
+    assertThat(owner.time()).isEqualTo(new RangeTime(harness.now, harness.now, 2));
+  }
+
+  @Test
+  void aRepairLetsLaterHoursAndIdsCountAgain() {
+    harness.now += YEAR;
+    record(range, withEventId(1, "x", "order-1"));
+    harness.now -= YEAR;
+    OwnedRange owner = startProcess();
+    CompletableFuture<Void> repaired = owner.repairTime();
+    // The repair is still in flight.
+    record(owner, withEventId(2, "x", "order-2"));
+    harness.now += HOUR;
+    record(owner, withEventId(3, "x", "order-3"));
+    owner = startProcess();
+    for (int order = 1; order <= 3; order++) {
+      record(owner, withEventId(3 + order, "x", "order-" + order));
+    }
+
+    assertThat(repaired).isCompleted();
+    assertThat(inHour(owner, 1)).isEqualTo(1);
+    assertThat(harness.count(owner, "x")).isEqualTo(3);
+    Interval expired = Interval.window(WindowLevel.HOUR, RangeHarness.NOON);
+    assertThat(
+            harness.<Boolean>ask(
+                owner,
+                engine -> engine.reads().kept(RangeHarness.UID, "clicks", expired).keeps(expired)))
+        .isFalse();
   }
 
   @Test

@@ -25,6 +25,7 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
@@ -67,7 +68,7 @@ class EventIdIntakeTest {
         of,
         journal,
         new BatchValidator(new RangeTable(1)),
-        () -> Instant.ofEpochMilli(now),
+        ShardClock.trusting(() -> Instant.ofEpochMilli(now)),
         Runnable::run,
         new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
         new Quotas(System::nanoTime, 1),

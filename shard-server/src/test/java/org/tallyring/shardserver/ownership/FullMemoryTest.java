@@ -486,7 +486,7 @@ final class FullMemoryTest {
   }
 
   private boolean remembersEventIds(RangeEngine engine) {
-    return engine.clockEntry(harness.now) != null;
+    return engine.clockEntry(harness.now, 0) != null;
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
@@ -31,7 +32,7 @@ final class GroupAppendTest {
           engine,
           journal,
           new BatchValidator(new RangeTable(1)),
-          () -> Instant.ofEpochMilli(RangeHarness.NOON),
+          ShardClock.trusting(() -> Instant.ofEpochMilli(RangeHarness.NOON)),
           Runnable::run,
           new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
           new Quotas(() -> 0, 1),

@@ -20,6 +20,7 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
@@ -52,7 +53,7 @@ class MinimumIntakeTest {
           engine,
           journal,
           new BatchValidator(new RangeTable(1)),
-          () -> Instant.ofEpochMilli(1_709_208_000_000L),
+          ShardClock.trusting(() -> Instant.ofEpochMilli(1_709_208_000_000L)),
           Runnable::run,
           new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
           new Quotas(System::nanoTime, 1),

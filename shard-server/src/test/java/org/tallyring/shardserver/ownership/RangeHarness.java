@@ -22,6 +22,7 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -87,6 +88,7 @@ final class RangeHarness {
   final Quotas quotas = new Quotas(() -> nanos, 1);
   final ChangeNotifier notifier = new ChangeNotifier(() -> nanos, new ManualScheduler());
   long now = NOON;
+  ShardClock clock = ShardClock.trusting(() -> Instant.ofEpochMilli(now));
   ReadLeases leases = timelessLeases(store);
 
   /** Leases that never expire once they are proven, and for which no takeover waits. */
@@ -114,7 +116,7 @@ final class RangeHarness {
         shardId,
         new RangeTable(1),
         settings,
-        new SystemEnvironment(() -> Instant.ofEpochMilli(now), memory),
+        new SystemEnvironment(clock, memory),
         meters,
         leases,
         notifier);
@@ -132,7 +134,7 @@ final class RangeHarness {
   /** The range on a shard of its own, which does all its work on one executor. */
   static OwnedRange newRange(
       String shardId, long snapshotBytes, InstantSource clock, Executor loop, ReadLeases leases) {
-    Environment environment = new SystemEnvironment(clock, newMemory());
+    Environment environment = new SystemEnvironment(ShardClock.trusting(clock), newMemory());
     return new OwnedRange(
         RANGE,
         new ShardContext(

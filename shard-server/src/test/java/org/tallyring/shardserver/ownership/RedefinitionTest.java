@@ -17,6 +17,7 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
@@ -42,7 +43,7 @@ class RedefinitionTest {
         ofEngine,
         journal,
         new BatchValidator(new RangeTable(1)),
-        InstantSource.fixed(Instant.parse("2024-02-29T12:00:00Z")),
+        ShardClock.trusting(InstantSource.fixed(Instant.parse("2024-02-29T12:00:00Z"))),
         Runnable::run,
         new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
         new Quotas(System::nanoTime, 1),

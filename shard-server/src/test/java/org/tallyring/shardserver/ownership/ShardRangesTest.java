@@ -31,6 +31,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.Versioned;
@@ -74,7 +75,7 @@ final class ShardRangesTest {
   private final RangeJournals journals = new InMemoryJournals(store);
   private final FakeNamespaceStore namespaces = new FakeNamespaceStore();
   private final Environment environment =
-      new SystemEnvironment(() -> Instant.ofEpochMilli(RangeHarness.NOON));
+      new SystemEnvironment(ShardClock.trusting(() -> Instant.ofEpochMilli(RangeHarness.NOON)));
   private final RangeLoops loops = new RangeLoops("test", 2, environment);
   private final ManualScheduler scheduler = new ManualScheduler.Direct();
 

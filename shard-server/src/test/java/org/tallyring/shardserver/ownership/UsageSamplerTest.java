@@ -17,6 +17,7 @@ import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.Versioned;
@@ -35,7 +36,7 @@ final class UsageSamplerTest {
 
   private final InMemoryRangeStore store = new InMemoryRangeStore();
   private final Environment environment =
-      new SystemEnvironment(() -> Instant.ofEpochMilli(RangeHarness.NOON));
+      new SystemEnvironment(ShardClock.trusting(() -> Instant.ofEpochMilli(RangeHarness.NOON)));
   private final ManualScheduler scheduler = new ManualScheduler.Direct();
   private final ShardMeters meters = new ShardMeters(new SimpleMeterRegistry(), SHARD);
 

@@ -5,12 +5,12 @@ import static java.util.Objects.requireNonNull;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
@@ -43,7 +43,7 @@ final class GrpcPeersTest extends PeersContractTest {
             coordination,
             new InMemoryJournals(coordination.ranges()),
             new InMemoryArchive(),
-            InstantSource.system(),
+            ShardClock.system(),
             new SimpleMeterRegistry());
     Awaitility.await().until(server::isReady);
   }

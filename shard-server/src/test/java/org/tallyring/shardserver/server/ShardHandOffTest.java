@@ -14,8 +14,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +29,7 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
 import org.tallyring.shardserver.coordination.CuratorCoordination;
@@ -75,10 +74,6 @@ final class ShardHandOffTest {
   }
 
   private ShardServer start(String id) throws Exception {
-    return start(id, InstantSource.system());
-  }
-
-  private ShardServer start(String id, InstantSource clock) throws Exception {
     Coordination coordination =
         CuratorCoordination.connect(
             new CoordinationSettings(zooKeeper, "test", 4_000, TABLE.rangeCount()));
@@ -95,7 +90,7 @@ final class ShardHandOffTest {
             coordination,
             journals,
             journals.archive(),
-            clock,
+            ShardClock.system(),
             registry);
     resources.add(shard);
     return shard;
@@ -115,23 +110,6 @@ final class ShardHandOffTest {
                 + ". Give every shard a unique id");
 
     assertThat(first.health()).isEqualTo(ShardHealth.SERVING);
-  }
-
-  @Test
-  void rejectsLargeClockSkewAndReportsSmallSkew() throws Exception {
-    ShardServer first = start("shard-1");
-    await().until(() -> first.health() == ShardHealth.SERVING);
-
-    assertThatThrownBy(() -> start("shard-2", () -> Instant.now().minusSeconds(600)))
-        .hasMessageMatching(
-            "the clock is (599|600)\\.[0-9] s behind the other shards; the limit is 60 s"
-                + "\\. Synchronize the clock, then start the shard again");
-
-    ShardServer third = start("shard-3", () -> Instant.now().plusSeconds(5));
-    await().until(() -> third.health() == ShardHealth.CLOCK_SKEW);
-    assertThat(first.health()).isEqualTo(ShardHealth.SERVING);
-    assertThat(registry.get("tallyring.clock.error").tag("shard", "shard-3").gauge().value())
-        .isBetween(4.5, 5.5);
   }
 
   /** Writes to one range, one batch at a time, retrying each until it is acknowledged. */

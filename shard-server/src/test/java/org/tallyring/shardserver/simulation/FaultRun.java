@@ -5,6 +5,7 @@ import static java.time.Duration.ofSeconds;
 
 import java.time.Duration;
 import java.util.List;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 
 /** One seed's run: rounds of overlapping faults under load, each followed by a full check. */
@@ -22,9 +23,11 @@ final class FaultRun {
   private final Workload workload;
   private final Faults faults;
 
+  private final boolean clocksStep;
   private ClusterView view;
 
-  private FaultRun(Timeline timeline, long seed) {
+  private FaultRun(Timeline timeline, long seed, boolean clocksStep) {
+    this.clocksStep = clocksStep;
     this.timeline = timeline;
     boolean large = seed % 40 == 0;
     int shards = large ? 30 : timeline.oneOf(List.of(2, 3, 3, 3, 4, 6));
@@ -50,7 +53,13 @@ final class FaultRun {
   /** Returns the trace, or fails with the command that replays the run. */
   static Trace run(long seed) {
     return Simulations.run(
-        seed, "FaultSimulationTest#oneSeed", timeline -> new FaultRun(timeline, seed).run());
+        seed, "FaultSimulationTest#oneSeed", timeline -> new FaultRun(timeline, seed, false).run());
+  }
+
+  /** As {@link #run(long)}, while some or all wall clocks step. */
+  static void runWithClockSteps(long seed) {
+    Simulations.run(
+        seed, "ClockSimulationTest", timeline -> new FaultRun(timeline, seed, true).run());
   }
 
   private void run() {
@@ -64,6 +73,11 @@ final class FaultRun {
       // Failure detectors use their longest timeout at first.
       timeline.runFor(ofSeconds(11));
     }
+    if (clocksStep) {
+      // A cluster without any stored time has to believe its clocks.
+      workload.fill();
+      workload.verify(RECOVERY_BOUND);
+    }
     for (int i = 0; i < ROUNDS; i++) {
       round();
     }
@@ -73,12 +87,17 @@ final class FaultRun {
     for (int i = 0; i < PHASES_PER_ROUND; i++) {
       phase();
     }
+    timeline.clockErrors.replaceAll((id, error) -> 0L);
     timeline.runUntil(faults::haveEnded, ofSeconds(90), () -> "a shard has not stopped");
     timeline.setStallProbability(0);
     timeline.trace.note("all faults have ended");
     cluster.awaitSettled(RECOVERY_BOUND);
     workload.stop();
     workload.verify(RECOVERY_BOUND);
+    timeline.runUntil(
+        () -> cluster.journalLeadMillis() < ShardClock.MIN_RETURN_MILLIS,
+        RECOVERY_BOUND,
+        () -> "journal time has not returned");
   }
 
   /** Injects faults of a new mix, under a new load. */
@@ -89,6 +108,13 @@ final class FaultRun {
     Duration maxInterval = ofMillis(timeline.oneOf(List.of(200, 800, 2_500)));
     for (int injected = 0; injected < FAULTS_PER_PHASE; injected += faults.inject() ? 1 : 0) {
       timeline.runFor(timeline.upTo(maxInterval));
+      if (clocksStep && timeline.random.nextInt(3) == 0) {
+        long error = Duration.ofHours(timeline.oneOf(List.of(0, -1, 48, 20_000))).toMillis();
+        boolean all = timeline.random.nextBoolean();
+        cluster.running().stream()
+            .filter(each -> all || timeline.random.nextBoolean())
+            .forEach(each -> timeline.clockErrors.put(each.id, error));
+      }
     }
   }
 }

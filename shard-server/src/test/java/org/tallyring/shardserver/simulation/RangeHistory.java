@@ -37,7 +37,9 @@ final class RangeHistory {
   void checkRanking(String shardId, long epoch, long publishedAtMillis) {
     Map.Entry<Long, Long> later = firstWriteMillisByEpoch.higherEntry(epoch);
     timeline.trace.require(
-        later == null || later.getValue() >= publishedAtMillis - SimulatedProcess.MAX_SKEW_MILLIS,
+        later == null
+            || !timeline.clockErrors.isEmpty()
+            || later.getValue() >= publishedAtMillis - SimulatedProcess.MAX_SKEW_MILLIS,
         "stale ranking: %s confirms epoch %d of range %d after a write in a later epoch",
         shardId,
         epoch,

@@ -155,7 +155,8 @@ final class Reader {
     long asOf = open.coverage().asOfMillis() - SimulatedProcess.MAX_SKEW_MILLIS;
     for (KeyHistory key : keys) {
       Long count = ranked.remove(key.name);
-      long atLeast = key.acknowledgedBefore(asOf);
+      // A time from a wrong clock promises nothing.
+      long atLeast = cluster.timeline.clockErrors.isEmpty() ? key.acknowledgedBefore(asOf) : 0;
       if (count != null || atLeast > mostOmitted) {
         key.check("the complete top K", count == null ? 0 : count, atLeast);
       }

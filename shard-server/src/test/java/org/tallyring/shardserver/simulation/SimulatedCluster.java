@@ -138,6 +138,15 @@ final class SimulatedCluster {
     return timeline.runUntil(() -> unsettled().isEmpty(), bound, () -> unsettled().orElseThrow());
   }
 
+  /** How far the time of any range is ahead of the true time. */
+  long journalLeadMillis() {
+    return running().stream()
+        .flatMap(each -> each.shard.ranges().all().stream())
+        .mapToLong(range -> range.time().millis() - timeline.millis())
+        .max()
+        .orElse(0);
+  }
+
   private Optional<String> unsettled() {
     ClusterView view = zooKeeper.view();
     for (int rangeId = 0; rangeId < rangeCount; rangeId++) {

@@ -51,8 +51,11 @@ final class SimulatedPeers implements Peers, HandOffRequests {
   }
 
   @Override
-  public CompletableFuture<?> heartbeat(Member peer) {
-    return call(HEARTBEATS, peer.getId(), shard -> completedFuture(true));
+  public CompletableFuture<Long> heartbeat(Member peer) {
+    return call(
+        HEARTBEATS,
+        peer.getId(),
+        shard -> completedFuture(cluster.shard(peer.getId()).process.clock().wall().millis()));
   }
 
   @Override

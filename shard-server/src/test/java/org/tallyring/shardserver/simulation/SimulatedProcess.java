@@ -2,7 +2,6 @@ package org.tallyring.shardserver.simulation;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,6 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.StateMemory;
@@ -28,6 +28,7 @@ final class SimulatedProcess implements Environment {
   private final int skewMillis;
   private final StateMemory memory;
   private final SimulatedThread timer;
+  private final ShardClock clock;
   private long clockBase;
   private long clockBaseAt;
   private double clockSpeed = 1;
@@ -41,6 +42,12 @@ final class SimulatedProcess implements Environment {
     skewMillis = timeline.random.nextInt(MAX_SKEW_MILLIS);
     memory = new StateMemory(new HeapMonitor(HEAP_BYTES, HEAP_BYTES, () -> {}, this::nanos));
     timer = newThread();
+    clock =
+        new ShardClock(
+            () ->
+                Instant.ofEpochMilli(
+                    timeline.millis() + skewMillis + timeline.clockErrors.getOrDefault(name, 0L)),
+            this::nanos);
   }
 
   Link linkTo(SimulatedProcess receiver) {
@@ -91,8 +98,8 @@ final class SimulatedProcess implements Environment {
   }
 
   @Override
-  public InstantSource clock() {
-    return () -> Instant.ofEpochMilli(timeline.millis() + skewMillis);
+  public ShardClock clock() {
+    return clock;
   }
 
   @Override

@@ -4,7 +4,9 @@ import static java.time.Duration.ofMillis;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.SplittableRandom;
@@ -30,6 +32,10 @@ final class Timeline {
 
   final Random random;
   final Trace trace = new Trace(this::nanos);
+
+  /** By process name, how far its wall clock is ahead. An entry stays once a clock has stepped. */
+  final Map<String, Long> clockErrors = new HashMap<>();
+
   private final PriorityQueue<Event> events = new PriorityQueue<>();
   private volatile long now;
   private long scheduled;

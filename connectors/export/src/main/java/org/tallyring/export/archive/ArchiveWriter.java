@@ -40,6 +40,10 @@ import org.tallyring.proto.v1.Topology;
 final class ArchiveWriter {
 
   private static final long HOUR_MILLIS = 3_600_000;
+
+  /** A time that is further ahead of its shard is from a clock that has since been corrected. */
+  private static final long MAX_LEAD_MILLIS = 60_000;
+
   private static final long CAUGHT_UP = Long.MAX_VALUE;
   private static final int MAX_UIDS = 64;
   private static final int MAX_CHANGE_BYTES = 1 << 20;
@@ -134,6 +138,9 @@ final class ArchiveWriter {
       HoldJournalResponse held = hold(range, settings.retentionWhileRunning());
       nowMillis = Math.max(nowMillis, held.getNowMillis());
       ArchivedRange.Builder read = state.getRangesBuilder(range);
+      if (read.getUntilMillis() > held.getNowMillis() + MAX_LEAD_MILLIS) {
+        read.setUntilMillis(held.getNowMillis());
+      }
       if (held.getGap()) {
         if (held.getFirst().getEntry().getSegment() <= read.getNext().getEntry().getSegment()) {
           throw ConnectorException.failed(
@@ -187,9 +194,14 @@ final class ArchiveWriter {
         next = read(range, page.getNext());
       }
       for (CountedChange change : page.getChangesList()) {
-        advance(range, change.getCursor(), change.getAcceptedAtMillis());
-        if (change.getAcceptedAtMillis() >= hour + HOUR_MILLIS) {
-          return change.getAcceptedAtMillis() / HOUR_MILLIS * HOUR_MILLIS;
+        // A clock that was ahead must not draw the following changes into its hour.
+        boolean misdated =
+            change.getAcceptedAtMillis()
+                > Math.max(endMillis, page.getUntilMillis()) + MAX_LEAD_MILLIS;
+        long millis = misdated ? (hour == 0 ? endMillis : hour) : change.getAcceptedAtMillis();
+        advance(range, change.getCursor(), misdated ? 0 : millis);
+        if (millis >= hour + HOUR_MILLIS) {
+          return millis / HOUR_MILLIS * HOUR_MILLIS;
         }
         if (changeBytes >= MAX_CHANGE_BYTES || (file != null && file.isFull())) {
           commit();

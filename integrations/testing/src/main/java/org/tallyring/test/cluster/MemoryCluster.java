@@ -23,6 +23,7 @@ import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.aggregator.server.AggregatorServices;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
@@ -89,7 +90,12 @@ final class MemoryCluster implements AutoCloseable {
     parts.push(coordination);
     parts.push(
         ShardServer.start(
-            shardSettings(), coordination, journals, snapshots, InstantSource.system(), metrics));
+            shardSettings(),
+            coordination,
+            journals,
+            snapshots,
+            ShardClock.trusting(InstantSource.system()),
+            metrics));
     AggregatorServices aggregator = AggregatorServices.start(aggregatorConfig());
     parts.push(aggregator);
     Server grpc = overGrpc(aggregator).start();

@@ -27,28 +27,41 @@ final class ClockEntries {
   private ClockEntries() {}
 
   /**
-   * Returns an entry with an empty batch for each namespace that has event ids to expire. Returns
-   * null if none has, and no session or rejection is due to expire.
+   * Returns an entry with an empty batch for each namespace that has event ids to expire, or has
+   * yet to follow a return of time. Returns null if none has, and no session or rejection is due to
+   * expire.
    */
-  static @Nullable JournalEntry entry(EngineState state, long nowMillis) {
+  static @Nullable JournalEntry entry(EngineState state, long nowMillis, long unconfirmedMillis) {
+    long dueMillis = Math.max(nowMillis - unconfirmedMillis, state.time.confirmedMillis());
+    AcceptedBatch stamp =
+        AcceptedBatch.newBuilder()
+            .setAcceptedAtMillis(nowMillis)
+            .setUnconfirmedMillis(unconfirmedMillis)
+            .build();
+    Stream<HeldNamespace> ahead =
+        state.time.aheadUids().stream()
+            .flatMap(uid -> Stream.ofNullable(state.namespaces.find(uid)));
     AcceptedBatches.Builder batches = AcceptedBatches.newBuilder();
     long recordBytes = 0;
-    for (HeldNamespace due : state.namespaces.dueForExpiry(nowMillis).limit(MAX_BATCHES).toList()) {
-      batches.addBatches(emptyBatch(due.uid(), due.name(), nowMillis));
+    for (HeldNamespace due :
+        Stream.concat(ahead, state.namespaces.dueForExpiry(dueMillis))
+            .limit(MAX_BATCHES)
+            .toList()) {
+      batches.addBatches(emptyBatch(due.uid(), due.name(), stamp));
       Blob record = due.unloadedRecord();
       recordBytes += record == null ? 0 : record.length();
       if (recordBytes > MAX_RECORD_BYTES) {
         break;
       }
     }
-    if (batches.getBatchesCount() == 0 && state.sessions.needsSweep(nowMillis)) {
+    if (batches.getBatchesCount() == 0 && state.sessions.needsSweep(dueMillis)) {
       // Any batch sweeps all sessions, even one of a deleted namespace.
       Stream.concat(
-              state.deletedNamespaceUids.stream().map(uid -> emptyBatch(uid, "", nowMillis)),
+              state.deletedNamespaceUids.stream().map(uid -> emptyBatch(uid, "", stamp)),
               state.namespaces.all().stream()
                   // A loaded one needs no read.
                   .sorted(Comparator.comparing(each -> each.counts() == null))
-                  .map(each -> emptyBatch(each.uid(), each.name(), nowMillis)))
+                  .map(each -> emptyBatch(each.uid(), each.name(), stamp)))
           .findFirst()
           .ifPresent(batches::addBatches);
     }
@@ -56,15 +69,14 @@ final class ClockEntries {
     if (batches.getBatchesCount() > 0) {
       return entry.build();
     }
-    return state.rejections.needsSweep(nowMillis)
-        ? entry.setAcceptedAtMillis(nowMillis).build()
+    return state.rejections.needsSweep(dueMillis)
+        ? entry.setAcceptedAtMillis(nowMillis).setUnconfirmedMillis(unconfirmedMillis).build()
         : null;
   }
 
-  private static AcceptedBatch emptyBatch(long uid, String namespace, long nowMillis) {
-    return AcceptedBatch.newBuilder()
+  private static AcceptedBatch emptyBatch(long uid, String namespace, AcceptedBatch stamp) {
+    return stamp.toBuilder()
         .setNamespaceUid(uid)
-        .setAcceptedAtMillis(nowMillis)
         .setBatch(
             RecordBatch.newBuilder()
                 .setNamespace(namespace)

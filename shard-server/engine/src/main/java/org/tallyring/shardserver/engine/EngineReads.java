@@ -191,6 +191,12 @@ public final class EngineReads {
     return namespace == null ? Long.MIN_VALUE : namespace.watermarkMillis();
   }
 
+  /** See {@link NamespaceCounts#expiryMillis}. */
+  public long expiryMillis(long namespaceUid) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return namespace == null ? Long.MIN_VALUE : namespace.expiryMillis();
+  }
+
   /**
    * Returns the top-k rankings of all metrics for the open windows: those that contain {@code
    * nowMillis}, and all time. Scans only windows that changed since the last call.

@@ -85,6 +85,7 @@ public final class Prefetch {
       boolean all =
           definition.getRevision() > namespace.definitionRevision()
               || columns.hasQuotas()
+              || state.time.aheadUids().contains(namespace.uid())
               || definition.getRulesCount() > 0
               || KeyRemoval.expiresKeysAt(namespace, columns.highestTimeMillis(batch));
       ready &= fetchArchives(namespace, all ? Long.MIN_VALUE : lowestTimeMillis(batch, columns));
@@ -103,7 +104,8 @@ public final class Prefetch {
       default -> {
         boolean ready = true;
         for (AcceptedBatch empty : control.getBatches().getBatchesList()) {
-          ready &= load(empty.getNamespaceUid());
+          long uid = empty.getNamespaceUid();
+          ready &= state.time.aheadUids().contains(uid) ? loadWithArchives(uid) : load(uid);
         }
         yield ready;
       }

@@ -32,6 +32,8 @@ import org.tallyring.shardserver.engine.state.KeyRemoval;
 import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
+import org.tallyring.shardserver.engine.state.TimeReturns;
+import org.tallyring.shardserver.engine.time.JournalTime;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -97,7 +99,7 @@ public final class RangeEngine {
     this.dryRun = new DryRun(state);
     this.applier = new BatchApplier(state);
     this.removal = new KeyRemoval(state, () -> ++batches);
-    state.events.journalTime(state.journalTimeMillis);
+    state.events.journalTime(state.time.millis());
   }
 
   /**
@@ -147,7 +149,8 @@ public final class RangeEngine {
     results.clear();
     history.useFormat(entry.getStorageFormat());
     if (entry.getAcceptedAtMillis() != 0 && state.history.has(Feature.TIMED_ENTRIES)) {
-      advanceTime(entry.getAcceptedAtMillis());
+      advanceTime(entry.getAcceptedAtMillis(), entry.getUnconfirmedMillis());
+      state.namespaces.logSealed();
     }
     switch (entry.getContentCase()) {
       case HEADER -> {}
@@ -177,12 +180,20 @@ public final class RangeEngine {
           state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
         }
       }
-      case KEYS_DELETED -> delete(entry.getKeysDeleted());
+      case KEYS_DELETED -> {
+        // Only the entry's own time says how far it is confirmed.
+        if (entry.getAcceptedAtMillis() == 0 || !state.history.has(Feature.CONFIRMED_TIME)) {
+          advanceTime(entry.getKeysDeleted().getAcceptedAtMillis(), 0);
+          state.namespaces.logSealed();
+        }
+        delete(entry.getKeysDeleted());
+      }
+      case TIME_RETURNED -> TimeReturns.apply(state, entry.getTimeReturned());
       case SOURCE_RESET -> reset(entry.getSourceReset());
       case BATCH_REJECTED ->
           state.rejections.add(
               entry.getBatchRejected().toBuilder()
-                  .setRejectedAtMillis(state.journalTimeMillis)
+                  .setRejectedAtMillis(state.time.millis())
                   .build());
       case HISTORY_DISCARDED ->
           HistoryDiscards.apply(state, entry.getHistoryDiscarded(), ++batches);
@@ -196,6 +207,7 @@ public final class RangeEngine {
 
   private void markDeleted(long uid, boolean replaced) {
     state.deletedNamespaceUids.add(uid);
+    state.time.aheadUids().remove(uid);
     if (state.history.has(Feature.NAMESPACE_SESSIONS)) {
       // The restored counts may include a request that is still being retried.
       if (!replaced || !state.history.has(Feature.REQUEST_CONTEXTS)) {
@@ -219,6 +231,7 @@ public final class RangeEngine {
     long uid = definition.getUid();
     if (!state.deletedNamespaceUids.contains(uid)) {
       activateNamespace(state.restores.finish(definition), definition);
+      TimeReturns.follow(state, uid);
       NamespaceCounts namespace = state.namespaces.forWriting(uid, definition.getName());
       // Rule states name their namespace, which may have replaced a deleted one.
       if (namespace.definitionRevision() == NamespaceCounts.UNDEFINED) {
@@ -237,15 +250,13 @@ public final class RangeEngine {
     }
   }
 
-  private void advanceTime(long acceptedAtMillis) {
-    state.journalTimeMillis = Math.max(state.journalTimeMillis, acceptedAtMillis);
-    state.events.journalTime(state.journalTimeMillis);
-    state.rejections.expire(state.journalTimeMillis);
-    state.namespaces.logSealed();
+  private void advanceTime(long acceptedAtMillis, long unconfirmedMillis) {
+    state.time.advance(acceptedAtMillis, unconfirmedMillis, state.increments);
+    state.events.journalTime(state.time.millis());
+    state.rejections.expire(state.time.confirmedMillis());
   }
 
   private void delete(KeysDeleted entry) {
-    advanceTime(entry.getAcceptedAtMillis());
     lastDeleted = KeyMatches.NONE;
     NamespaceCounts namespace = state.namespaces.forWriting(entry.getNamespaceUid());
     if (namespace != null) {
@@ -286,6 +297,10 @@ public final class RangeEngine {
     if (restored != null) {
       NamespaceCounts counts = restored.counts();
       state.namespaces.put(counts);
+      if (state.history.has(Feature.CONFIRMED_TIME) && state.time.millis() > 0) {
+        // The snapshot may have been taken while a clock was ahead.
+        TimeReturns.rewind(state, counts.uid(), state.time.millis());
+      }
       state.events.rules().retain(counts.name(), List.of());
       state.events.snapshotRestored(counts.name(), restored.snapshot(), counts.keys().size());
     }
@@ -306,10 +321,8 @@ public final class RangeEngine {
   private void apply(AcceptedBatch accepted) {
     EventIdLookup lookup = history.takeLookup(accepted);
     read(accepted);
-    state.journalTimeMillis = Math.max(state.journalTimeMillis, accepted.getAcceptedAtMillis());
-    state.events.journalTime(state.journalTimeMillis);
-    state.sessions.sweep(state.journalTimeMillis);
-    state.rejections.expire(state.journalTimeMillis);
+    advanceTime(accepted.getAcceptedAtMillis(), accepted.getUnconfirmedMillis());
+    state.sessions.sweep(state.time.confirmedMillis());
     if (!accepted.getSessionId().isEmpty()) {
       advanceSession(accepted.getSessionId(), accepted.getNamespaceUid());
     } else if (columns.increments() == 0) {
@@ -322,6 +335,7 @@ public final class RangeEngine {
       results.add(null);
       return;
     }
+    TimeReturns.follow(state, uid);
     NamespaceCounts namespace = state.namespaces.forWriting(uid, columns.namespace());
     state.namespaces.logSealed();
     batches++;
@@ -335,7 +349,7 @@ public final class RangeEngine {
     state
         .events
         .hits()
-        .sample(accepted, columns, state.increments + 1, state.journalTimeMillis, skipped);
+        .sample(accepted, columns, state.increments + 1, state.time.millis(), skipped);
     // A skipped row has an event id, a source position or a quota, so it is exactly one increment.
     state.increments += columns.increments() - skipped.cardinality();
     removal.expire(namespace, expiryDay);
@@ -350,7 +364,7 @@ public final class RangeEngine {
     }
     // Older snapshots do not store the namespace of a producer session.
     long storedUid = scoped || fingerprint != 0 ? uid : 0;
-    state.sessions.advance(id, columns.sequence(), state.journalTimeMillis, storedUid, fingerprint);
+    state.sessions.advance(id, columns.sequence(), state.time.millis(), storedUid, fingerprint);
   }
 
   private void addOutcome(ByteString sessionId, RowResults.@Nullable Builder rowResults) {
@@ -445,12 +459,12 @@ public final class RangeEngine {
    * Returns an entry that expires deduplication state while no increments are accepted, or null if
    * none can expire. Freeing all expired ids may take several entries.
    */
-  public @Nullable JournalEntry clockEntry(long nowMillis) {
-    return ClockEntries.entry(state, Math.max(nowMillis, state.journalTimeMillis));
+  public @Nullable JournalEntry clockEntry(long nowMillis, long unconfirmedMillis) {
+    return ClockEntries.entry(state, nowMillis, unconfirmedMillis);
   }
 
-  /** The newest acceptance time in the journal, in epoch milliseconds. */
-  public long journalTimeMillis() {
-    return state.journalTimeMillis;
+  /** The time of the applied entries, for reading. */
+  public JournalTime time() {
+    return state.time;
   }
 }

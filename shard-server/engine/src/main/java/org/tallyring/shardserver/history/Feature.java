@@ -40,7 +40,9 @@ public enum Feature {
   /** A fixed window retains its hits one bucket longer. */
   EXTENDED_HITS(6),
   /** The reference to a snapshot locates its event id filters. */
-  FILTER_REGIONS(6);
+  FILTER_REGIONS(6),
+  /** Nothing expires by unconfirmed time, and journal time can return. */
+  CONFIRMED_TIME(7);
 
   private final int format;
 

@@ -12,7 +12,7 @@ public final class StorageFormat {
   /** The format of the previous release, and so the oldest that this release writes. */
   public static final int OLDEST_WRITTEN = 6;
 
-  /** The last format that changed how a namespace is stored. Its release can restore a backup. */
+  /** The oldest format whose release can restore a backup of this one. */
   public static final int OF_BACKUPS = 6;
 
   /** The newest format that this release reads. */

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.internal.v1.TimeReturned;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.Distinct;
@@ -61,6 +62,7 @@ class AllOperationsModelTest {
   private static final long HORIZON = 3 * DAY + 30_000;
 
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
+  private static final long RIGHT_JUMP = 4 * DAY;
   private static final int KEYS = 14;
   private static final int STEPS = 120;
 
@@ -94,6 +96,8 @@ class AllOperationsModelTest {
     private ModelCluster cluster;
     private long now = Batches.NOON;
     private long idsDiscardedBefore;
+    private int lastId;
+    private int wrongJumps;
 
     /** Whether keys may lack a tracked activity, which lets them outlive their TTL. */
     private boolean hadHeavyHitters;
@@ -108,6 +112,7 @@ class AllOperationsModelTest {
             this::advanceEventTime,
             this::passTime,
             this::passTime,
+            this::stepClock,
             this::importFile,
             this::undo,
             this::deleteKeys,
@@ -179,6 +184,42 @@ class AllOperationsModelTest {
       now += pick(List.of(MINUTE, 20 * MINUTE, 5 * HOUR, DAY, 4 * DAY));
     }
 
+    /**
+     * Steps the clock ahead, or ends such a step: it is confirmed, undone, or repaired too late.
+     */
+    private void stepClock() {
+      long lead = cluster.unconfirmedMillis;
+      if (lead == 0) {
+        // No run reaches the time of a wrong jump, of which a sliding window retains no hits.
+        cluster.unconfirmedMillis = random.nextInt(3) == 0 ? RIGHT_JUMP : ++wrongJumps * 600 * DAY;
+        now += cluster.unconfirmedMillis;
+        return;
+      }
+      cluster.unconfirmedMillis = 0;
+      if (lead == RIGHT_JUMP) {
+        return;
+      }
+      boolean repair = random.nextInt(3) == 0;
+      if (repair) {
+        write();
+        // Ids from before a repair have expired, or are retained for up to twice the horizon.
+        events.clear();
+      }
+      now -= lead;
+      cluster.applyEverywhere(
+          JournalEntry.newBuilder()
+              .setTimeReturned(TimeReturned.newBuilder().setMillis(now).setRepair(repair))
+              .build(),
+          now);
+      // Admission would reject these rows now.
+      events.removeIf(hit -> hit.timeMillis > now);
+      files.values().removeIf(rows -> rows.get(0).timeMillis > now);
+      undoable.retainAll(files.keySet());
+      if (repair) {
+        define();
+      }
+    }
+
     private Hit draw(String metric, String id, long maxAge) {
       String country = metric(metric).getLabelsCount() == 0 ? "" : pick(List.of("DE", "FR", ""));
       return new Hit(
@@ -189,14 +230,14 @@ class AllOperationsModelTest {
       long maxAge = pick(List.of(1L, 30 * MINUTE, 2 * DAY, 12 * DAY));
       List<Hit> hits = new ArrayList<>();
       for (int i = random.nextInt(8); i >= 0; i--) {
-        events.add(draw(pick(METRICS), "order-" + events.size(), maxAge));
+        events.add(draw(pick(METRICS), "order-" + lastId++, maxAge));
         Hit event = pick(events.subList(Math.max(0, events.size() - 30), events.size()));
         hits.add(event);
         hits.add(
             new Hit(event.metric, key(), event.timeMillis, event.delta, event.country, event.id));
         hits.add(draw(pick(METRICS), "", maxAge));
       }
-      send(hits, null, false, hit -> model.add(hit, now, HORIZON));
+      send(hits, null, false, hit -> model.add(hit, now, HORIZON + cluster.unconfirmedMillis));
     }
 
     /** Sends hits without event times, in batches that have waited at the producer. */
@@ -218,7 +259,7 @@ class AllOperationsModelTest {
                       .clearBaseTimeMillis()
                       .clearTimeOffsetsMillis()
                       .addSampleWeights(isSampled(hit) ? 2 : 1));
-      model.add(hit, now, HORIZON);
+      model.add(hit, now, HORIZON + cluster.unconfirmedMillis);
       record(
           cluster.rangeOf(hit.key),
           untimed.toBuilder().setAgeMillis(age).build(),
@@ -255,7 +296,11 @@ class AllOperationsModelTest {
           || metric.equals("sales")) {
         undoable.add(part);
       }
-      send(rowsOf(part), part, false, hit -> model.add(hit, now, HORIZON));
+      send(
+          rowsOf(part),
+          part,
+          false,
+          hit -> model.add(hit, now, HORIZON + cluster.unconfirmedMillis));
     }
 
     private List<Hit> rowsOf(String part) {
@@ -347,7 +392,7 @@ class AllOperationsModelTest {
     }
 
     private long expiryDay(int range) {
-      long watermark = cluster.owner(range).engine.reads().watermarkMillis(UID);
+      long watermark = cluster.owner(range).engine.reads().expiryMillis(UID);
       return definition.hasKeyTtlMillis() && watermark > 0
           ? (watermark - definition.getKeyTtlMillis()) / DAY
           : 0;
@@ -356,6 +401,13 @@ class AllOperationsModelTest {
     /** An active key never expires, and an idle key expires when the expiry day advances. */
     private void checkExpiry(int range, long dayBefore) {
       long day = expiryDay(range);
+      long confirmed = now - cluster.unconfirmedMillis;
+      Interval hour = Interval.window(WindowLevel.HOUR, WindowLevel.HOUR.start(confirmed + HOUR));
+      assertThat(cluster.owner(range).engine.reads().expiryMillis(UID))
+          .isLessThanOrEqualTo(confirmed);
+      assertThat(cluster.owner(range).engine.reads().kept(UID, "users", hour).keeps(hour))
+          .as("the next confirmed hour is retained")
+          .isTrue();
       for (Map.Entry<String, Long> active : new TreeMap<>(model.activeDays).entrySet()) {
         String key = active.getKey();
         if (cluster.rangeOf(key) != range) {
@@ -511,7 +563,10 @@ class AllOperationsModelTest {
       owner.flush();
       for (StoredPart part : lost) {
         inexact.add(part.metric());
-        if (part.kind() == StoredPart.Kind.EVENT_IDS) {
+        if (part.kind() == StoredPart.Kind.EVENT_IDS && wrongJumps > 0) {
+          // The model does not know the times that ids have after a return.
+          events.clear();
+        } else if (part.kind() == StoredPart.Kind.EVENT_IDS) {
           model.forgetIds(key -> cluster.rangeOf(key) == range, part.endMillis());
           idsDiscardedBefore = Math.max(idsDiscardedBefore, part.endMillis());
         }

@@ -261,7 +261,7 @@ final class EvictedNamespacesTest {
     range.engine.evict(0, 0, 0);
 
     assertThat(
-            Objects.requireNonNull(range.engine.clockEntry(now + 48 * HOUR))
+            Objects.requireNonNull(range.engine.clockEntry(now + 48 * HOUR, 0))
                 .getBatches()
                 .getBatchesCount())
         .isEqualTo(2);

@@ -118,11 +118,11 @@ final class IdleNamespacesTest {
     range.evictIdle();
 
     assertThat(range.files.files()).isEmpty();
-    assertThat(range.engine.clockEntry(NOON + 60_000)).isNull();
-    JournalEntry expiry = Objects.requireNonNull(range.engine.clockEntry(NOON + 48 * HOUR));
+    assertThat(range.engine.clockEntry(NOON + 60_000, 0)).isNull();
+    JournalEntry expiry = Objects.requireNonNull(range.engine.clockEntry(NOON + 48 * HOUR, 0));
     assertThat(expiry.getBatches().getBatchesCount()).isEqualTo(TENANTS);
     apply(expiry);
-    assertThat(range.engine.clockEntry(NOON + 96 * HOUR)).isNull();
+    assertThat(range.engine.clockEntry(NOON + 96 * HOUR, 0)).isNull();
   }
 
   @Test

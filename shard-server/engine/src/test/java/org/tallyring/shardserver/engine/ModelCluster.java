@@ -32,6 +32,9 @@ final class ModelCluster {
   private final List<RangeEngine> replicas = new ArrayList<>();
   private final int format;
 
+  /** How far the times of new entries are ahead of the confirmed time. */
+  long unconfirmedMillis;
+
   ModelCluster(int ranges, int format, long seed) {
     this.table = new RangeTable(ranges);
     this.format = format;
@@ -69,7 +72,11 @@ final class ModelCluster {
   /** Journals an entry that is not a batch. */
   void apply(int range, JournalEntry entry, long nowMillis) {
     JournalEntry stamped =
-        entry.toBuilder().setStorageFormat(format).setAcceptedAtMillis(nowMillis).build();
+        entry.toBuilder()
+            .setStorageFormat(format)
+            .setAcceptedAtMillis(nowMillis)
+            .setUnconfirmedMillis(unconfirmedMillis)
+            .build();
     owner(range).apply(stamped);
     replicas.get(range).apply(stamped);
   }
@@ -79,7 +86,8 @@ final class ModelCluster {
   }
 
   /** Admits and applies a batch, and returns its duplicate rows. Only the owner prefetches. */
-  List<Integer> record(int range, AcceptedBatch batch) {
+  List<Integer> record(int range, AcceptedBatch received) {
+    AcceptedBatch batch = received.toBuilder().setUnconfirmedMillis(unconfirmedMillis).build();
     RangeEngine engine = owner(range).engine;
     owner(range).prefetch(batch).release();
     owner(range).apply(Batches.entry(batch));
@@ -107,6 +115,7 @@ final class ModelCluster {
       Consumer<FlushingEngine> interruption) {
     ModelCluster target = new ModelCluster(ranges, format, nowMillis);
     target.evict(owner(0).eviction);
+    target.unconfirmedMillis = unconfirmedMillis;
     JournalEntry defined = Rows.defined(definition);
     long[] sequences = new long[ranges];
     NamespaceSplit split =

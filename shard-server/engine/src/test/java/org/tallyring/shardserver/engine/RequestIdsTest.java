@@ -70,7 +70,7 @@ final class RequestIdsTest {
 
   private void tick(int firstMinute, int lastMinute) {
     for (int minute = firstMinute; minute <= lastMinute; minute++) {
-      JournalEntry entry = engine.clockEntry(NOON + minute * MINUTE);
+      JournalEntry entry = engine.clockEntry(NOON + minute * MINUTE, 0);
       if (entry != null) {
         engine.apply(entry);
       }
@@ -126,12 +126,12 @@ final class RequestIdsTest {
     long freeable = restored().sessions.bytes();
     long before = engine.stats().size().bytes();
 
-    assertThat(engine.clockEntry(NOON + 58 * MINUTE)).isNull();
+    assertThat(engine.clockEntry(NOON + 58 * MINUTE, 0)).isNull();
     tick(1, 60);
     assertThat(engine.dryRun().lastSequence(session(1))).isEqualTo(1);
     tick(61, 62);
     assertThat(engine.stats().size().bytes()).isCloseTo(before - freeable, within(1_000L));
-    assertThat(engine.clockEntry(NOON + 70 * MINUTE)).isNull();
+    assertThat(engine.clockEntry(NOON + 70 * MINUTE, 0)).isNull();
   }
 
   @Test

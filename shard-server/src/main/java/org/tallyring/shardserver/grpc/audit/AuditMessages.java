@@ -134,6 +134,7 @@ final class AuditMessages {
               .setNamespaceUid(entry.getRuleChecked().getNamespaceUid())
               .setRule(entry.getRuleChecked().getRule().getName())
               .setIncidents(entry.getRuleChecked().getChangesCount());
+      case TIME_RETURNED -> message.setTimeReturnedMillis(entry.getTimeReturned().getMillis());
       case UPTIME -> message.setAvailableSinceMillis(entry.getUptime().getStartMillis());
       // Written by a later release; its position is still useful.
       case CONTENT_NOT_SET -> {}

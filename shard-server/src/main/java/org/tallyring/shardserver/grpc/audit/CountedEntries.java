@@ -107,7 +107,7 @@ final class CountedEntries {
       } else {
         addControl(entry, change);
       }
-      timeMillis = Math.max(timeMillis, change.getAcceptedAtMillis());
+      timeMillis = change.getAcceptedAtMillis() == 0 ? timeMillis : change.getAcceptedAtMillis();
       if (change.getContentCase() != CountedChange.ContentCase.CONTENT_NOT_SET
           && uids.contains(change.getNamespaceUid())) {
         changes.add(change.build());

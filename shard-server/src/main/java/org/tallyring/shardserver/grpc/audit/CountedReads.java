@@ -147,7 +147,9 @@ public final class CountedReads {
     ReadCountedResponse.Builder page = ReadCountedResponse.newBuilder();
     for (long bytes = 0; entries.hasNext(Long.MAX_VALUE); ) {
       if (bytes >= PAGE_BYTES || entries.bytes() >= SCAN_BYTES) {
-        return page.setNext(entries.cursor()).setUntilMillis(entries.timeMillis()).build();
+        // The time of a clock that was ahead says nothing about the entries that follow.
+        long until = entries.timeMillis() > startMillis ? 0 : entries.timeMillis();
+        return page.setNext(entries.cursor()).setUntilMillis(until).build();
       }
       for (CountedChange change : entries.next()) {
         page.addChanges(change);

@@ -1,12 +1,12 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SharedEntry;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalLostException;
@@ -64,7 +64,7 @@ final class BookKeeperFollower implements JournalFollower {
   private final AvailableBookies bookies;
   private final SharedLedgers sharedLedgers;
   private final SharedLedgerReader sharedLedgerReader;
-  private final InstantSource clock;
+  private final ShardClock clock;
   private final JournalFactory journalFactory;
   private @Nullable PreparedSegment spare;
   private boolean ended;
@@ -79,7 +79,7 @@ final class BookKeeperFollower implements JournalFollower {
       AvailableBookies bookies,
       SharedLedgers sharedLedgers,
       SharedLedgerReader sharedLedgerReader,
-      InstantSource clock,
+      ShardClock clock,
       JournalFactory journalFactory) {
     this.rangeId = rangeId;
     this.owner = owner;

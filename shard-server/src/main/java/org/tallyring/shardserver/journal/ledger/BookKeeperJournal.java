@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.journal.EntryBytes;
@@ -61,7 +61,7 @@ final class BookKeeperJournal implements RangeJournal {
   private final OwnedRecord record;
   private final LedgerHistory history;
   private final int rangeId;
-  private final InstantSource clock;
+  private final ShardClock clock;
   private final LongAdder appendedBytes;
   private final Consumer<BookKeeperJournal> onEnd;
   private final AppendQueue queue;
@@ -88,7 +88,7 @@ final class BookKeeperJournal implements RangeJournal {
       long replayedBytes,
       SharedLedgers sharedLedgers,
       LedgerHistory history,
-      InstantSource clock,
+      ShardClock clock,
       LongAdder appendedBytes,
       Consumer<BookKeeperJournal> onEnd) {
     this.settings = settings;
@@ -313,7 +313,7 @@ final class BookKeeperJournal implements RangeJournal {
   private long retainedFromMillis() {
     return settings.retention().isZero()
         ? JournalLayout.NO_RETENTION
-        : clock.millis() - settings.retention().toMillis();
+        : clock.confirmed().toEpochMilli() - settings.retention().toMillis();
   }
 
   private CompletableFuture<Void> collectGarbage() {
@@ -342,7 +342,8 @@ final class BookKeeperJournal implements RangeJournal {
     collectAfter(
         range ->
             JournalLayout.withoutExpiredSegments(
-                JournalHolds.expire(range, clock.millis()), retainedFromMillis()));
+                JournalHolds.expire(range, clock.confirmed().toEpochMilli()),
+                retainedFromMillis()));
   }
 
   /** Ignores a failure: the record still lists the ledgers, so a later call deletes them. */

@@ -2,7 +2,6 @@ package org.tallyring.shardserver.journal.ledger;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +19,7 @@ import org.apache.bookkeeper.client.api.WriteHandle;
 import org.apache.bookkeeper.proto.BookieClient;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalFollower;
@@ -54,7 +54,7 @@ public final class BookKeeperJournals implements RangeJournals {
 
   private final JournalSettings settings;
   private final RangeStore store;
-  private final InstantSource clock;
+  private final ShardClock clock;
   private final ReroutedBookKeeper client;
   private final Ledgers ledgers;
   private final AvailableBookies bookies;
@@ -73,7 +73,7 @@ public final class BookKeeperJournals implements RangeJournals {
   private long spreadBookieChanges;
 
   private BookKeeperJournals(
-      JournalSettings settings, RangeStore store, InstantSource clock, ReroutedBookKeeper client) {
+      JournalSettings settings, RangeStore store, ShardClock clock, ReroutedBookKeeper client) {
     this.settings = settings;
     this.store = store;
     this.clock = clock;
@@ -160,7 +160,7 @@ public final class BookKeeperJournals implements RangeJournals {
    *     no bookie has ever been started
    */
   public static BookKeeperJournals connect(JournalSettings settings, RangeStore store) {
-    return connect(settings, store, InstantSource.system());
+    return connect(settings, store, ShardClock.system());
   }
 
   /**
@@ -169,25 +169,28 @@ public final class BookKeeperJournals implements RangeJournals {
    * @param bookie must be closed after the journals
    */
   public static BookKeeperJournals connect(
-      JournalSettings settings, RangeStore store, JournalBookie bookie) {
-    return connect(settings, store, bookie::inProcessClient);
+      JournalSettings settings, RangeStore store, ShardClock clock, JournalBookie bookie) {
+    return connect(settings, store, clock, bookie::inProcessClient);
   }
 
   static BookKeeperJournals connect(
-      JournalSettings settings, RangeStore store, UnaryOperator<BookieClient> transport) {
+      JournalSettings settings,
+      RangeStore store,
+      ShardClock clock,
+      UnaryOperator<BookieClient> transport) {
     ReroutedBookKeeper client = BookKeeperClient.connect(settings, transport);
-    return new BookKeeperJournals(settings, store, InstantSource.system(), client).start();
+    return new BookKeeperJournals(settings, store, clock, client).start();
   }
 
   /** As {@link #connect(JournalSettings, RangeStore)}, with the clock used for retention. */
-  static BookKeeperJournals connect(
-      JournalSettings settings, RangeStore store, InstantSource clock) {
+  public static BookKeeperJournals connect(
+      JournalSettings settings, RangeStore store, ShardClock clock) {
     return connect(settings, store, clock, BookKeeperClient.connect(settings));
   }
 
   /** Takes ownership of a connected client. */
   static BookKeeperJournals connect(
-      JournalSettings settings, RangeStore store, InstantSource clock, ReroutedBookKeeper client) {
+      JournalSettings settings, RangeStore store, ShardClock clock, ReroutedBookKeeper client) {
     BookKeeperJournals journals = new BookKeeperJournals(settings, store, clock, client);
     FailFastBookieClient.install(client, journals.watch, journals::evacuate);
 

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.JournalSegment;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.InjectedFault;
 import org.tallyring.shardserver.history.HistoryException;
@@ -177,7 +178,8 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     AtomicLong now = new AtomicLong(1_000_000);
     JournalSettings settings = cluster.settings().withRetention(Duration.ofHours(1));
     try (BookKeeperJournals retaining =
-        BookKeeperJournals.connect(settings, store, () -> Instant.ofEpochMilli(now.get()))) {
+        BookKeeperJournals.connect(
+            settings, store, ShardClock.trusting(() -> Instant.ofEpochMilli(now.get())))) {
       int range = newRange();
       List<String> state = new ArrayList<>();
       List<Position> places = new ArrayList<>();

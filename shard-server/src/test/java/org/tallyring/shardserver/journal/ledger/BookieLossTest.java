@@ -8,7 +8,6 @@ import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -23,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.JournalLostException;
@@ -141,7 +141,7 @@ final class BookieLossTest {
       ReroutedBookKeeper client =
           BookKeeperClient.connect(cluster.settings(), delegate -> dropping(frozen, delegate));
       try (BookKeeperJournals journals =
-          BookKeeperJournals.connect(cluster.settings(), store, InstantSource.system(), client)) {
+          BookKeeperJournals.connect(cluster.settings(), store, ShardClock.system(), client)) {
         Owner owner = new Owner(journals);
         owner.append("before");
         RangeJournal idle = get(journals.open(2, "shard-1", new RecordingReplay(), Runnable::run));
@@ -183,8 +183,7 @@ final class BookieLossTest {
           BookKeeperClient.connect(cluster.settings(), delegate -> dropping(frozen, delegate));
       try (BookKeeperJournals failed = BookKeeperJournals.connect(cluster.settings(), store);
           BookKeeperJournals survivor =
-              BookKeeperJournals.connect(
-                  cluster.settings(), store, InstantSource.system(), client)) {
+              BookKeeperJournals.connect(cluster.settings(), store, ShardClock.system(), client)) {
         Owner owner = new Owner(failed);
         for (int i = 0; i < 20; i++) {
           owner.append("entry-" + i);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
@@ -12,6 +11,7 @@ import org.apache.bookkeeper.client.api.WriteHandle;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
@@ -29,7 +29,7 @@ final class NoSpareBookieTest {
       ReroutedBookKeeper client = BookKeeperClient.connect(cluster.settings());
       try (BookKeeperJournals unused =
           BookKeeperJournals.connect(
-              cluster.settings(), new InMemoryRangeStore(), InstantSource.system(), client)) {
+              cluster.settings(), new InMemoryRangeStore(), ShardClock.system(), client)) {
         Ledgers ledgers = new Ledgers(client, "test");
         List<Long> open = new ArrayList<>();
         for (int i = 0; i < 10; i++) {

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import org.tallyring.shardserver.clock.ShardClock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.util.ReferenceCountUtil;
@@ -56,7 +57,7 @@ final class SharedLedgerUsersTest {
   /** A writer that never appends, and so needs no queue. */
   @SuppressWarnings("NullAway")
   private static SmallEntryWriter journal(int rangeId) {
-    return new SmallEntryWriter(rangeId, null, null, null, 1 << 20, InstantSource.system());
+    return new SmallEntryWriter(rangeId, null, null, null, 1 << 20, ShardClock.system());
   }
 
   /** Fakes any BookKeeper operation; only deletions matter here. */
@@ -205,7 +206,7 @@ final class SharedLedgerUsersTest {
             0,
             ledgers,
             new LedgerHistory(JournalSettings.defaults("test", "127.0.0.1:1"), new ZonePlacement()),
-            InstantSource.system(),
+            ShardClock.system(),
             new LongAdder(),
             ended::add);
     CompletableFuture<Position> alone = journal.append(entry());

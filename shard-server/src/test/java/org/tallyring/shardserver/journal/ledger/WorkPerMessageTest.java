@@ -10,7 +10,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +24,7 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.journal.JournalSettings;
@@ -74,7 +74,8 @@ final class WorkPerMessageTest {
     InMemoryCluster cluster = new InMemoryCluster();
     try (Coordination coordination = cluster.connect(ranges);
         BookKeeperJournals journals =
-            BookKeeperJournals.connect(settings, coordination.ranges(), this::counting);
+            BookKeeperJournals.connect(
+                settings, coordination.ranges(), ShardClock.system(), this::counting);
         ShardServer shard =
             ShardServer.start(
                 new ShardServerSettings(
@@ -92,7 +93,7 @@ final class WorkPerMessageTest {
                 coordination,
                 journals,
                 journals.archive(),
-                InstantSource.system(),
+                ShardClock.system(),
                 new SimpleMeterRegistry());
         ShardChannels channels = new ShardChannels()) {
       await().until(() -> shard.health() == ShardHealth.SERVING);

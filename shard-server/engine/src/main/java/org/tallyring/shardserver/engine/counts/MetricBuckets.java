@@ -311,6 +311,25 @@ public final class MetricBuckets {
     finestFromMillis = RetentionCutoffs.NONE;
   }
 
+  /**
+   * Prepares for {@link RetentionCutoffs#rewind}, and returns whether buckets after a time had
+   * expired.
+   */
+  public boolean rewind(long timeMillis) {
+    boolean expired = false;
+    for (WindowLevel level : RetentionCutoffs.LEVELS) {
+      if (edge(level) > timeMillis) {
+        expired = true;
+        // A page can still have expired buckets, which this drops.
+        pageIn(level, Long.MIN_VALUE, edge(level));
+      }
+    }
+    // A bucket that is wider than a minute would straddle the new cutoff.
+if (finestFromMillis > timeMillis || (expired && width.millis() > BucketWidth.MINUTE.millis())) { finestFromMillis = width.endAtOrAfter(WindowLevel.MINUTE, timeMillis + 1);
+    }
+    return expired;
+  }
+
   /** Drops the buckets before the retention cutoffs. */
   public void retire() {
     for (WindowLevel level : RetentionCutoffs.LEVELS) {

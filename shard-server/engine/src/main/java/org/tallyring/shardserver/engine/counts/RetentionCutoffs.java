@@ -11,8 +11,8 @@ import org.tallyring.topology.window.WindowLevel;
  * The retention cutoff of each level. A bucket is retained while it ends after {@code watermark -
  * retention}, that is, while it starts at or after {@code start(watermark - retention)}.
  *
- * <p>A cutoff never moves back, because a longer retention cannot recover expired buckets. So all
- * buckets from the cutoff on are complete.
+ * <p>A cutoff never moves back into the past, because a longer retention cannot recover expired
+ * buckets. So all buckets from the cutoff on are complete.
  */
 public final class RetentionCutoffs {
 
@@ -74,6 +74,15 @@ public final class RetentionCutoffs {
       restore(level, cutoff);
     }
     return moved;
+  }
+
+  /** Lets the buckets that start after a time count again, if a wrong clock had expired them. */
+  public void rewind(Calendar calendar, long timeMillis) {
+    for (WindowLevel level : LEVELS) {
+      restore(
+          level,
+          Math.min(of(level), BucketWidth.MINUTE.in(calendar).endAtOrAfter(level, timeMillis + 1)));
+    }
   }
 
   public void restore(WindowLevel level, long cutoff) {

@@ -42,6 +42,7 @@ public final class EventIds {
 
   private long generation;
   private int newestTick;
+  private int shift;
   private boolean keyless;
   private long runHits;
 
@@ -77,7 +78,29 @@ public final class EventIds {
 
   /** The value of {@link #expiredBefore()} after a batch accepted at the given time. */
   public int expiredBefore(long journalTimeMillis, long horizonMillis) {
-    return head.expiredBefore(journalTimeMillis, horizonMillis);
+    return head.expiredBefore(shifted(journalTimeMillis), horizonMillis);
+  }
+
+  /** By how many ticks the times of these ids are ahead of journal time. */
+  public int shift() {
+    return shift;
+  }
+
+  public void restoreShift(int restored) {
+    shift = restored;
+  }
+
+  /** Converts a journal time to the time of these ids. */
+  public long shifted(long journalTimeMillis) {
+    return journalTimeMillis + (long) shift * EventIdTable.TICK_MILLIS;
+  }
+
+  /**
+   * Keeps new ids from expiring at once, after ids have expired by a later time. Lowering the
+   * expiry tick instead would revive those ids that happen to be still in a file.
+   */
+  public void rewind(long journalTimeMillis) {
+    shift = Math.max(shift, expiredBefore() - EventIdTable.tickOf(journalTimeMillis));
   }
 
   /** No id has a later tick. The result does not depend on flushes or on swept ids. */
@@ -90,7 +113,7 @@ public final class EventIds {
   /** Expires ids at the start of a batch, as {@link EventIdTable#advance} does. */
   public void advance(long journalTimeMillis, long horizonMillis, int ids) {
     int before = expiredBefore();
-    head.advance(journalTimeMillis, horizonMillis, ids);
+    head.advance(shifted(journalTimeMillis), horizonMillis, ids);
     if (expiredBefore() != before) {
       dropExpiredRuns();
     }

@@ -23,6 +23,7 @@ public final class FrozenEventIds {
   private final EventIds owner;
   private final FrozenRun head;
   private final boolean keyless;
+  private final int shift;
   private List<EventIdRun> runs;
 
   /** The runs that {@link #flush} has merged into {@link #output}. */
@@ -35,6 +36,12 @@ public final class FrozenEventIds {
     this.runs = runs;
     this.head = head;
     this.keyless = keyless;
+    this.shift = owner.shift();
+  }
+
+  /** See {@link EventIds#shift}. */
+  public int shift() {
+    return shift;
   }
 
   /** Ids with earlier ticks have expired. */

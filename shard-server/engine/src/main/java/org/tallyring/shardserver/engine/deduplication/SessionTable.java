@@ -155,6 +155,29 @@ public final class SessionTable {
     purge(PURGED_PAGES);
   }
 
+  /** Moves later times back to a time. No session expires or is revived by that. */
+  public void rewind(long timeMillis) {
+    purge();
+    long swept = Math.min(sweptAtMillis, timeMillis);
+    frozen()
+        .forEach(
+            session -> {
+              long latest = isExpired(session) ? swept - IDLE_MILLIS - 1 : timeMillis;
+              if (session.appliedAtMillis() > latest) {
+                sessions.put(
+                    new Session(
+                        session.id(),
+                        session.namespaceUid(),
+                        session.sequence(),
+                        latest,
+                        session.fingerprint(),
+                        session.results()));
+              }
+            });
+    sweptAtMillis = swept;
+    deletedBeforeMillis = Long.MIN_VALUE;
+  }
+
   /** Whether a sweep at this time may expire or free a session. */
   public boolean needsSweep(long nowMillis) {
     return nowMillis - sweptAtMillis >= SWEEP_INTERVAL_MILLIS

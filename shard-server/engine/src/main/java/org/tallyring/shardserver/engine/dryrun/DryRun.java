@@ -36,15 +36,15 @@ public final class DryRun {
   }
 
   /**
-   * Whether the row's event id is known with a different payload at {@code acceptedAtMillis}.
-   * Covers only the applied state; the caller must check batches in flight.
+   * Whether the row's event id is known with a different payload at {@code confirmedMillis}. Covers
+   * only the applied state; the caller must check batches in flight.
    */
   public boolean conflicts(
-      long namespaceUid, IdentifiedRow row, long acceptedAtMillis, @Nullable EventIdLookup lookup) {
+      long namespaceUid, IdentifiedRow row, long confirmedMillis, @Nullable EventIdLookup lookup) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
     return namespace != null
         && namespace.verdict(
-                row.key().toByteArray(), row.id(), row.payload(), acceptedAtMillis, lookup)
+                row.key().toByteArray(), row.id(), row.payload(), confirmedMillis, lookup)
             == EventIdTable.Verdict.CONTRADICTION;
   }
 

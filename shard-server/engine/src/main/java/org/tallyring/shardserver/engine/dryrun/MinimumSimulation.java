@@ -110,7 +110,7 @@ public final class MinimumSimulation {
    * Returns the rows to reject, in order. Duplicates and rejected events do not affect later rows.
    * The result is exact only if no batch in flight affects these rows.
    */
-  public List<RowViolation> violations(long acceptedAtMillis, @Nullable EventIdLookup lookup) {
+  public List<RowViolation> violations(long confirmedMillis, @Nullable EventIdLookup lookup) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
     PositionColumn positions = hasPositions() ? copyOfPositions(namespace) : null;
     EventIdColumn ids = EventIdColumn.isIn(columns) ? new EventIdColumn(columns) : null;
@@ -140,7 +140,7 @@ public final class MinimumSimulation {
                                 event.key().toByteArray(),
                                 event.id(),
                                 ids.payload(),
-                                acceptedAtMillis,
+                                confirmedMillis,
                                 lookup)
                             != EventIdTable.Verdict.NEW));
         ofEvent.clear();

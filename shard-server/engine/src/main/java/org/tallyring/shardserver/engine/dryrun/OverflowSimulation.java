@@ -20,6 +20,7 @@ import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.time.JournalTime;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
@@ -91,7 +92,7 @@ final class OverflowSimulation {
                     event.key.toByteArray(),
                     event.id,
                     payload,
-                    accepted.getAcceptedAtMillis(),
+                    JournalTime.confirmedMillisOf(accepted),
                     null)
                 == EventIdTable.Verdict.REPEAT);
   }
@@ -148,7 +149,12 @@ final class OverflowSimulation {
     NamespaceCounts namespace = state.namespaces.get(accepted.getNamespaceUid());
     return namespace == null
         ? RetentionCutoffs.NONE
-        : namespace.edgeAfter(columns.highestTimeMillis(accepted), metric, level);
+        : namespace.edgeAfter(
+            accepted.getUnconfirmedMillis() > 0
+                ? Long.MIN_VALUE
+                : columns.highestTimeMillis(accepted),
+            metric,
+            level);
   }
 
   private long count(Cell cell) {

@@ -173,6 +173,24 @@ public final class RuleStates {
     }
   }
 
+  /** Drops what was observed after a time. A rule that was checked beyond it starts again. */
+  public void rewind(long timeMillis) {
+    uptimes.removeIf(uptime -> uptime.getStartMillis() > timeMillis);
+    if (!uptimes.isEmpty() && uptimes.getLast().getEndMillis() > timeMillis) {
+      uptimes.add(uptimes.removeLast().toBuilder().setEndMillis(timeMillis).build());
+    }
+    for (State state : states.values()) {
+      RuleProgress progress = state.head.getProgress();
+      if (Math.max(progress.getStartedMillis(), progress.getCheckedUntilMillis()) > timeMillis) {
+        state.head.clearProgress();
+      }
+      state.incidents.stream()
+          .filter(each -> each.getStartMillis() > timeMillis)
+          .toList()
+          .forEach(each -> remove(state.head.getNamespace(), state.head.getRule(), each));
+    }
+  }
+
   /** Everything as small parts of snapshot pieces. */
   public List<SnapshotEvents> capture() {
     List<SnapshotEvents> parts = new ArrayList<>();

@@ -3,12 +3,16 @@ package org.tallyring.shardserver.engine.layer;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.time.JournalTime;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 
-/** An engine's access to its history files. Confined to the range's writer. */
+/**
+ * What the namespaces of an engine share: its history files, storage format and time. Confined to
+ * the range's writer.
+ */
 public final class History {
 
   /** Ends an attempt that cannot continue with a placeholder. */
@@ -23,6 +27,7 @@ public final class History {
   private static final byte[] NOT_FETCHED = {};
 
   private final HistoryFiles files;
+  private final JournalTime time = new JournalTime();
   private final HistoryReads blocking = new BlockingReads();
   private HistoryReads reads = blocking;
   private @Nullable DeferredReads attempted;
@@ -33,6 +38,10 @@ public final class History {
   /** Starts in the initial storage format. */
   public History(HistoryFiles files) {
     this.files = files;
+  }
+
+  public JournalTime time() {
+    return time;
   }
 
   public HistoryFiles files() {

@@ -120,7 +120,8 @@ public final class NamespaceMerge {
           metric.beyondRetention() + head.getBeyondRetention(i));
     }
     namespace.restoreValueOrder(head.getNextValueOrder());
-    namespace.keepLess(head.getWatermarkMillis(), head.getKeptFromMillisList());
+    namespace.keepLess(
+        head.getWatermarkMillis(), head.getUnconfirmedMillis(), head.getKeptFromMillisList());
   }
 
   private void addEventIds(SnapshotEventIds piece) {

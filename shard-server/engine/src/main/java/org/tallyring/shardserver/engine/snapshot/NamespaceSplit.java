@@ -174,6 +174,7 @@ public final class NamespaceSplit {
     SnapshotNamespace.Builder bounds =
         SnapshotNamespace.newBuilder()
             .setWatermarkMillis(head.getWatermarkMillis())
+            .setUnconfirmedMillis(head.getUnconfirmedMillis())
             .setNextValueOrder(head.getNextValueOrder())
             .addAllKeptFromMillis(head.getKeptFromMillisList())
             .addAllMetrics(ordered);

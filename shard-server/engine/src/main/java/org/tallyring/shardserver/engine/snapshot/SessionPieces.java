@@ -39,7 +39,7 @@ final class SessionPieces {
   SessionPieces(EngineState state, int maxContentBytes) {
     this.sessions = state.sessions.frozen();
     this.compact = state.history.has(Feature.NAMESPACE_SESSIONS);
-    this.journalTimeMillis = state.journalTimeMillis;
+    this.journalTimeMillis = state.time.millis();
     this.maxContentBytes = maxContentBytes;
   }
 
@@ -123,7 +123,7 @@ final class SessionPieces {
               piece.getSessionIds().substring(i * ID_BYTES, (i + 1) * ID_BYTES),
               uid,
               piece.getSequences(i),
-              compact ? state.journalTimeMillis - millis : millis,
+              compact ? state.time.millis() - millis : millis,
               requests == 0 ? 0 : piece.getRequestFingerprints(i),
               compact ? piece.getPackedResults(i) : ByteString.EMPTY));
     }

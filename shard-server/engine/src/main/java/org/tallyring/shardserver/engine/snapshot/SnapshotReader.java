@@ -175,7 +175,7 @@ public final class SnapshotReader {
     }
     requireEqual("rangeId", head.getRangeId(), state.rangeId);
     headRead = true;
-    state.journalTimeMillis = head.getJournalTimeMillis();
+    state.time.restore(head);
     state.sessions.restoreSweptAt(head.getSessionsSweptAtMillis());
     state.increments = head.getIncrements();
     state.absoluteSum = head.getAbsoluteSum();
@@ -191,7 +191,9 @@ public final class SnapshotReader {
     NamespaceCounts restored =
         new NamespaceCounts(header.getUid(), header.getName(), state.history);
     restored.restore(
-        header.hasDefinition() ? header.getDefinition() : null, header.getWatermarkMillis());
+        header.hasDefinition() ? header.getDefinition() : null,
+        header.getWatermarkMillis(),
+        header.getUnconfirmedMillis());
     restored.deletedKeys().restoreCount(header.getDeletions());
     if (header.hasPurgedDeletions()) {
       restored.files().setPurgedDeletions(header.getPurgedDeletions());
@@ -266,6 +268,10 @@ public final class SnapshotReader {
         "the snapshot has an invalid expiry time for event ids");
     EventIds table = namespace.eventIdsForWriting();
     table.restoreExpiredBefore(expiredBefore);
+    require(
+        piece.getShift() >= 0 && piece.getShift() <= expiredBefore,
+        "the snapshot has an invalid time shift for event ids");
+    table.restoreShift(piece.getShift());
     ByteBuffer ids = piece.getIds().asReadOnlyByteBuffer();
     int start = 0;
     for (int i = 0; i < count; i++) {

@@ -162,10 +162,11 @@ public final class SnapshotWriter {
     parts.now(
         SnapshotPiece.newBuilder()
             .setHead(
-                SnapshotHead.newBuilder()
+                state
+                    .time
+                    .writeTo(SnapshotHead.newBuilder())
                     .setFormat(state.history.isEnabled() ? format : SnapshotFormat.NUMBER)
                     .setRangeId(state.rangeId)
-                    .setJournalTimeMillis(state.journalTimeMillis)
                     .setSessionsSweptAtMillis(state.sessions.sweptAtMillis())
                     .setIncrements(state.increments)
                     .setAbsoluteSum(state.absoluteSum)
@@ -225,6 +226,7 @@ public final class SnapshotWriter {
         .setUid(namespace.uid())
         .setName(namespace.name())
         .setWatermarkMillis(namespace.watermarkMillis())
+        .setUnconfirmedMillis(namespace.watermarkMillis() - namespace.expiryMillis())
         .setNextValueOrder(namespace.nextValueOrder());
 
     if (wholeRange && namespace.history().has(Feature.METRIC_KEY_DELETIONS)) {
@@ -345,6 +347,11 @@ public final class SnapshotWriter {
     }
   }
 
+  /** A restore merges the ids of several ranges, so they need the same time scale. */
+  private int removedShift(FrozenEventIds table) {
+    return wholeRange ? 0 : table.shift();
+  }
+
   /** Writes at least one piece, because the expiry tick is part of the state. */
   private void writeEventIds(
       FrozenEventIds table,
@@ -372,7 +379,7 @@ public final class SnapshotWriter {
               .addIdLengths(bytes.size())
               .addSlots(tombstone == null ? slot : EventIds.KEYLESS)
               .addPayloads(payload)
-              .addAcceptedAt(tick);
+              .addAcceptedAt(tick - removedShift(table));
         });
     writeEventIds(table, piece, ids, pieces);
   }
@@ -382,7 +389,10 @@ public final class SnapshotWriter {
       SnapshotEventIds.Builder piece,
       ByteString.Output ids,
       Consumer<SnapshotPiece> pieces) {
-    piece.setForgottenBefore(table.expiredBefore()).setIds(ids.toByteString());
+    piece
+        .setForgottenBefore(table.expiredBefore() - removedShift(table))
+        .setShift(table.shift() - removedShift(table))
+        .setIds(ids.toByteString());
     pieces.accept(SnapshotPiece.newBuilder().setEventIds(piece).build());
     piece.clear();
     ids.reset();

@@ -132,7 +132,9 @@ public final class StateComparison {
   private void compareRange() {
     compare("increments", "", "", stored.increments, replayed.increments);
     compare("absolute_sum", "", "", stored.absoluteSum, replayed.absoluteSum);
-    compare("journal_time", "", "", stored.journalTimeMillis, replayed.journalTimeMillis);
+    compare("journal_time", "", "", stored.time.millis(), replayed.time.millis());
+    compare(
+        "confirmed_time", "", "", stored.time.confirmedMillis(), replayed.time.confirmedMillis());
     compare(
         "sessions_swept_at",
         "",

@@ -77,7 +77,7 @@ public final class BatchApplier {
     boolean[] slotless = slotless(namespace, columns);
     Deduplicator deduplicator =
         Deduplicator.isNeeded(columns)
-            ? new Deduplicator(namespace, columns, slotless, state.journalTimeMillis, lookup)
+            ? new Deduplicator(namespace, columns, slotless, state.time.millis(), lookup)
             : null;
     int userOffset = 0;
     int loaded;
@@ -135,8 +135,11 @@ public final class BatchApplier {
     EventIds ids =
         EventIdColumn.isIn(columns) ? namespace.eventIdsForWriting() : namespace.eventIds();
     if (ids != null) {
+      if (state.history.has(Feature.CONFIRMED_TIME)) {
+        ids.rewind(state.time.millis());
+      }
       ids.advance(
-          state.journalTimeMillis,
+          state.time.confirmedMillis(),
           Namespaces.eventIdHorizonMillis(namespace.definition()),
           columns.eventIdLengths.size());
       if (columns.rows() == 0) {

@@ -64,7 +64,7 @@ final class Deduplicator {
             : null;
     // Before storage format 3, an event id needs the slot of its key.
     this.slotless = ids == null || withHistory ? slotless : new boolean[0];
-    this.tick = EventIdTable.tickOf(journalTimeMillis);
+    this.tick = namespace.tickOf(journalTimeMillis);
     this.lookup = lookup;
     boolean reservesSlots = namespace.history().has(Feature.RESERVED_SLOTS);
     this.slotlessChecksSlots = reservesSlots;

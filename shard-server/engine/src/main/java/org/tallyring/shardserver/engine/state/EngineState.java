@@ -13,6 +13,7 @@ import org.tallyring.shardserver.engine.deduplication.RejectionTable;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.time.JournalTime;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;
@@ -39,8 +40,7 @@ public final class EngineState {
    */
   public final Set<Long> deletedNamespaceUids = new LinkedHashSet<>();
 
-  /** The newest acceptance time in the journal. */
-  public long journalTimeMillis;
+  public final JournalTime time;
 
   /** The total number of increments applied. */
   public long increments;
@@ -55,6 +55,7 @@ public final class EngineState {
     this.namespaces = new RangeNamespaces(this, codec);
     this.history = new History(files);
     this.rangeId = rangeId;
+    this.time = history.time();
     this.events = new EventLog(rangeId);
   }
 
@@ -63,7 +64,7 @@ public final class EngineState {
    * storage format 4, only the watermark counts.
    */
   public long ttlStartMillis() {
-    return history.has(Feature.TIMED_ENTRIES) ? journalTimeMillis : Long.MIN_VALUE;
+    return history.has(Feature.TIMED_ENTRIES) ? time.millis() : Long.MIN_VALUE;
   }
 
   /** The served namespaces that are loaded, then those that are being restored. */

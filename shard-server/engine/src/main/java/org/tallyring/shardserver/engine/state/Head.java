@@ -242,7 +242,7 @@ public final class Head {
     long now =
         isRestoring(namespace)
             ? namespace.watermarkMillis()
-            : Math.min(namespace.watermarkMillis(), state.journalTimeMillis);
+            : Math.min(namespace.watermarkMillis(), state.time.millis());
     long closed = now - UncompressedBuckets.SEAL_AFTER_MILLIS;
     long span = longestRuleSpan(namespace, metric);
     long quotaSpan = metric.quotaSpanMillis();

@@ -113,16 +113,18 @@ public final class HistoryDiscards {
       return;
     }
     NamespaceReport lost = held.briefReport();
-    long since = Math.max(state.journalTimeMillis, lost.watermarkMillis()) + 1;
+    long since = Math.max(state.time.millis(), lost.watermarkMillis()) + 1;
     NamespaceCounts empty = new NamespaceCounts(uid, held.name(), state.history);
-    empty.restore(held.definition(), lost.watermarkMillis());
+    empty.restore(
+        held.definition(),
+        lost.watermarkMillis(),
+        lost.watermarkMillis() - Math.min(lost.watermarkMillis(), state.time.expiryLimitMillis()));
     for (MetricCounters counters : lost.counters()) {
       MetricCounts metric = empty.metricForWriting(counters.metric());
       metric.restoreStrategy(new CountedSince(since, since), counters.hits(), counters.pruned());
       // Aggregators drop cached results when the number of corrections rises. The old one is lost,
       // but far lower than a time.
-      metric.restore(
-          state.journalTimeMillis, counters.lateIncrements(), counters.beyondRetention());
+      metric.restore(state.time.millis(), counters.lateIncrements(), counters.beyondRetention());
     }
     state.namespaces.put(empty);
     state.redefinitions++;
@@ -150,7 +152,7 @@ public final class HistoryDiscards {
         bucket,
         metric.keepsValues() ? Long.MAX_VALUE : Math.max(1, state.absoluteSum),
         batch,
-        state.journalTimeMillis,
+        state.time.millis(),
         Namespaces.latenessMillis(namespace.definition()),
         state.events);
   }

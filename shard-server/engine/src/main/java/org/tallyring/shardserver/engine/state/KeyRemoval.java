@@ -6,7 +6,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Sampling;
-import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.history.Feature;
@@ -37,15 +36,17 @@ public final class KeyRemoval {
    * advances once per day of event time, which triggers expiry.
    */
   public static int expiryDay(NamespaceCounts namespace) {
-    return namespace.activity() == null || namespace.watermarkMillis() == Long.MIN_VALUE
+    return namespace.activity() == null || namespace.expiryMillis() == Long.MIN_VALUE
         ? Integer.MIN_VALUE
-        : KeyActivity.dayOf(namespace.watermarkMillis() - namespace.definition().getKeyTtlMillis());
+        : KeyActivity.dayOf(namespace.expiryMillis() - namespace.definition().getKeyTtlMillis());
   }
 
   /** Whether a batch with this highest event time would advance the {@link #expiryDay}. */
   public static boolean expiresKeysAt(NamespaceCounts namespace, long timeMillis) {
     return namespace.activity() != null
-        && KeyActivity.dayOf(timeMillis - namespace.definition().getKeyTtlMillis())
+        && KeyActivity.dayOf(
+                Math.max(timeMillis, namespace.watermarkMillis())
+                    - namespace.definition().getKeyTtlMillis())
             > expiryDay(namespace);
   }
 
@@ -94,8 +95,7 @@ public final class KeyRemoval {
         DeletedKeys deleted = namespace.deletedKeys();
         deleted.addNames(metric.name(), keys.names().get().setNumber(deleted.count() + 1).build());
       }
-      metric.revise(
-          batch, keys.beforeMillis(), state.journalTimeMillis, latenessMillis, state.events);
+      metric.revise(batch, keys.beforeMillis(), state.time.millis(), latenessMillis, state.events);
     }
     if (slots.isEmpty() && !byNameOnly) {
       return;
@@ -104,7 +104,7 @@ public final class KeyRemoval {
     if (only.isEmpty()) {
       free(namespace, slots);
     } else {
-      namespace.deletedKeys().deleteFrom(only, slots, EventIdTable.tickOf(state.journalTimeMillis));
+      namespace.deletedKeys().deleteFrom(only, slots, namespace.tickOf(state.time.millis()));
     }
     for (MetricCounts metric : metrics) {
       Deletions hidden = namespace.deletedKeys().of(metric.name());
@@ -120,7 +120,7 @@ public final class KeyRemoval {
   private void free(NamespaceCounts namespace, BitSet slots) {
 
     EventIds ids = namespace.eventIds();
-    int tick = EventIdTable.tickOf(state.journalTimeMillis);
+    int tick = namespace.tickOf(state.time.millis());
     if (ids != null && state.history.has(Feature.RESERVED_SLOTS)) {
       // Restored ids carry the times of another journal, which can be ahead of this one.
       tick = Math.max(tick, ids.latestTick());

@@ -5,7 +5,6 @@ import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSI
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.IntSupplier;
 import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +57,7 @@ public final class MetricCounts {
   private final KeyTable keys;
   private final MetricBuckets buckets;
   private final MetricReads reads;
-  private final IntSupplier storageFormat;
+  private final History history;
   private Strategy strategy;
 
   // Cached from the strategy, so that exact increments and their rules make no megamorphic call.
@@ -106,7 +105,7 @@ public final class MetricCounts {
       MetricBuckets buckets,
       Strategy strategy,
       History history) {
-    this.storageFormat = history::format;
+    this.history = history;
     this.namespace = namespace;
     this.name = name;
     this.keys = keys;
@@ -120,7 +119,10 @@ public final class MetricCounts {
     strategy = newStrategy;
     exact = newStrategy.isExact();
     bucketWidth = newStrategy.bucketWidth().in(buckets.width().calendar());
-    log = primary == this ? newStrategy.newLog(storageFormat) : null;
+    log = primary == this ? newStrategy.newLog(history::format) : null;
+    if (log != null) {
+      log.limitBy(history.time());
+    }
     slides = log != null && !(newStrategy instanceof FixedWindowStrategy);
   }
 
@@ -388,6 +390,21 @@ public final class MetricCounts {
     bucket.inherit(CountQuality.withMaxError(maxError));
     revise(bucket, batch, nowMillis, latenessMillis, events);
     invalidateResults();
+  }
+
+  /** See {@link NamespaceCounts#rewind}. */
+  void rewind(long timeMillis) {
+    if (buckets.rewind(timeMillis)) {
+      noteGaps();
+    }
+    if (log != null && log.rewind(timeMillis) && slides) {
+      since = since.with(NOTHING_MISSING, timeMillis);
+    }
+    since =
+        new CountedSince(
+            Math.min(since.totalMillis(), timeMillis), Math.min(since.windowsMillis(), timeMillis));
+    cursor.drop();
+    openWindows = new OpenWindows();
   }
 
   /** Makes aggregators drop their cached results of final windows. */

@@ -64,6 +64,7 @@ public final class NamespaceCounts {
   private Calendar calendar = Calendar.UTC;
 
   private long watermarkMillis = Long.MIN_VALUE;
+  private long expiryMillis = Long.MIN_VALUE;
   private long nextValueOrder;
 
   /** Null until a metric with labels is counted. */
@@ -114,6 +115,17 @@ public final class NamespaceCounts {
   /** The highest event time seen. */
   public long watermarkMillis() {
     return watermarkMillis;
+  }
+
+  /** The event time by which buckets and keys expire: the watermark, as far as it is confirmed. */
+  public long expiryMillis() {
+    return expiryMillis;
+  }
+
+  /** The tick of the event ids that are accepted at a time. */
+  int tickOf(long journalTimeMillis) {
+    return EventIdTable.tickOf(
+        eventIds == null ? journalTimeMillis : eventIds.shifted(journalTimeMillis));
   }
 
   /** A number above the order of every value; see {@link RowBlock#order}. */
@@ -269,12 +281,16 @@ public final class NamespaceCounts {
   }
 
   /** Restores the definition and the watermark from a snapshot. */
-  public void restore(@Nullable NamespaceDefinition restoredDefinition, long restoredWatermark) {
+  public void restore(
+      @Nullable NamespaceDefinition restoredDefinition,
+      long restoredWatermark,
+      long unconfirmedMillis) {
     definition = restoredDefinition;
     calendar = Namespaces.calendar(definition());
     trackActivity(KeyActivity.NEVER);
     thresholds.define(definition().getRulesList(), this);
     watermarkMillis = restoredWatermark;
+    expiryMillis = restoredWatermark - unconfirmedMillis;
   }
 
   /**
@@ -283,13 +299,15 @@ public final class NamespaceCounts {
    *
    * @param keptFromMillis a cutoff for each of {@link RetentionCutoffs#LEVELS}
    */
-  public void keepLess(long otherWatermarkMillis, List<Long> keptFromMillis) {
+  public void keepLess(
+      long otherWatermarkMillis, long unconfirmedMillis, List<Long> keptFromMillis) {
     watermarkMillis = Math.max(watermarkMillis, otherWatermarkMillis);
+    expiryMillis = Math.max(expiryMillis, otherWatermarkMillis - unconfirmedMillis);
     for (int i = 0; i < RetentionCutoffs.LEVELS.length; i++) {
       WindowLevel level = RetentionCutoffs.LEVELS[i];
       edges.restore(level, Math.max(edges.of(level), keptFromMillis.get(i)));
     }
-    edges.advance(definition(), calendar, watermarkMillis);
+    edges.advance(definition(), calendar, expiryMillis);
     dropRetired();
   }
 
@@ -327,18 +345,18 @@ public final class NamespaceCounts {
   }
 
   /**
-   * Checks an increment's event id against the current state, as of its acceptance time.
+   * Checks an increment's event id against the current state, as of its confirmed time.
    *
    * @param lookup avoids reading history files, if it covers the increment
    */
   public EventIdTable.Verdict verdict(
-      byte[] key, EventId id, long payload, long acceptedAtMillis, @Nullable EventIdLookup lookup) {
+      byte[] key, EventId id, long payload, long confirmedMillis, @Nullable EventIdLookup lookup) {
     EventIds ids = eventIds;
     if (ids == null) {
       return EventIdTable.Verdict.NEW;
     }
     int expiredBefore =
-        ids.expiredBefore(acceptedAtMillis, Namespaces.eventIdHorizonMillis(definition()));
+        ids.expiredBefore(confirmedMillis, Namespaces.eventIdHorizonMillis(definition()));
     return ids.verdict(
         id, keys.slotOfEventIds(key, 0, key.length), key, payload, expiredBefore, lookup);
   }
@@ -484,7 +502,7 @@ public final class NamespaceCounts {
    * time.
    */
   public long edgeAfter(long highestTimeMillis, String metric, WindowLevel level) {
-    long after = Math.max(watermarkMillis, highestTimeMillis);
+    long after = Math.max(expiryMillis, highestTimeMillis);
     long namespaceCutoff = edges.of(level, definition(), calendar, after);
     MetricCounts counts = metric(metric);
     MetricBuckets buckets =
@@ -524,14 +542,14 @@ public final class NamespaceCounts {
    */
   void expireFor(long timeMillis) {
     if (timeMillis > watermarkMillis) {
-      watermarkMillis = timeMillis;
+      raiseWatermark(timeMillis);
       retire();
     }
   }
 
   /** Advances the watermark, and expires and compresses the buckets behind it. */
   void advanceWatermark(long timeMillis) {
-    watermarkMillis = Math.max(watermarkMillis, timeMillis);
+    raiseWatermark(timeMillis);
     retire();
     seal();
     for (MetricCounts metric : metrics) {
@@ -542,11 +560,39 @@ public final class NamespaceCounts {
     }
   }
 
+  private void raiseWatermark(long timeMillis) {
+    watermarkMillis = Math.max(watermarkMillis, timeMillis);
+    // A batch without an event time has not fetched the buckets that an expiry of keys reads.
+    if (timeMillis != Long.MIN_VALUE) {
+      expiryMillis =
+          Math.max(expiryMillis, Math.min(watermarkMillis, history.time().expiryLimitMillis()));
+    }
+  }
+
+  /**
+   * Lets increments from a time on count, although a wrong clock has put the watermark far beyond
+   * it. The counts of later times stay in their buckets, and what has expired stays expired.
+   */
+  void rewind(long timeMillis) {
+    watermarkMillis = timeMillis;
+    expiryMillis = Math.min(expiryMillis, timeMillis);
+    for (MetricCounts metric : metrics) {
+      metric.rewind(timeMillis);
+      metric.invalidateResults();
+      LabelledCounts byLabel = labelled(metric.name());
+      if (byLabel != null) {
+        byLabel.counts().rewind(timeMillis);
+      }
+    }
+    edges.rewind(calendar, timeMillis);
+    thresholds.spans().forEach(rule -> rule.rewind(timeMillis));
+  }
+
   /**
    * Advances the retention cutoffs and drops expired buckets, about once per minute of event time.
    */
   private void retire() {
-    if (edges.advance(definition(), calendar, watermarkMillis)) {
+    if (edges.advance(definition(), calendar, expiryMillis)) {
       dropRetired();
     }
   }

@@ -116,7 +116,7 @@ public final class NamespaceRestores {
     NamespaceCounts counts =
         new NamespaceCounts(piece.getNamespaceUid(), definition.getName(), history);
     // Revision 0, so that the definition under which it will be served is always newer.
-    counts.restore(definition.toBuilder().setRevision(0).build(), Long.MIN_VALUE);
+    counts.restore(definition.toBuilder().setRevision(0).build(), Long.MIN_VALUE, 0);
     return new Restore(
         counts, piece.getSnapshot(), piece.getBasedOnRevision(), new long[] {NO_SEQUENCE});
   }

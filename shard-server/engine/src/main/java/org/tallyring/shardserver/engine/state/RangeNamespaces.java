@@ -366,12 +366,12 @@ public final class RangeNamespaces {
       if (ids == null || ids.isEmpty()) {
         scheduleExpiry(held, DirectoryEntry.NO_EXPIRY);
       } else if (cost == EvictionCost.PROHIBITIVE) {
-        scheduleExpiry(held, state.journalTimeMillis);
+        scheduleExpiry(held, state.time.confirmedMillis());
       } else {
         // Expiring ids one by one would keep the namespace loaded.
         scheduleExpiry(
             held,
-            (ids.latestTick() + 2L) * EventIdTable.TICK_MILLIS
+            (ids.latestTick() - ids.shift() + 2L) * EventIdTable.TICK_MILLIS
                 + Namespaces.eventIdHorizonMillis(counts.definition()));
       }
     }
@@ -623,7 +623,7 @@ public final class RangeNamespaces {
     long until = held == null ? WindowSealing.NOT_STARTED : held.sealing().untilMillis();
     return until != WindowSealing.NOT_STARTED || readingSnapshot
         ? until
-        : state.journalTimeMillis - Namespaces.latenessMillis(counts.definition());
+        : state.time.confirmedMillis() - Namespaces.latenessMillis(counts.definition());
   }
 
   private void scheduleExpiry(HeldNamespace held, long dueMillis) {
@@ -676,7 +676,7 @@ public final class RangeNamespaces {
 
   /** Logs an event for each window that became final. */
   public void logSealed() {
-    long time = state.journalTimeMillis;
+    long time = state.time.confirmedMillis();
     if (!bySealDue.isEmpty() && bySealDue.first().sealDueMillis <= time) {
       for (HeldNamespace held :
           bySealDue.stream()

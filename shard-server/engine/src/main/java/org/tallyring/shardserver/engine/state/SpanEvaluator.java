@@ -162,6 +162,11 @@ public final class SpanEvaluator extends RuleEvaluator {
     expired.forEach(fired::remove);
   }
 
+  /** Lets increments from a time on re-arm the keys that fired later. */
+  void rewind(long timeMillis) {
+    fired.frozen().forEach((slot, end) -> fired.put(slot, Math.min(end, timeMillis)));
+  }
+
   @Override
   void forget(BitSet slots) {
     super.forget(slots);

@@ -12,8 +12,9 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Emits an event when a window of a namespace is sealed, that is, when journal time passes its end
- * plus the lateness. An idle range emits it late, because journal time advances only with entries.
+ * Emits an event when a window of a namespace is sealed, that is, when confirmed time passes its
+ * end plus the lateness. An idle range emits it late, because journal time advances only with
+ * entries.
  */
 public final class WindowSealing {
 
@@ -42,6 +43,16 @@ public final class WindowSealing {
     untilMillis = restored;
   }
 
+  /** Reports the windows that end after a time again, once they are sealed. */
+  void rewind(NamespaceDefinition definition, long timeMillis) {
+    if (untilMillis > timeMillis) {
+      untilMillis =
+          BucketWidth.MINUTE
+              .in(Namespaces.calendar(definition))
+              .start(WindowLevel.HOUR, timeMillis);
+    }
+  }
+
   /**
    * Reports the windows that became final. The first call reports none, as nothing has been
    * counted.
@@ -53,7 +64,7 @@ public final class WindowSealing {
         Objects.requireNonNullElse(held.definition(), NamespaceDefinition.getDefaultInstance());
     long latenessMillis = Namespaces.latenessMillis(definition);
     BucketWidth width = BucketWidth.MINUTE.in(Namespaces.calendar(definition));
-    long until = width.start(WindowLevel.HOUR, state.journalTimeMillis - latenessMillis);
+    long until = width.start(WindowLevel.HOUR, state.time.confirmedMillis() - latenessMillis);
     if (untilMillis != NOT_STARTED && until > untilMillis) {
       logSealed(held, width, until, state.events);
     }

@@ -1,8 +1,10 @@
 package org.tallyring.shardserver.engine.strategy;
 
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.FreezableTree;
+import org.tallyring.shardserver.engine.time.JournalTime;
 
 /**
  * Stores every hit of every key slot within a horizon, at millisecond resolution. Older hits are
@@ -35,6 +37,7 @@ public final class HitLog {
   private long pruned;
   private int sweepSlot;
   private long runBytes;
+  private @Nullable JournalTime time;
 
   /** A power of two above every slot so far. */
   private int sweepLength = MIN_SWEEP_LENGTH;
@@ -113,7 +116,7 @@ public final class HitLog {
 
   /** Adds a hit. One before {@link #floorMillis} counts as pruned. */
   public void add(int slot, long timeMillis, long delta) {
-    highestMillis = Math.max(highestMillis, timeMillis);
+    raiseHighest(timeMillis);
     if (timeMillis < floorMillis()) {
       pruned++;
     } else {
@@ -125,8 +128,42 @@ public final class HitLog {
 
   /** Moves the horizon as a hit at this time would, and prunes many keys. */
   public void advance(long timeMillis) {
-    highestMillis = Math.max(highestMillis, timeMillis);
+    raiseHighest(timeMillis);
     sweep(Math.min(sweepLength, SWEPT_PER_ADVANCE));
+  }
+
+  /** Keeps hits at unconfirmed times from moving the horizon. */
+  public void limitBy(JournalTime ofRange) {
+    time = ofRange;
+  }
+
+  private void raiseHighest(long timeMillis) {
+    if (timeMillis > highestMillis) {
+      long limit =
+          time == null ? Long.MAX_VALUE : time.expiryLimitMillis(horizonMillis + SLACK_MILLIS);
+      highestMillis = Math.max(highestMillis, Math.min(timeMillis, limit));
+    }
+  }
+
+  /**
+   * Prunes the hits that are too far ahead of a time, and returns whether they had moved the
+   * horizon.
+   */
+  public boolean rewind(long timeMillis) {
+    HitLog all = frozen();
+    runs = new FreezableTree<>(HitRun::copy);
+    runBytes = 0;
+    entries = 0;
+    all.forEachHit(
+        (slot, hitMillis, delta) -> {
+          if (hitMillis <= timeMillis + SLACK_MILLIS) {
+            put(slot, hitMillis, delta);
+          }
+        });
+    pruned += all.entries - entries;
+    boolean moved = highestMillis > timeMillis + SLACK_MILLIS;
+    highestMillis = moved ? timeMillis : highestMillis;
+    return moved;
   }
 
   private void sweep(int slots) {

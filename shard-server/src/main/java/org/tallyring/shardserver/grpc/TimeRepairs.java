@@ -1,0 +1,96 @@
+package org.tallyring.shardserver.grpc;
+
+import io.grpc.Status.Code;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.RepairTimeRequest;
+import org.tallyring.proto.v1.RepairTimeResponse;
+import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.history.Feature;
+import org.tallyring.shardserver.ownership.OwnedRange;
+import org.tallyring.shardserver.ownership.RangeState;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.RangeOwners;
+
+/**
+ * Serves RepairTime. It calls every shard, because each has a clock that may ignore a step back.
+ */
+record TimeRepairs(ShardRouting routing) {
+
+  private static final long TIMEOUT_SECONDS = 20;
+
+  CompletableFuture<RepairTimeResponse> repair(RepairTimeRequest request) {
+    ClusterView view = routing.watch.view();
+    if (!Feature.CONFIRMED_TIME.isIn(view.format())) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+          "repairing time needs storage format "
+              + Feature.CONFIRMED_TIME.format()
+              + ". Upgrade every shard, run `tally upgrade finalize`, then retry");
+    }
+    if (request.getLocalOnly()) {
+      return here(request.getDryRun());
+    }
+    RepairTimeRequest local = request.toBuilder().setLocalOnly(true).build();
+    return merged(
+            view.members().values().stream()
+                .map(
+                    shard ->
+                        Calls.toFuture(
+                            routing
+                                .peers
+                                .admin(shard.getAddress())
+                                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                                .repairTime(local))))
+        .thenApply(
+            all -> {
+              for (int rangeId = 0; rangeId < view.ranges().size(); rangeId++) {
+                if (!all.containsAheadMillis(rangeId)) {
+                  throw RangeOwners.unavailable(rangeId);
+                }
+              }
+              return all;
+            });
+  }
+
+  private CompletableFuture<RepairTimeResponse> here(boolean dryRun) {
+    ShardClock clock = routing.shard.environment().clock();
+    if (!dryRun) {
+      clock.accept();
+    }
+    long now = clock.millis() - clock.ignoredMillis();
+    return merged(
+        routing.ranges.all().stream()
+            .filter(range -> range.state() == RangeState.SERVING)
+            .map(range -> repair(range, dryRun, now)));
+  }
+
+  private static CompletableFuture<RepairTimeResponse> repair(
+      OwnedRange range, boolean dryRun, long nowMillis) {
+    long ahead = range.time().millis() - nowMillis;
+    RepairTimeResponse repaired =
+        RepairTimeResponse.newBuilder()
+            .putAheadMillis(range.rangeId(), ahead < ShardClock.MIN_RETURN_MILLIS ? 0 : ahead)
+            .setNowMillis(nowMillis)
+            .build();
+    return dryRun
+        ? CompletableFuture.completedFuture(repaired)
+        : range
+            .repairTime()
+            .handle(
+                (done, lost) -> lost == null ? repaired : RepairTimeResponse.getDefaultInstance());
+  }
+
+  private static CompletableFuture<RepairTimeResponse> merged(
+      Stream<CompletableFuture<RepairTimeResponse>> parts) {
+    return parts.reduce(
+        CompletableFuture.completedFuture(RepairTimeResponse.getDefaultInstance()),
+        (sum, part) ->
+            sum.thenCombine(part, (one, other) -> one.toBuilder().mergeFrom(other).build()));
+  }
+}
