@@ -184,7 +184,7 @@ public final class Alerts implements AutoCloseable {
         executor,
         (target, progress, save) ->
             new WebhookDispatcher(
-                target, cluster, source, used, progress, save, executor, clock::confirmed, meters));
+                target, cluster, source, used, progress, save, executor, clock, meters));
   }
 
   @Override

@@ -2,7 +2,6 @@ package org.tallyring.shardserver.alert;
 
 import com.google.common.base.Ascii;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Random;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -10,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Event;
+import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
+import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.event.NextAlert;
 import org.tallyring.shardserver.ownership.EventSource;
 
@@ -45,7 +47,7 @@ final class WebhookDispatcher {
   private final EventSource source;
   private final WebhookSender sender;
   private final ScheduledExecutorService executor;
-  private final InstantSource clock;
+  private final ShardClock clock;
   private final DeliveryMeters meters;
   private final Runnable save;
   private final Random random = new Random();
@@ -77,7 +79,7 @@ final class WebhookDispatcher {
       WebhookDelivery progress,
       Runnable save,
       ScheduledExecutorService executor,
-      InstantSource clock,
+      ShardClock clock,
       DeliveryMeters meters) {
     this.target = target;
     this.cluster = cluster;
@@ -127,8 +129,16 @@ final class WebhookDispatcher {
     mayHaveUnread = false;
     WebhookDelivery position = progress.build();
     source
-        .readAlerts(reads -> reads.nextAlert(target.namespace(), target.webhook(), position))
+        .readAlerts(reads -> reads.nextAlert(target.namespace(), webhook(reads), position))
         .whenComplete((next, failure) -> executor.execute(() -> onRead(next)));
+  }
+
+  /** A webhook that was created while a clock was ahead would otherwise wait for that time. */
+  private Webhook webhook(EngineReads reads) {
+    Webhook webhook = target.webhook();
+    return webhook.getSinceMillis() > clock.millis() + ShardClock.TOLERATED_MILLIS
+        ? webhook.toBuilder().setSinceMillis(reads.returnedToMillis()).build()
+        : webhook;
   }
 
   private void onRead(@Nullable NextAlert next) {
@@ -187,7 +197,7 @@ final class WebhookDispatcher {
       return;
     }
     long now = clock.millis();
-    if (now - event.getJournalTimeMillis() > MAX_AGE.toMillis()) {
+    if (clock.confirmed().toEpochMilli() - event.getJournalTimeMillis() > MAX_AGE.toMillis()) {
       abandon(1);
       advance(event);
       return;

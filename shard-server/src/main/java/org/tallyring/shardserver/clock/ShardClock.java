@@ -3,7 +3,9 @@ package org.tallyring.shardserver.clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -13,24 +15,25 @@ import java.util.function.LongSupplier;
  * Thread-safe.
  *
  * <ul>
- *   <li>A step forward is followed at once, but confirmed time follows only after the grace time.
- *       The downtime before a start is such a step.
- *   <li>A step back is followed if it is small, or undoes an unconfirmed step. Any other is ignored
- *       until an operator accepts it, because it would refill quotas.
+ *   <li>A step of up to a minute is followed and confirmed.
+ *   <li>A larger step forward is followed at once, but confirmed time follows only after the grace
+ *       time. The downtime before a start is such a step.
+ *   <li>A larger step back is followed if it undoes an unconfirmed step. Any other is ignored until
+ *       an operator accepts it, because it would refill quotas.
  * </ul>
  */
 public final class ShardClock implements InstantSource {
 
   /** For how long a step forward must last before anything expires by it. */
-  public static final Duration GRACE = Duration.ofHours(1);
+  private static final Duration GRACE = Duration.ofHours(1);
 
   /** Clocks that differ by less agree. */
-  public static final long STEP_MILLIS = 2_000;
+  private static final long STEP_MILLIS = 2_000;
 
   /** More than the times of two shards can differ while both agree with the others. */
   public static final long MIN_RETURN_MILLIS = 3 * STEP_MILLIS;
 
-  /** An error of up to this size needs no operator: a range waits for the clock to catch up. */
+  /** A step of up to this size is taken for a correction, in either direction. */
   public static final long TOLERATED_MILLIS = 60_000;
 
   private static final long SKEW_MILLIS = 1_000;
@@ -60,8 +63,11 @@ public final class ShardClock implements InstantSource {
 
   private long followedSinceMillis;
 
-  /** The offset before the first unconfirmed step of this machine's clock. */
-  private long steppedFrom = UNKNOWN;
+  /** The offsets from which this machine's clock has jumped since it was confirmed. */
+  private final NavigableSet<Long> jumpedFrom = new TreeSet<>();
+
+  /** Whether a peer has ever agreed with the followed clock, which then wins a tie. */
+  private boolean seconded;
 
   /** Creates a clock from a wall clock, and a monotonic one in nanoseconds. */
   public ShardClock(InstantSource wall, LongSupplier nanos) {
@@ -135,6 +141,7 @@ public final class ShardClock implements InstantSource {
     long now = monotonicMillis.getAsLong();
     votes.add(peer, millis - now, now);
     update();
+    seconded |= Math.abs(millis - now - followed) < STEP_MILLIS;
   }
 
   /**
@@ -144,8 +151,11 @@ public final class ShardClock implements InstantSource {
   public synchronized void witness(long millis) {
     update();
     long offset = millis - monotonicMillis.getAsLong();
-    latestWitnessed = Math.max(latestWitnessed, offset);
-    if (Math.abs(followed - offset) <= (steppedFrom == UNKNOWN ? TOLERATED_MILLIS : STEP_MILLIS)) {
+    if (latestWitnessed == UNKNOWN) {
+// Until now it was only assumed.
+confirmed = UNKNOWN; }
+latestWitnessed = Math.max(latestWitnessed, offset);
+    if (Math.abs(followed - offset) <= TOLERATED_MILLIS) {
       confirmed = followed;
     } else if (offset < followed) {
       confirmed = Math.max(confirmed, offset);
@@ -156,32 +166,33 @@ public final class ShardClock implements InstantSource {
   /** Follows a step back that was ignored. It confirms no step forward. */
   public synchronized void accept() {
     update();
-    if (followed - elected > TOLERATED_MILLIS) {
+    if (ignoresStep()) {
       followed = elected;
       confirmed = Math.min(confirmed, followed);
     }
-    latestWitnessed = Math.min(latestWitnessed, followed);
     update();
   }
 
   private synchronized void update() {
     long own = ownOffset();
     long now = monotonicMillis.getAsLong();
-    elected =
-        votes.median(own, followed, latestWitnessed == UNKNOWN ? followed : latestWitnessed, now);
-    // Before the step, so that a grace time that has passed without a reading still counts.
-    if (confirmed != UNKNOWN
-        && confirmed < followed
+    if (ignoresStep()) {
+      // No clock shows the followed time, so none confirms it.
+      followedSinceMillis = now;
+    } else if (confirmed != UNKNOWN
         && (graceMillis == 0 || now - followedSinceMillis >= graceMillis)) {
       confirmed = followed;
-      latestWitnessed = followed;
-      steppedFrom = UNKNOWN;
+      jumpedFrom.clear();
     }
+    elected =
+        votes.median(
+            own,
+            followed,
+            seconded || latestWitnessed == UNKNOWN ? followed : latestWitnessed,
+            now);
     follow(Math.abs(elected - own) < STEP_MILLIS ? own : elected, own, now);
     long unconfirmed = confirmed == UNKNOWN ? 0 : followed - confirmed;
-    if (unconfirmed == 0 || steppedFrom > followed - STEP_MILLIS) {
-      steppedFrom = UNKNOWN;
-    }
+    jumpedFrom.removeIf(from -> unconfirmed == 0 || from > followed - TOLERATED_MILLIS);
     conversion =
         new Conversion(
             own,
@@ -190,28 +201,37 @@ public final class ShardClock implements InstantSource {
             unconfirmed > 0 ? followedSinceMillis + graceMillis : Long.MAX_VALUE);
   }
 
+  private boolean ignoresStep() {
+    return followed - elected > TOLERATED_MILLIS;
+  }
+
   private void follow(long offset, long own, long now) {
+    // A step back undoes each jump of which it covers the larger part.
+    while (!jumpedFrom.isEmpty() && offset - jumpedFrom.last() < followed - offset) {
+      followed = jumpedFrom.last();
+      jumpedFrom.remove(followed);
+    }
     long step = offset - followed;
-    if (step >= STEP_MILLIS) {
+    if (step > TOLERATED_MILLIS) {
       confirmed = confirmed == UNKNOWN ? followed : confirmed;
       followedSinceMillis = now;
-      steppedFrom = steppedFrom == UNKNOWN && offset == own ? followed : steppedFrom;
-    } else if (step < -TOLERATED_MILLIS && !undoesUnconfirmed(offset)) {
-      return;
-    } else if (confirmed > offset - STEP_MILLIS) {
-      confirmed = offset;
+      if (offset == own) {
+        jumpedFrom.add(followed);
+      }
+      followed = offset;
+    } else if (step >= -TOLERATED_MILLIS || correctsStart(offset)) {
+      followed = offset;
     }
-    followed = offset;
+    if (confirmed >= followed - TOLERATED_MILLIS) {
+      confirmed = followed;
+    }
   }
 
   /**
-   * A clock that was wrong at the start can be corrected by any amount, but a step is undone as a
-   * whole.
+   * A clock that was wrong at the start can be corrected to any time since the last confirmed one.
    */
-  private boolean undoesUnconfirmed(long offset) {
-    return confirmed == UNKNOWN
-        || (offset >= confirmed - TOLERATED_MILLIS
-            && (steppedFrom == UNKNOWN || offset - steppedFrom < followed - offset));
+  private boolean correctsStart(long offset) {
+    return jumpedFrom.isEmpty() && (confirmed == UNKNOWN || offset >= confirmed - TOLERATED_MILLIS);
   }
 
   /** A pause between the readings of the two clocks would look like a step. */
@@ -238,12 +258,12 @@ public final class ShardClock implements InstantSource {
   /** How far the elected clock is behind the time in use, after a step back that was ignored. */
   public synchronized long ignoredMillis() {
     update();
-    return followed - elected > TOLERATED_MILLIS ? followed - elected : 0;
+    return ignoresStep() ? followed - elected : 0;
   }
 
   /** The size of the unconfirmed steps since the start. */
   public synchronized long jumpMillis() {
     update();
-    return steppedFrom == UNKNOWN ? 0 : followed - steppedFrom;
+    return jumpedFrom.isEmpty() ? 0 : followed - jumpedFrom.first();
   }
 }

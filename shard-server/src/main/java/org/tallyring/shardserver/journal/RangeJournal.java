@@ -116,6 +116,9 @@ public interface RangeJournal {
   /** Deletes expired segments and ledgers whose deletion was deferred. No I/O if there are none. */
   default void cleanUp() {}
 
+  /** Dates the segments that were started after a time back to it. No I/O if there are none. */
+  default void rewind(long millis) {}
+
   /** Starts a new segment in the background, unless the current one begins after a position. */
   default void rollAfter(Position position) {}
 

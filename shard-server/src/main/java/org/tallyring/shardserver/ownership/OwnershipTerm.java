@@ -386,6 +386,9 @@ final class OwnershipTerm {
             // would then fail until an append ends the term.
             var unused = open.intake().appendEmpty();
           } else if (open != null) {
+            // Journal time too, because the clock may be behind.
+            open.journal()
+                .rewind(Math.max(clock.millis(), time.millis()) + ShardClock.TOLERATED_MILLIS);
             open.journal().cleanUp();
             open.intake().reportKeys();
             open.intake().retryDefinitions();

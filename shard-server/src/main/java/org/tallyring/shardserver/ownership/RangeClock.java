@@ -66,12 +66,13 @@ final class RangeClock {
    * Queues a return if the clock has undone a jump that was never confirmed; false if none is due.
    */
   boolean returnIfDue() {
-    if (returnsInFlight > 0 || time.millis() - time.confirmedMillis() < MIN_RETURN_MILLIS) {
+    if (returnsInFlight > 0
+        || time.millis() - time.confirmedMillis() <= ShardClock.TOLERATED_MILLIS) {
       return false;
     }
     long now = clock.millis();
     // A clock that is far behind the confirmed time is no better than the one that jumped.
-    if (time.millis() - now < MIN_RETURN_MILLIS
+    if (time.millis() - now <= ShardClock.TOLERATED_MILLIS
         || now < time.confirmedMillis() - ShardClock.TOLERATED_MILLIS) {
       return false;
     }

@@ -86,7 +86,7 @@ final class ClockMonitor {
                   .formatted(
                       Problem.duration(Math.abs(error)), error < 0 ? "behind" : "ahead of")));
     }
-    if (jump > ShardClock.TOLERATED_MILLIS) {
+    if (jump > 0) {
       problems.add(
           Problem.CLOCK_JUMPED.of(
               "the clock has jumped ahead by "

@@ -19,6 +19,7 @@ import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -77,7 +78,7 @@ class RangeWebhooksTest {
                     progress,
                     save,
                     time,
-                    () -> Instant.ofEpochMilli(nowMillis),
+                    ShardClock.trusting(() -> Instant.ofEpochMilli(nowMillis)),
                     new DeliveryMeters(new SimpleMeterRegistry(), "shard-1")));
     owner.start();
     return owner;
@@ -242,6 +243,15 @@ class RangeWebhooksTest {
     range.cross(1, nowMillis);
     advance(Duration.ofSeconds(1));
     assertThat(delivered).hasSize(1);
+  }
+
+  @Test
+  void aWebhookThatWasCreatedUnderAWrongClockDelivers() {
+    serve(owner(), targets(PAGER.toBuilder().setSinceMillis(nowMillis + 86_400_000).build()));
+    range.cross(1, nowMillis);
+    advance(Duration.ofSeconds(1));
+
+    assertThat(delivered).hasSize(1).isEqualTo(range.ids("main"));
   }
 
   @Test

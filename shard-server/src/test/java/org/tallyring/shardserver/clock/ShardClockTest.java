@@ -56,9 +56,13 @@ final class ShardClockTest {
     assertThat(clock.jumpMillis()).isEqualTo(YEAR);
     error = YEAR - HOUR;
     assertReads(YEAR, YEAR);
-    error = -YEAR;
+    elapsed += 2 * HOUR;
     assertReads(YEAR, YEAR);
-    error = 0;
+    error = YEAR + HOUR;
+    assertReads(YEAR + HOUR, YEAR + HOUR);
+    error = YEAR;
+    assertReads(YEAR, YEAR);
+    error = -HOUR;
     assertReads(0, 0);
     assertThat(clock.jumpMillis()).isZero();
   }
@@ -104,6 +108,14 @@ final class ShardClockTest {
       error = wrong;
       assertReads(0, 0);
     }
+  }
+
+  @Test
+  void aRangeThatIsAheadDoesNotDecideBetweenTwoClocks() {
+    vote(0);
+    clock.witness(START + YEAR);
+    vote(YEAR);
+    assertReads(0, 0);
   }
 
   @Test

@@ -26,8 +26,6 @@ final class FinalRejectionsTest {
 
   private final RangeHarness harness = new RangeHarness();
 
-  FinalRejectionsTest() {}
-
   private List<String> send(OwnedRange range, int session, RecordBatch batch) {
     harness.submit(range, session, batch, SHOP);
     harness.settle();

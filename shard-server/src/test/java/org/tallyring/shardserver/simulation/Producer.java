@@ -173,6 +173,9 @@ final class Producer {
         session, sequence, range.id, holder.id, outcome.name());
     timeline.trace.require(
         !response.hasError()
+            // A shard that has started among clocks that are behind.
+            || (!timeline.clockErrors.isEmpty()
+                && Errors.reasonOf(response.getError()) == ErrorReason.ERROR_REASON_BAD_EVENT_TIME)
             || response.getError().getCode() == Status.Code.UNAVAILABLE.value()
             || Errors.reasonOf(response.getError()) == ErrorReason.ERROR_REASON_OVERLOADED,
         "%s rejected batch %d of range %d: %s",

@@ -51,6 +51,7 @@ final class ArchiveCrashTest {
   private static final int RANGES = 2;
   private static final long ENTRY_MILLIS = Duration.ofMinutes(30).toMillis();
   private static final int DELETION = 1;
+  private static final int MISDATED = 3;
 
   /** The first retained entry of each range. Every entry has its own segment. */
   private final Map<Integer, Long> retained = new ConcurrentHashMap<>();
@@ -103,6 +104,9 @@ final class ArchiveCrashTest {
           .forEach(each -> changes.add(each.getKind() + each.getKeysList()));
     }
     assertThat(changes).containsExactly("delete_keys[0-1]", "delete_keys[1-1]");
+    assertThat(last.getRangesList())
+        .as("a wrong clock does not make the archive look complete")
+        .allMatch(range -> range.getUntilMillis() == (MISDATED - 1) * ENTRY_MILLIS);
     assertThat(holders).containsExactly(last.getArchive());
     assertThat(retained).isEqualTo(Map.of(0, 4L, 1, 4L));
     assertThat(store.list("_pending/")).isEmpty();
@@ -160,7 +164,11 @@ final class ArchiveCrashTest {
       long first = retained.merge(request.getRangeId(), from, Math::max);
       respond(
           call,
-          HoldJournalResponse.newBuilder().setFirst(cursor(first)).setGap(from < first).build());
+          HoldJournalResponse.newBuilder()
+              .setFirst(cursor(first))
+              .setGap(from < first)
+              .setNowMillis(entries * ENTRY_MILLIS)
+              .build());
     }
 
     @Override
@@ -169,7 +177,7 @@ final class ArchiveCrashTest {
       for (long i = request.getFrom().getEntry().getSegment(); i < entries; i++) {
         ByteString key = ByteString.copyFromUtf8(request.getRangeId() + "-" + i);
         var change = page.addChangesBuilder().setCursor(cursor(i));
-        change.setAcceptedAtMillis(i * ENTRY_MILLIS);
+        change.setAcceptedAtMillis((i == MISDATED ? 20_000 : i) * ENTRY_MILLIS);
         if (i == DELETION) {
           change.getKeysDeletedBuilder().addKeys(key);
         } else {

@@ -191,6 +191,11 @@ public final class EngineReads {
     return namespace == null ? Long.MIN_VALUE : namespace.watermarkMillis();
   }
 
+  /** The time to which journal time last returned; 0 if it never has. */
+  public long returnedToMillis() {
+    return state.time.returnedToMillis();
+  }
+
   /** See {@link NamespaceCounts#expiryMillis}. */
   public long expiryMillis(long namespaceUid) {
     NamespaceCounts namespace = state.held(namespaceUid);

@@ -191,7 +191,7 @@ class AllOperationsModelTest {
       long lead = cluster.unconfirmedMillis;
       if (lead == 0) {
         // No run reaches the time of a wrong jump, of which a sliding window retains no hits.
-        cluster.unconfirmedMillis = random.nextInt(3) == 0 ? RIGHT_JUMP : ++wrongJumps * 600 * DAY;
+        cluster.unconfirmedMillis = random.nextInt(3) == 0 ? RIGHT_JUMP : 600 * DAY * ++wrongJumps;
         now += cluster.unconfirmedMillis;
         return;
       }
@@ -215,6 +215,10 @@ class AllOperationsModelTest {
       events.removeIf(hit -> hit.timeMillis > now);
       files.values().removeIf(rows -> rows.get(0).timeMillis > now);
       undoable.retainAll(files.keySet());
+      if (hadHeavyHitters) {
+        // Their keys count as active at the watermark, which has returned.
+        model.activeDays.replaceAll((key, day) -> Math.min(day, now / DAY));
+      }
       if (repair) {
         define();
       }

@@ -76,7 +76,7 @@ final class ModelCounts {
   }
 
   void markAllActive(long nowMillis) {
-    activeDays.replaceAll((key, day) -> Math.max(day, nowMillis / DAY));
+    activeDays.replaceAll((key, day) -> nowMillis / DAY);
   }
 
   boolean hasCounts(String key) {

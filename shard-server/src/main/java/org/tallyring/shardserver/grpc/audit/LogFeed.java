@@ -245,7 +245,7 @@ final class LogFeed {
       case SNAPSHOT_COMPLETED ->
           entry.getSnapshotCompleted().getNamespace().equals(request.getNamespace());
       case RULE_CHECKED -> uids.contains(entry.getRuleChecked().getNamespaceUid());
-      case HEADER, BATCH_REJECTED, UPTIME, CONTENT_NOT_SET -> false;
+      case HEADER, BATCH_REJECTED, UPTIME, TIME_RETURNED, CONTENT_NOT_SET -> false;
     };
   }
 

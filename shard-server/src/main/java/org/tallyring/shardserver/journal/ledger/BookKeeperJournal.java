@@ -346,6 +346,11 @@ final class BookKeeperJournal implements RangeJournal {
                 retainedFromMillis()));
   }
 
+  @Override
+  public void rewind(long millis) {
+    var unused = record.change(range -> JournalLayout.begunBy(range, millis));
+  }
+
   /** Ignores a failure: the record still lists the ledgers, so a later call deletes them. */
   private void collectAfter(UnaryOperator<RangeRecord> change) {
     var unused = record.change(change).thenCompose(changed -> collectGarbage());

@@ -145,6 +145,17 @@ public final class JournalLayout {
     return changed.addAllSegments(segments.subList(first, segments.size())).build();
   }
 
+  /**
+   * Limits the start times of the segments. One from a wrong clock would retain all later segments.
+   */
+  public static RangeRecord begunBy(RangeRecord range, long millis) {
+    RangeRecord.Builder changed = range.toBuilder();
+    changed
+        .getSegmentsBuilderList()
+        .forEach(segment -> segment.setBegunAtMillis(Math.min(segment.getBegunAtMillis(), millis)));
+    return changed.build();
+  }
+
   /** Records a history file or snapshot before it is written, so that it is never orphaned. */
   public static RangeRecord withPendingLedger(RangeRecord range, long ledgerId) {
     return refersTo(range, ledgerId)

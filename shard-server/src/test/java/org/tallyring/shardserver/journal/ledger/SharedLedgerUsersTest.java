@@ -1,11 +1,9 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import org.tallyring.shardserver.clock.ShardClock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.util.ReferenceCountUtil;
 import java.lang.reflect.Proxy;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -22,6 +20,7 @@ import org.apache.bookkeeper.versioning.LongVersion;
 import org.apache.bookkeeper.versioning.Versioned;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.JournalSettings;

@@ -99,6 +99,12 @@ final class JournalLayoutTest {
   }
 
   @Test
+  void aSegmentFromTheFutureIsDatedBack() {
+    assertThat(JournalLayout.begunBy(begunAt(100, 9_000, 300), 400))
+        .isEqualTo(begunAt(100, 400, 300));
+  }
+
+  @Test
   void previousSnapshotReplacesALostOne() {
     SnapshotReference old = snapshot(20, 2, 5);
     SnapshotReference lost = snapshot(21, 3, 1);

@@ -325,7 +325,9 @@ public final class MetricBuckets {
       }
     }
     // A bucket that is wider than a minute would straddle the new cutoff.
-if (finestFromMillis > timeMillis || (expired && width.millis() > BucketWidth.MINUTE.millis())) { finestFromMillis = width.endAtOrAfter(WindowLevel.MINUTE, timeMillis + 1);
+    if (finestFromMillis > timeMillis
+        || (expired && width.millis() > BucketWidth.MINUTE.millis())) {
+      finestFromMillis = width.endAtOrAfter(WindowLevel.MINUTE, timeMillis + 1);
     }
     return expired;
   }

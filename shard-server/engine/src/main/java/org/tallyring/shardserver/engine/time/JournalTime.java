@@ -16,6 +16,8 @@ public final class JournalTime {
   /** For how long a return is reported. The misdated increments of closer returns add up. */
   public static final long REPORTED_MILLIS = 86_400_000;
 
+  private static final long JUMP_MILLIS = 60_000;
+
   private long millis;
   private long confirmedMillis;
   private long jumpedFromMillis;
@@ -57,8 +59,8 @@ public final class JournalTime {
     long leadBefore = millis - confirmedMillis;
     millis = Math.max(millis, acceptedAtMillis);
     confirmedMillis = Math.max(confirmedMillis, acceptedAtMillis - unconfirmedMillis);
-    // A larger jump supersedes the one before it, which is usually the downtime of a restart.
-    if (millis - confirmedMillis > 2 * leadBefore) {
+    // A jump supersedes the one before it, which is usually the downtime of a restart.
+    if (leadBefore == 0 || millis - confirmedMillis - leadBefore > JUMP_MILLIS) {
       jumpedFromMillis = confirmedBefore;
       incrementsBeforeJump = increments;
     }
