@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.driver;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
@@ -54,6 +55,12 @@ public final class Tally {
    */
   public record Outcome(int exitCode, String stdout, String stderr) {
 
+    /** Asserts that the exit code is 0. */
+    public Outcome assertSuccess() {
+      assertThat(exitCode).as(stderr).isZero();
+      return this;
+    }
+
     /** The lines of the standard output. */
     public List<String> lines() {
       return stdout.lines().toList();
@@ -81,6 +88,17 @@ public final class Tally {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     int exitCode = InProcessCommands.run(arguments(command, options), out, err, atMost);
     return new Outcome(exitCode, out.toString(UTF_8), err.toString(UTF_8));
+  }
+
+  /**
+   * Runs a command that must succeed.
+   *
+   * @param commandLine split at spaces
+   * @param more appended as they are
+   */
+  public Outcome succeed(String commandLine, String... more) {
+    List<String> words = Stream.concat(Stream.of(commandLine.split(" ")), Stream.of(more)).toList();
+    return run(words.get(0), words.subList(1, words.size()), COMMAND_TIMEOUT).assertSuccess();
   }
 
   /** Creates a namespace for a data set that retains hour and day buckets for 10,000 days. */
