@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,8 +21,10 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ReplayTotals;
+import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
+import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -34,6 +35,8 @@ final class HistoryIT {
   private static final int EVENTS = 250_000;
   private static final int KEYS = 2_000;
   private static final long FIRST_MILLIS = 1_767_225_600_000L;
+  private static final String COLUMNS =
+      "--format csv --key key --time time --event-id id --label country --metric sales";
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -41,30 +44,49 @@ final class HistoryIT {
   private final Map<String, Long> firstDay = new TreeMap<>();
 
   @Test
-  void flushedStateSurvivesAKillAndABackup() throws IOException {
+  void flushedStateSurvivesAHandOffAKillAndABackup() throws IOException {
     Path events = generate();
     try (Standalone cluster = Standalone.withHeap(processes, "128m")) {
       Tally tally = cluster.tally();
-      assertThat(replay(tally, events, "shop")).isEqualTo(new ReplayTotals(EVENTS, 0, 0));
-
-      cluster.process().kill9();
-      cluster.restart();
+      importThroughFaults(cluster, Files.readAllBytes(events));
 
       assertCounts(cluster, "shop");
-      assertThat(output(tally, "verify")).contains(" 0 mismatches");
+      assertThat(tally.succeed("verify").stdout()).contains(" 0 mismatches");
       Path backup = processes.directory().resolve("shop.tally");
-      output(tally, "snapshot", "create", "aged", "--namespace", "shop");
-      output(tally, "snapshot", "export", "aged", "--to", backup.toString());
-      output(tally, "snapshot", "restore", backup.toString(), "--namespace", "copy");
-      assertThat(replay(tally, events, "copy")).isEqualTo(new ReplayTotals(0, EVENTS, 0));
+      tally.succeed("snapshot", "create", "aged", "--namespace", "shop");
+      tally.succeed("snapshot", "export", "aged", "--to", backup.toString());
+      tally.succeed("snapshot", "restore", backup.toString(), "--namespace", "copy");
+      assertThat(ReplayTotals.of(tally.replay(events, "copy", COLUMNS.split(" ")).assertSuccess()))
+          .isEqualTo(new ReplayTotals(0, EVENTS, 0));
       assertCounts(cluster, "copy");
       await()
           .untilAsserted(
               () ->
-                  assertThat(metrics(cluster))
+                  assertThat(String.join("\n", Scrape.of(cluster.address()).samples()))
                       .containsPattern("tallyring_metric_disk_bytes.*shop.* [1-9]")
                       .containsPattern("tallyring_event_ids_disk_bytes.*shop.* [1-9]"));
     }
+  }
+
+  private static void importThroughFaults(Standalone cluster, byte[] events) throws IOException {
+    Tally tally = cluster.tally();
+    TallyProcess replay =
+        tally.begin("replay", ("- --create --namespace shop " + COLUMNS).split(" "));
+    int tenth = events.length / 10;
+    try (OutputStream input = replay.stdin()) {
+      input.write(events, 0, tenth);
+      await().until(() -> cluster.api().increments() > 0);
+      tally.succeed("drain shard-2");
+      input.write(events, tenth, 7 * tenth);
+      await().until(() -> cluster.api().increments() >= EVENTS * 3 / 4);
+      // Batches of this part are in flight at the kill.
+      input.write(events, 8 * tenth, tenth);
+      cluster.process().kill9();
+      cluster.restart();
+      input.write(events, 9 * tenth, events.length - 9 * tenth);
+    }
+    assertThat(ReplayTotals.of(tally.outcome(replay, Duration.ofSeconds(90)).assertSuccess()))
+        .isEqualTo(new ReplayTotals(EVENTS, 0, 0));
   }
 
   /** One event per second; 10% are up to a day late. */
@@ -90,13 +112,6 @@ final class HistoryIT {
     return Files.write(processes.directory().resolve("events.csv"), lines);
   }
 
-  private static ReplayTotals replay(Tally tally, Path events, String namespace) {
-    String options = "--key key --time time --event-id id --label country --metric sales";
-    Tally.Outcome outcome = tally.replay(events, namespace, options.split(" "));
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return ReplayTotals.of(outcome);
-  }
-
   @SuppressWarnings("deprecation")
   private void assertCounts(Standalone cluster, String namespace) {
     try (TallyringClient client =
@@ -113,19 +128,6 @@ final class HistoryIT {
           .rows()
           .forEach(row -> counted.put(row.value(), row.count()));
       assertThat(counted).isEqualTo(countries);
-    }
-  }
-
-  private static String output(Tally tally, String command, String... options) {
-    Tally.Outcome outcome = tally.run(command, options);
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return outcome.stdout();
-  }
-
-  private static String metrics(Standalone cluster) throws IOException {
-    try (InputStream page =
-        URI.create("http://" + cluster.address() + "/metrics").toURL().openStream()) {
-      return new String(page.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 }

@@ -7,18 +7,14 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CreateMetricRequest;
-import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.Distinct;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.FixedWindow;
@@ -44,15 +40,12 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
-import org.tallyring.systemtests.process.Processes;
-import org.tallyring.testkit.Tier;
 
 /**
  * Checks that full rankings and ranks match the sorted counts for every strategy, with the right
  * error bounds, before and after a swap and a restart.
  */
-@Tag(Tier.CLUSTERS)
-final class StrategyRanksIT {
+final class StrategyScenario {
 
   private static final String NAMESPACE = "strategies";
   private static final int KEYS = 150;
@@ -64,24 +57,24 @@ final class StrategyRanksIT {
           .setLast(com.google.protobuf.Duration.newBuilder().setSeconds(1_800))
           .build();
 
-  @RegisterExtension static final Processes processes = new Processes();
+  private final Standalone cluster;
+  private final Set<ByteString> keys = new HashSet<>();
 
-  @SuppressWarnings("NullAway.Init")
-  private static Standalone cluster;
+  StrategyScenario(Standalone cluster) {
+    this.cluster = cluster;
+    recordIncrements();
+    assertRankedAcrossASwap();
+  }
 
-  @BeforeAll
-  static void recordIncrements() {
-    cluster = Standalone.start(processes);
+  int keyCount() {
+    return keys.size();
+  }
+
+  private void recordIncrements() {
     cluster
         .api()
-        .admin()
         .createNamespace(
-            CreateNamespaceRequest.newBuilder()
-                .setNamespace(
-                    NamespaceDefinition.newBuilder()
-                        .setName(NAMESPACE)
-                        .addMetrics(metric("clicks")))
-                .build());
+            NamespaceDefinition.newBuilder().setName(NAMESPACE).addMetrics(metric("clicks")));
     create(metric("views").setMorris(Morris.getDefaultInstance()));
     create(metric("visitors").setDistinct(Distinct.getDefaultInstance()));
     create(
@@ -92,6 +85,7 @@ final class StrategyRanksIT {
       RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace(NAMESPACE);
       for (int i = 0; i < 300; i++) {
         ByteString key = key((int) (KEYS * Math.pow(random.nextDouble(), 2)));
+        keys.add(key);
         ByteString user = ByteString.copyFromUtf8("user-" + random.nextInt(200));
         for (String metric : List.of("clicks", "views", "visitors", "recent", "hot")) {
           request.addIncrements(
@@ -106,15 +100,7 @@ final class StrategyRanksIT {
     }
   }
 
-  @AfterAll
-  static void close() {
-    if (cluster != null) {
-      cluster.close();
-    }
-  }
-
-  @Test
-  void ranksMatchTheSortedCountsAcrossASwapAndARestart() {
+  private void assertRankedAcrossASwap() {
     assertRanked("clicks", ALL, true);
     assertRanked("recent", ALL, true);
     assertRanked("recent", HALF_AN_HOUR, true);
@@ -142,19 +128,20 @@ final class StrategyRanksIT {
                 .build());
 
     assertRanked("views", ALL, false);
-    cluster.process().kill9();
-    cluster.restart();
+  }
+
+  void assertRecovered() {
     assertRanked("views", ALL, false);
     assertRanked("visitors", HALF_AN_HOUR, false);
     assertRanked("recent", HALF_AN_HOUR, true);
   }
 
   /** Retries, because ranked views lag by up to a second. */
-  private static void assertRanked(String metric, WindowSelector window, boolean exact) {
+  private void assertRanked(String metric, WindowSelector window, boolean exact) {
     await(metric).ignoreExceptions().untilAsserted(() -> assertRankedNow(metric, window, exact));
   }
 
-  private static void assertRankedNow(String metric, WindowSelector window, boolean exact) {
+  private void assertRankedNow(String metric, WindowSelector window, boolean exact) {
     ClusterApi api = cluster.api();
     GetCountsRequest.Builder all =
         GetCountsRequest.newBuilder()
@@ -227,7 +214,7 @@ final class StrategyRanksIT {
     assertThat(label.hasSinceTime()).isFalse();
   }
 
-  private static void assertMixedQueryReportsTheWorstAccuracy() {
+  private void assertMixedQueryReportsTheWorstAccuracy() {
     GetTopKResponse scored =
         top(
             request ->
@@ -241,7 +228,7 @@ final class StrategyRanksIT {
     assertAccuracy(top(request -> request.addInclude("recent")).getLabel(), true);
   }
 
-  private static void assertHeavyHittersCanBeIncludedButNotScored() {
+  private void assertHeavyHittersCanBeIncludedButNotScored() {
     GetTopKResponse included = top(request -> request.addInclude("hot"));
     assertThat(included.getLabel().getMaxError()).isPositive();
     assertThat(included.getLabel().getExact()).isFalse();
@@ -252,7 +239,7 @@ final class StrategyRanksIT {
                     .isEqualTo(ErrorReason.ERROR_REASON_BAD_STRATEGY));
   }
 
-  private static GetTopKResponse top(UnaryOperator<GetTopKRequest.Builder> customizer) {
+  private GetTopKResponse top(UnaryOperator<GetTopKRequest.Builder> customizer) {
     return cluster
         .api()
         .rankings()
@@ -275,7 +262,7 @@ final class StrategyRanksIT {
     return MetricDefinition.newBuilder().setName(name);
   }
 
-  private static void create(MetricDefinition.Builder metric) {
+  private void create(MetricDefinition.Builder metric) {
     cluster
         .api()
         .admin()
