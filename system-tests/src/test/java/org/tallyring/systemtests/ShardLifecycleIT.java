@@ -10,16 +10,21 @@ import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.LocatorAssertions.IsEmptyOptions;
 import io.grpc.StatusRuntimeException;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.apache.commons.io.FileUtils;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -37,7 +42,6 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.AlertReceiver;
 import org.tallyring.systemtests.driver.Chromium;
-import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.WriteProbes;
@@ -48,8 +52,8 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Tests shard processes: their metrics, draining and restarting under writes, and the effect of
- * crashes on alerts, minimums and the web UI.
+ * Tests a cluster of separate roles: metrics, draining and restarting under writes, stale ZooKeeper
+ * data, and the effect of crashes on alerts, minimums and the web UI.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag(Tier.CLUSTERS)
@@ -57,19 +61,15 @@ final class ShardLifecycleIT {
 
   private static final String ALL_RANGES = "%1$d of %1$d ranges".formatted(ProcessCluster.RANGES);
   private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration STALENESS_TIMEOUT = Duration.ofSeconds(90);
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  private static ProcessCluster cluster;
+  @AutoClose private static ProcessCluster cluster;
 
   @BeforeAll
   static void start() {
     cluster = ProcessCluster.startInChroot(processes, "/apps/shop");
-  }
-
-  @AfterAll
-  static void stop() {
-    cluster.close();
   }
 
   @Test
@@ -98,28 +98,26 @@ final class ShardLifecycleIT {
     Tally tally = cluster.tally();
     try (WriteProbes probes =
         new WriteProbes(cluster.shardAddresses(), "default", cluster.api().topology(), "shard-2")) {
-      awaitWritten(probes);
-      probes.resetGaps();
+      probes.awaitWrites();
 
       Tally.Outcome drain = tally.run("drain", "shard-2");
       assertThat(drain.exitCode()).as(drain.stderr()).isZero();
       assertThat(drain.stdout()).isEqualTo("shard-2 is empty and may be stopped\n");
       assertThat(rangesOf(cluster.api().topology(), "shard-2")).isZero();
-      awaitWritten(probes);
-      printGaps("shard-2 drained", probes);
+      probes.awaitWrites();
       assertThat(tally.run("shards", "--output", "tsv").lines().get(1))
           .startsWith("shard-2\t")
           .matches(".*\t0\t(true|false)\tDRAINING\t" + System.getProperty("tally.version"));
       assertThat(tally.run("drain", "shard-7").exitCode()).isEqualTo(1);
 
       assertThat(cluster.role("shard-2").terminate()).as("exit code").isZero();
-      TallyProcess restarted = restart("shard-2");
+      cluster.restart("shard-2");
+      TallyProcess restarted = cluster.role("shard-2");
       restarted.awaitOutput("shard-2 is ready", TIMEOUT);
       awaitShare("shard-2");
-      awaitWritten(probes);
+      probes.awaitWrites();
 
       // SIGTERM without a prior drain: the shard hands off its ranges automatically.
-      probes.resetGaps();
       assertThat(restarted.terminate()).as("exit code").isZero();
       await("shard-2 to leave the topology")
           .until(
@@ -131,25 +129,16 @@ final class ShardLifecycleIT {
       assertThat(restarted.stderr())
           .contains("handing off its ranges")
           .doesNotContain("not handed off");
-      awaitWritten(probes);
-      printGaps("shard-2 got SIGTERM", probes);
+      probes.awaitWrites();
       assertThat(tally.run("shards", "--output", "tsv").lines())
           .last()
           .asString()
           .startsWith("shard-2\t")
           .endsWith("LEFT\t");
 
-      assertThat(probes.finish()).as("probes that were not counted exactly once").isEmpty();
+      probes.assertCountedOnce();
     }
     cluster.startAll();
-  }
-
-  private static TallyProcess restart(String shard) {
-    return processes.start(
-        shard,
-        List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"),
-        List.of(
-            "shard-server", "--config", processes.directory().resolve(shard + ".conf").toString()));
   }
 
   private static long rangesOf(Topology topology, String shard) {
@@ -169,20 +158,6 @@ final class ShardLifecycleIT {
                         .filter(range -> range.getOwner().equals(shard))
                         .count()
                     >= ProcessCluster.RANGES / ProcessCluster.SHARDS);
-  }
-
-  private static void awaitWritten(WriteProbes probes) {
-    long now = System.nanoTime();
-    await("a write to each range")
-        .pollInterval(Duration.ofMillis(20))
-        .until(() -> probes.allAcknowledgedAfter(now));
-  }
-
-  private static void printGaps(String label, WriteProbes probes) {
-    List<Long> gaps = probes.gapsMillis();
-    Figures.print(
-        "%s: writes to %d ranges stalled for %d ms (median), %d ms (longest)",
-        label, gaps.size(), gaps.get(gaps.size() / 2), gaps.get(gaps.size() - 1));
   }
 
   /** Increments 200 keys once each, which fires the rule for each and spreads over the ranges. */
@@ -376,5 +351,72 @@ final class ShardLifecycleIT {
       assertThat(zooKeeper.getChildren().forPath("/apps/shop"))
           .containsOnly("ledgers", "tallyring", "tallyring-bookies");
     }
+  }
+
+  @Test
+  @Order(10)
+  void aStaleZooKeeperStopsShardsAndBookiesAndItsNewestCopyHasEveryIncrement() throws IOException {
+    String zooKeeper = cluster.zookeepers().get(0);
+    Path roles = processes.directory().resolve("data-of-roles");
+    Path data = roles.resolve(zooKeeper);
+    Path older = data.resolveSibling("older");
+    Path newest = data.resolveSibling("newest");
+    FileUtils.copyDirectory(data.toFile(), older.toFile());
+    List<Long> copied = generations(roles);
+    cluster.tally().succeed("namespace", "create", "shop");
+    cluster.tally().succeed("record", "lamp", "--namespace", "shop", "--delta", "42");
+    // Adds a ledger, which need not be on every bookie.
+    cluster.tally().succeed("snapshot", "create", "monday", "--namespace", "shop");
+    // A bookie notices an old copy only once it has raised its generation, which it does
+    // periodically.
+    await("every bookie to raise its generation")
+        .atMost(STALENESS_TIMEOUT)
+        .until(
+            () -> generations(roles),
+            now -> IntStream.range(0, now.size()).allMatch(i -> now.get(i) > copied.get(i)));
+
+    cluster.stop(zooKeeper);
+    Files.move(data, newest);
+    Files.move(older, data);
+    cluster.restart(zooKeeper);
+
+    for (String shard : cluster.shards()) {
+      assertStops(shard, "has an older copy of cluster");
+    }
+    for (int i = 1; i <= ProcessCluster.BOOKIES; i++) {
+      assertStops("bookie-" + i, "metadata is older than the data of bookie");
+    }
+    cluster.restart("bookie-1");
+    assertStops("bookie-1", "not started: ZooKeeper's metadata is older");
+
+    // As the runbook says: stop all processes, then replace the data.
+    cluster.stop("aggregator");
+    cluster.stop(zooKeeper);
+    Files.move(data, older);
+    Files.move(newest, data);
+    cluster.startAll();
+
+    assertThat(
+            cluster
+                .tally()
+                .succeed("count", "lamp", "--namespace", "shop", "--output", "tsv")
+                .stdout())
+        .isEqualTo("lamp\t42\n");
+    assertThat(cluster.tally().succeed("verify").stdout()).contains(" 0 mismatches");
+  }
+
+  private static List<Long> generations(Path roles) throws IOException {
+    List<Long> generations = new ArrayList<>();
+    for (int i = 1; i <= ProcessCluster.BOOKIES; i++) {
+      Path file = roles.resolve("bookie-" + i).resolve("metadata-generation");
+      String text = Files.exists(file) ? Files.readString(file).strip() : "";
+      generations.add(text.isEmpty() ? 0 : Long.parseLong(text));
+    }
+    return generations;
+  }
+
+  private static void assertStops(String name, String message) {
+    assertThat(cluster.role(name).awaitExit(STALENESS_TIMEOUT)).as(name).isEqualTo(1);
+    assertThat(cluster.role(name).stderr()).contains(message);
   }
 }

@@ -117,7 +117,7 @@ public final class CertifiedEnsemble {
     running(number).terminate();
   }
 
-  private TallyProcess running(int number) {
+  public TallyProcess running(int number) {
     return Objects.requireNonNull(running.get(number), () -> "server " + number + ": not started");
   }
 }

@@ -5,16 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.SetWebhookRequest;
@@ -24,28 +20,22 @@ import org.tallyring.shardserver.rule.RuleMonitor;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.AlertReceiver;
 import org.tallyring.systemtests.driver.ClusterApi;
-import org.tallyring.systemtests.process.Processes;
-import org.tallyring.testkit.Tier;
 
 /**
  * Rules for drops on three nodes: a stop of the traffic fires them, and the loss of a node does
  * not.
  */
-@Tag(Tier.CLUSTERS)
-final class DropAlertIT {
+final class DropAlertScenario {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  @RegisterExtension static final Processes processes = new Processes();
+  private DropAlertScenario() {}
 
-  /** The metrics that get traffic. Each has a rule of its name. */
-  private final Set<String> active = ConcurrentHashMap.newKeySet();
-
-  @Test
-  void aStopFiresOnceAndADeadNodeDoesNot() {
+  static void run(ProcessCluster cluster) {
+    // The metrics that get traffic. Each has a rule of its name.
+    Set<String> active = ConcurrentHashMap.newKeySet();
     ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
-    try (ProcessCluster cluster = ProcessCluster.startNodes(processes, Map.of(), 8);
-        AlertReceiver receiver = new AlertReceiver()) {
+    try (AlertReceiver receiver = new AlertReceiver()) {
       active.addAll(List.of("sales", "views", "probe"));
       NamespaceDefinition.Builder shop =
           NamespaceDefinition.newBuilder().setName("shop").setLatenessMillis(1_000);

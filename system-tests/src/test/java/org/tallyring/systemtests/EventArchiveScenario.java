@@ -17,9 +17,6 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.storage.ObjectStore;
@@ -34,20 +31,17 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Seed;
-import org.tallyring.testkit.Tier;
 
 /**
  * Archives to a directory and to S3 while a node and an exporter are killed, and events are resent.
  */
-@Tag(Tier.CLUSTERS)
-final class EventArchiveIT {
+final class EventArchiveScenario {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
-  @RegisterExtension static final Processes processes = new Processes();
+  private EventArchiveScenario() {}
 
-  @Test
-  void aPlainReaderSeesEachIncrementOnce() throws IOException, SQLException {
+  static void run(Processes processes, ProcessCluster cluster) throws IOException, SQLException {
     Random random = new Random(Seed.get());
     List<String> lines =
         DataSelection.isFullSize()
@@ -69,8 +63,7 @@ final class EventArchiveIT {
     Path local = processes.directory().resolve("local");
     Path downloaded = processes.directory().resolve("downloaded");
     S3Server s3 = S3Server.start(processes);
-    try (ProcessCluster cluster = ProcessCluster.startNodes(processes, Map.of(), 8);
-        TallyringClient client =
+    try (TallyringClient client =
             cluster.security().client().servers(cluster.address()).maxBlock(TIMEOUT).build();
         ObjectStore bucket =
             S3Store.open(
@@ -78,8 +71,7 @@ final class EventArchiveIT {
       Tally tally = cluster.tally();
       Consumer<String> export =
           to -> {
-            Tally.Outcome outcome = tally.run("export", ("--events --to " + to).split(" "));
-            assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
+            tally.succeed("export", ("--events --to " + to).split(" "));
           };
       String remote = "s3://backups/events --endpoint " + s3.endpoint();
       TallyProcess follower =

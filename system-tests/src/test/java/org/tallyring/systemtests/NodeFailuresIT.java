@@ -3,15 +3,21 @@ package org.tallyring.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,16 +27,17 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 
-/** Kills three nodes, and restarts them with one stale or damaged disk. */
+/** Kills the nodes of one cluster: during an export, with a stale disk, and under alert rules. */
 @Tag(Tier.CLUSTERS)
-final class StaleDiskIT {
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class NodeFailuresIT {
 
   private static final List<String> KEYS =
       IntStream.range(0, 40).mapToObj(i -> "key-" + i).toList();
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  private static ProcessCluster cluster;
+  @AutoClose private static ProcessCluster cluster;
 
   /** The acknowledged count of each key. */
   private static long count;
@@ -40,9 +47,24 @@ final class StaleDiskIT {
     cluster = ProcessCluster.startNodes(processes, Map.of(), 8);
   }
 
-  @AfterAll
-  static void stop() {
-    cluster.close();
+  @BeforeEach
+  void restartKilledNodes() {
+    cluster.startAll();
+    cluster.awaitRepairs();
+  }
+
+  /** First, because it archives the whole default namespace. */
+  @Test
+  @Order(1)
+  void aPlainReaderOfAnArchiveSeesEachIncrementOnce() throws IOException, SQLException {
+    EventArchiveScenario.run(processes, cluster);
+  }
+
+  /** Last, because it leaves a node dead. */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void aStopOfTheTrafficFiresOnceAndADeadNodeDoesNot() {
+    DropAlertScenario.run(cluster);
   }
 
   /** Each costs two restarts of the cluster. */
