@@ -20,8 +20,8 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /**
- * A short chaos run: kills the controller, then injects four brief faults in an order that the seed
- * determines. {@link LongChaosIT} has the other faults.
+ * A short chaos run on three nodes: kills the controller, then injects brief faults in an order
+ * that the seed determines. {@link LongChaosIT} has the other faults.
  */
 @Tag(Tier.CLUSTERS)
 final class ChaosIT {
@@ -30,9 +30,15 @@ final class ChaosIT {
   private static final List<Fault> BRIEF_FAULTS =
       List.of(
           Fault.BOUNCE_SHARD,
+          Fault.FREEZE_MACHINE,
+          Fault.PARTITION_MACHINE,
+          Fault.CUT_SHARD_FROM_ZOOKEEPER,
           Fault.CUT_SHARD_FROM_BOOKIES,
           Fault.CUT_CLIENTS_FROM_SHARD,
-          Fault.PAUSE_SHARD_BRIEFLY);
+          Fault.PAUSE_SHARD_BRIEFLY,
+          Fault.PAUSE_SHARD_PAST_LEASE,
+          Fault.WIPE_CACHES,
+          Fault.CORRUPT_CACHES);
 
   private static final String NAMESPACE = "shop";
   private static final int PER_SECOND = 1_000;
@@ -42,7 +48,8 @@ final class ChaosIT {
   @Test
   void everyIncrementCountsOnceDespiteFaults() {
     long seed = Seed.get();
-    try (ProcessCluster cluster = ProcessCluster.startWithLinks(processes, Map.of());
+    try (ProcessCluster cluster =
+            ProcessCluster.startNodes(processes, Map.of(), ProcessCluster.RANGES);
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load =
             Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND);

@@ -18,6 +18,7 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.cluster.ClusterLinks;
 import org.tallyring.systemtests.cluster.MachineDisk;
 import org.tallyring.systemtests.cluster.ProcessCluster;
+import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.proxy.Link;
 
@@ -63,7 +64,6 @@ final class Stage {
       case KILL_MACHINE, FREEZE_MACHINE, PARTITION_MACHINE -> cluster.isOfNodes();
       // On nodes, these are impossible or the same as another fault.
       case KILL_SHARD,
-          KILL_CONTROLLER,
           KILL_SHARDS_BUT_ONE,
           KILL_STANDBY_AND_OWNER,
           KILL_AGGREGATOR,
@@ -262,11 +262,14 @@ final class Stage {
   }
 
   private void awaitEviction(List<String> victims) {
+    // A node takes its aggregator with it.
+    ClusterApi survivor =
+        cluster.aggregators().get(cluster.isOfNodes() && victims.contains("shard-1") ? 1 : 0);
     await("ranges of " + victims + " to be served by others")
         .pollInterval(Duration.ofMillis(100))
         .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(() -> servesWithout(victims, cluster.api().topology()));
+        .until(() -> servesWithout(victims, survivor.topology()));
   }
 
   private static boolean servesWithout(List<String> victims, Topology topology) {
