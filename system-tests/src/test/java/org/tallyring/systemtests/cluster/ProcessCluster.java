@@ -4,19 +4,16 @@ import static org.awaitility.Awaitility.await;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import io.grpc.StatusRuntimeException;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.ListBookiesRequest;
@@ -24,7 +21,6 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.cluster.ClusterLayout.Kind;
 import org.tallyring.systemtests.cluster.ClusterLayout.Role;
 import org.tallyring.systemtests.driver.ClusterApi;
-import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.PreviousRelease;
 import org.tallyring.systemtests.process.Processes;
@@ -68,6 +64,8 @@ public final class ProcessCluster implements AutoCloseable {
   /** The jars of the processes that run an earlier release, by process name. */
   private final Map<String, Path> earlier = new HashMap<>();
 
+  private final Set<String> upgraded = new HashSet<>();
+
   private boolean holdsFormat;
 
   private ProcessCluster(
@@ -82,17 +80,12 @@ public final class ProcessCluster implements AutoCloseable {
             .toList();
   }
 
-  /** Starts all processes, and waits until the aggregator reports every range as served. */
-  public static ProcessCluster start(Processes processes) {
-    return startOfRanges(processes, RANGES);
-  }
-
-  /** As {@link #start(Processes)}, with all ZooKeeper nodes below a path. */
+  /** Starts separate roles, with all ZooKeeper nodes below a path. */
   public static ProcessCluster startInChroot(Processes processes, String chroot) {
     return new ProcessCluster(processes, Kind.PLAIN, Map.of(), RANGES, chroot).started();
   }
 
-  /** As {@link #start(Processes)}, with the given number of ranges. */
+  /** Starts separate roles, and waits until the aggregator reports every range as served. */
   public static ProcessCluster startOfRanges(Processes processes, int ranges) {
     return new ProcessCluster(processes, Kind.PLAIN, Map.of(), ranges, "").started();
   }
@@ -158,7 +151,6 @@ public final class ProcessCluster implements AutoCloseable {
     coordinators.forEach(name -> role(name).awaitOutput("zookeeper is ready", START_TIMEOUT));
     List<String> bookies = missing.stream().filter(name -> name.startsWith("bookie")).toList();
     bookies.forEach(this::launch);
-    // A restarted bookie is ready only after its previous ZooKeeper session has expired.
     bookies.forEach(
         bookie -> role(bookie).awaitOutput("bookie " + bookie + " is ready", START_TIMEOUT));
     missing.stream()
@@ -189,6 +181,10 @@ public final class ProcessCluster implements AutoCloseable {
     if (jar == null && holdsFormat) {
       arguments.add("--set=storage.max-format=" + PreviousRelease.STORAGE_FORMAT);
     }
+    if (upgraded.contains(name)) {
+      // It then writes history files while older nodes still run.
+      arguments.add("--set=history.head-bytes=16384");
+    }
     running.put(
         name,
         jar == null
@@ -196,22 +192,12 @@ public final class ProcessCluster implements AutoCloseable {
             : processes.start(name, jar, role.jvmOptions(), arguments));
   }
 
-  /** Restarts a process of an earlier release with this build, and waits until it is ready. */
+  /** Restarts a node of an earlier release with this build, and waits until it is ready. */
   public void upgrade(String name) {
     stop(name);
     earlier.remove(name);
-    if (name.startsWith("shard")) {
-      flushConstantly(name);
-    }
+    upgraded.add(name);
     startAll();
-    if (name.startsWith("shard")) {
-      int number = Integer.parseInt(name.substring("shard-".length()));
-      String metrics = metricsAddresses().get(number - 1);
-      await(name + " to be ready")
-          .atMost(START_TIMEOUT)
-          .ignoreExceptionsInstanceOf(UncheckedIOException.class)
-          .until(() -> Scrape.status(metrics, "/readyz") == 200);
-    }
   }
 
   /** Sets whether the nodes of this build that start from now on hold the storage format. */
@@ -226,18 +212,6 @@ public final class ProcessCluster implements AutoCloseable {
       earlier.compute(name, (same, before) -> jar);
     }
     startAll();
-  }
-
-  /** Makes an upgraded shard write history files while older shards still run. */
-  private void flushConstantly(String shard) {
-    try {
-      Files.writeString(
-          Objects.requireNonNull(roles.get(shard)).config(),
-          "history.head-bytes = 16384\n",
-          StandardOpenOption.APPEND);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   private boolean isRunning(String name) {
