@@ -3,7 +3,6 @@ package org.tallyring.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
@@ -60,11 +59,7 @@ final class ExistingInfrastructureIT {
                     "/shop")
                 .awaitExit(TIMEOUT))
         .isZero();
-    String classPath =
-        BuildPaths.jar().resolveSibling("lib")
-            + "/*"
-            + File.pathSeparator
-            + Path.of("target", "test-classes").toAbsolutePath();
+    String classPath = BuildPaths.programAndTests();
     String program = StockBookie.class.getName();
     List<String> configs = List.of(bookieConfig(3), bookieConfig(4));
     assertThat(java("init", classPath, program, configs.get(0), "init").awaitExit(TIMEOUT))
@@ -176,6 +171,9 @@ final class ExistingInfrastructureIT {
         new ArrayList<>(
             List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
     command.addAll(JVM);
+    if (classPath.equals(BuildPaths.programAndTests())) {
+      command.addAll(Processes.startOptions(BuildPaths.jar()));
+    }
     // As in BookKeeper's launcher. An IPv6 address with a scope is not a valid bookie id.
     command.add("-Djava.net.preferIPv4Stack=true");
     command.addAll(List.of("--add-opens=java.base/java.io=ALL-UNNAMED", "-cp", classPath));

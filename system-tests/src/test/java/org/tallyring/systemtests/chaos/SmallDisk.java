@@ -73,9 +73,11 @@ public final class SmallDisk implements AutoCloseable {
 
     try (OutputStream out =
         Files.newOutputStream(ballast(), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-      byte[] page = new byte[4_096];
-      while (disk.getUsableSpace() > (1 - share) * disk.getTotalSpace()) {
-        out.write(page);
+      byte[] chunk = new byte[CHUNK_BYTES];
+      long remaining = (long) ((1 - share) * disk.getTotalSpace());
+      for (long excess; (excess = disk.getUsableSpace() - remaining) > 0; ) {
+        // Single pages at the end, because the server also writes.
+        out.write(chunk, 0, excess > BALLAST_BYTES ? CHUNK_BYTES : 4_096);
       }
     }
   }

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,9 +32,7 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.process.Processes;
-import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.systemtests.proxy.Link;
-import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Tier;
 
 /**
@@ -54,32 +52,12 @@ final class ClientScenariosIT {
 
   @RegisterExtension static final Processes processes = new Processes();
   private final List<Library> libraries = List.of(Library.values());
-  private Standalone cluster;
+  @AutoClose private Standalone cluster;
 
   @BeforeAll
-  void startServerAndTestLibraries() {
-    Prerequisites.programs("bash", "python3", "node", "npm");
-    List<TallyProcess> checks = new ArrayList<>();
-    for (Library library : libraries) {
-      if (library != Library.JAVA) {
-        // Also compiles the TypeScript that the driver imports.
-        String check = library.directory().resolve("check").toString();
-        checks.add(processes.startProgram("check", List.of(check, "--tests"), Map.of()));
-      }
-    }
+  void startServer() {
+    Library.build(processes);
     cluster = Standalone.start(processes);
-    for (TallyProcess check : checks) {
-      assertThat(check.awaitExit(Duration.ofMinutes(3)))
-          .as(check.stdout() + check.stderr())
-          .isZero();
-    }
-  }
-
-  @AfterAll
-  void stop() {
-    if (cluster != null) {
-      cluster.close();
-    }
   }
 
   private static String namespace(String scenario, Library library) {

@@ -9,11 +9,10 @@ import com.google.rpc.Code;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,7 +37,6 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
-import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Tier;
 import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
@@ -53,7 +51,7 @@ final class IngestRoleIT {
   private static int port;
   private static SecurityDirectory security;
   private static Path token;
-  private static ClusterApi admin;
+  @AutoClose private static ClusterApi admin;
 
   @BeforeAll
   static void start() throws IOException {
@@ -85,13 +83,6 @@ final class IngestRoleIT {
       try (ClusterApi site = api(server, token)) {
         await().ignoreExceptions().until(() -> site.topology().getRangeCount() > 0);
       }
-    }
-  }
-
-  @AfterAll
-  static void stop() {
-    if (admin != null) {
-      admin.close();
     }
   }
 
@@ -195,19 +186,7 @@ final class IngestRoleIT {
   @ParameterizedTest
   @EnumSource
   void throughALibrary(Library library) {
-    Prerequisites.programs("bash", "python3", "node", "npm");
-    if (library == Library.NODE) {
-      String build =
-          "cd \"$0\" && { [ -d node_modules ] || npm ci --no-audit --no-fund; } && npm run build";
-      assertThat(
-              processes
-                  .startProgram(
-                      "build",
-                      List.of("bash", "-c", build, library.directory().toString()),
-                      Map.of())
-                  .awaitExit(Duration.ofMinutes(3)))
-          .isZero();
-    }
+    Library.build(processes);
     List<String> command = new ArrayList<>(library.command(List.of()));
     command.addAll(List.of("127.0.0.1:" + port, "shop", "60000", "1000", "0", "30000"));
     Service service =

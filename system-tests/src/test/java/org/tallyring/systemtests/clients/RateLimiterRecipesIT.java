@@ -81,7 +81,8 @@ final class RateLimiterRecipesIT {
 
   @Test
   void countsEqualTheResponsesThroughPausesAndSigterm() throws IOException {
-    Prerequisites.programs("nginx", "gunicorn", "uvicorn", "node", "npm");
+    Prerequisites.programs("nginx", "gunicorn", "uvicorn");
+    Library.build(processes);
     String page = Files.readString(BuildPaths.root().resolve("docs").resolve(PAGE));
     TallyProcess install = install(page);
     try (Standalone cluster = Standalone.start(processes)) {

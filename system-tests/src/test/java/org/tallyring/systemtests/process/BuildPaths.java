@@ -1,5 +1,6 @@
 package org.tallyring.systemtests.process;
 
+import java.io.File;
 import java.nio.file.Path;
 
 /** Locates build outputs, using system properties that the POM sets. */
@@ -10,6 +11,11 @@ public final class BuildPaths {
   /** {@code tally.jar}, next to the {@code lib/} directory that its manifest refers to. */
   public static Path jar() {
     return path("tally.jar");
+  }
+
+  /** A class path that starts with {@link #jar}, so that its class-data archive applies. */
+  public static String programAndTests() {
+    return jar() + File.pathSeparator + root().resolve("system-tests/target/test-classes");
   }
 
   /** The distribution archive. */

@@ -1,23 +1,22 @@
 package org.tallyring.systemtests.process;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.tallyring.testkit.Tier;
 
 /**
- * Creates a class-data archive on demand, as {@code bin/tally} does at its first run. It halves the
- * start-up time of a JVM. The default tier starts too few to make up for the dump, so it has no
- * archive. If the dump fails, processes start without one.
+ * Finds the class-data archive that {@code bin/tally} creates at its first run, or creates one. It
+ * halves the start-up time of a JVM. The default tier starts too few to make up for the dump, so it
+ * has no archive. If the dump fails, processes start without one.
  */
 final class ClassArchive {
 
@@ -34,17 +33,13 @@ final class ClassArchive {
   }
 
   private static List<String> options(Path jar) {
-    Path archive = jar.resolveSibling("tests-" + System.getProperty("java.version") + ".jsa");
     try {
-      if (!isFresh(archive, jar)) {
-        make(archive, jar);
-      }
+      Path archive = findOrMake(jar);
       return List.of(
           "-XX:SharedArchiveFile=" + archive,
           "-Xshare:auto",
           // Maps the archive at its default address. Relocation would cost 200 ms per start.
           "-XX:+IgnoreUnrecognizedVMOptions",
-          "-XX:+UnlockDiagnosticVMOptions",
           "-XX:ArchiveRelocationMode=0",
           "-Xlog:disable",
           "-Xlog:all=error:stderr");
@@ -57,23 +52,24 @@ final class ClassArchive {
     }
   }
 
-  private static boolean isFresh(Path archive, Path jar) throws IOException {
-    if (!Files.exists(archive)) {
-      return false;
-    }
-    FileTime made = Files.getLastModifiedTime(archive);
-    try (Stream<Path> files = Files.walk(jar.getParent())) {
-      for (Path file : files.filter(each -> each.toString().endsWith(".jar")).toList()) {
-        if (Files.getLastModifiedTime(file).compareTo(made) > 0) {
-          return false;
+  private static Path findOrMake(Path jar) throws IOException, InterruptedException {
+    Path work = Files.createDirectories(BuildPaths.work().resolve("class-archive"));
+    try (DirectoryStream<Path> archives = Files.newDirectoryStream(jar.getParent(), "*.jsa")) {
+      for (Path archive : archives) {
+        // The JVM rejects an archive of another JVM, of another class path, or of changed jars.
+        Process check =
+            java(
+                work.resolve("check.out"),
+                "-Xshare:on",
+                "-XX:SharedArchiveFile=" + archive,
+                "--dry-run",
+                "-jar",
+                jar.toString());
+        if (check.waitFor() == 0) {
+          return archive;
         }
       }
     }
-    return true;
-  }
-
-  private static void make(Path archive, Path jar) throws IOException, InterruptedException {
-    Path work = Files.createDirectories(BuildPaths.work().resolve("class-archive"));
     Path made = work.resolve("tally.jsa");
     Process dump =
         java(
@@ -88,7 +84,7 @@ final class ClassArchive {
       dump.destroyForcibly();
       throw new IOException("the JVM made none; see " + work.resolve("dump.out"));
     }
-    Files.move(made, archive, StandardCopyOption.REPLACE_EXISTING);
+    return Files.move(made, jar.resolveSibling("tests.jsa"), StandardCopyOption.REPLACE_EXISTING);
   }
 
   private static Process java(Path output, String... arguments) throws IOException {

@@ -5,18 +5,23 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Arrays;
-import java.util.Random;
 
-/** Finds free loopback ports. */
+/**
+ * Finds free loopback ports. Each test JVM reserves a block of them, so that a concurrent tier
+ * cannot take the ports of a server that is starting or was killed.
+ */
 public final class Ports {
 
-  /** Below Linux's ephemeral range, where outgoing connections could take a chosen port. */
-  private static final int LOWEST = 25_000;
+  /** Below Linux's ephemeral range, and below the ports that the tests of other modules choose. */
+  private static final int LOWEST = 11_000;
 
-  private static final int HIGHEST = 31_000;
+  private static final int BLOCKS = 4;
+  private static final int BLOCK_SIZE = 1_500;
 
-  /** Not seeded, so that two builds on one machine choose different ports. */
-  private static final Random RANDOM = new Random();
+  /** Holds the first port of the block until the JVM exits. */
+  private static final ServerSocket RESERVATION = reserve();
+
+  private static int next = 1;
 
   private Ports() {}
 
@@ -25,15 +30,29 @@ public final class Ports {
    *
    * @param offsets the ports that must be free, relative to the base
    */
-  public static int base(int... offsets) {
-    int bound = HIGHEST - LOWEST - Arrays.stream(offsets).max().orElse(0);
+  public static synchronized int base(int... offsets) {
+    int span = Arrays.stream(offsets).max().orElse(0) + 1;
     for (int attempt = 0; attempt < 200; attempt++) {
-      int base = LOWEST + RANDOM.nextInt(bound);
+      int first = next + span <= BLOCK_SIZE ? next : 1;
+      next = first + span;
+      int base = RESERVATION.getLocalPort() + first;
       if (areFree(base, offsets)) {
         return base;
       }
     }
     throw new IllegalStateException("ports: no free base found (expected: some free ports)");
+  }
+
+  private static ServerSocket reserve() {
+    for (int block = 0; block < BLOCKS; block++) {
+      try {
+        return new ServerSocket(LOWEST + block * BLOCK_SIZE, 1, InetAddress.getLoopbackAddress());
+      } catch (IOException taken) {
+        // Another test JVM has this block.
+      }
+    }
+    throw new IllegalStateException(
+        "all " + BLOCKS + " blocks of ports are reserved; stop another run of system tests");
   }
 
   private static boolean areFree(int base, int... offsets) {

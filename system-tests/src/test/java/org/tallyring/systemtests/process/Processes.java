@@ -1,6 +1,5 @@
 package org.tallyring.systemtests.process;
 
-import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -32,9 +31,21 @@ public final class Processes
         TestExecutionExceptionHandler,
         LifecycleMethodExecutionExceptionHandler {
 
-  /** Page faults are slow in a virtual machine, and a growing metaspace causes full collections. */
-  private static final List<String> MEMORY_OPTIONS =
-      Stream.concat(HugePages.javaOptions().stream(), Stream.of("-XX:MetaspaceSize=256m")).toList();
+  /**
+   * Page faults are slow in a virtual machine, and a growing metaspace causes full collections. The
+   * tests of the archive and the image verify the bytecode. As in the launcher, Netty does not
+   * initialize Java Flight Recorder.
+   */
+  private static final List<String> START_OPTIONS =
+      Stream.concat(
+              HugePages.javaOptions().stream(),
+              Stream.of(
+                  "-XX:MetaspaceSize=256m",
+                  "-XX:+UnlockDiagnosticVMOptions",
+                  "-XX:-BytecodeVerificationRemote",
+                  "-Dio.netty.jfr.enabled=false",
+                  "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false"))
+          .toList();
 
   private static final int TAIL_LINES = 40;
 
@@ -119,8 +130,7 @@ public final class Processes
       String name, Path jar, List<String> jvmOptions, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(MEMORY_OPTIONS);
-    command.addAll(ClassArchive.jvmOptions(jar));
+    command.addAll(startOptions(jar));
     command.addAll(jvmOptions);
     command.add("-jar");
     command.add(jar.toString());
@@ -142,7 +152,7 @@ public final class Processes
       String name, String classPath, Class<?> program, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(MEMORY_OPTIONS);
+    command.addAll(START_OPTIONS);
     command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"));
     command.add(classPath);
     command.add(program.getName());
@@ -158,8 +168,12 @@ public final class Processes
 
   /** Options for {@code TALLY_JAVA_OPTS} that enable the class-data archive in scripts. */
   public static String quickStart() {
-    return String.join(
-        " ", Iterables.concat(MEMORY_OPTIONS, ClassArchive.jvmOptions(BuildPaths.jar())));
+    return String.join(" ", startOptions(BuildPaths.jar()));
+  }
+
+  /** The options that shorten the start of a JVM whose class path begins with this jar. */
+  public static List<String> startOptions(Path jar) {
+    return Stream.concat(START_OPTIONS.stream(), ClassArchive.jvmOptions(jar).stream()).toList();
   }
 
   /**

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /** Checks that deduplication applies to one client's retries, but not across two clients. */
-@Tag(Tier.CLUSTERS)
+@Tag(Tier.EXTENDED)
 final class TwoClientsIT {
 
   /** About 1.4 MB of requests, which do not fit into ten early connections. */
@@ -37,18 +37,12 @@ final class TwoClientsIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   @BeforeAll
   static void startCluster() {
     cluster = Standalone.forDataSets(processes);
-  }
-
-  @AfterAll
-  static void closeCluster() {
-    if (cluster != null) {
-      cluster.close();
-    }
   }
 
   @Test
