@@ -49,12 +49,9 @@ final class BackupIT {
                 return !snapshot.isAlive();
               });
       feed.allowAll();
-      Tally.Outcome during = tally.outcome(snapshot, Duration.ZERO);
-      assertThat(during.exitCode()).as(during.stderr()).isZero();
+      tally.outcome(snapshot, Duration.ZERO).assertSuccess();
       assertThat(tally.outcome(replay, Duration.ofSeconds(90)).exitCode()).isZero();
-      Tally.Outcome whole =
-          tally.run("snapshot", "create", "whole", "--namespace", SET.namespace());
-      assertThat(whole.exitCode()).as(whole.stderr()).isZero();
+      tally.succeed("snapshot", "create", "whole", "--namespace", SET.namespace());
       assertThat(tally.run("snapshot", "export", "whole", "--to", file.toString()).exitCode())
           .isZero();
 
@@ -66,19 +63,15 @@ final class BackupIT {
 
       cluster.process().kill9();
       cluster.restart();
-      Tally.Outcome elsewhere =
-          tally.run("snapshot", "restore", file.toString(), "--namespace", "elsewhere");
-      assertThat(elsewhere.exitCode()).as(elsewhere.stderr()).isZero();
+      tally.succeed("snapshot", "restore", file.toString(), "--namespace", "elsewhere");
       TruthChecks checks = new TruthChecks(tally, cluster.api(), processes.directory());
       checks.assertEveryCount(SET, SET.namespace(), 1);
 
       String backup = processes.directory().resolve("backup").toString();
-      Tally.Outcome saved = tally.run("backup", "--to", backup);
-      assertThat(saved.exitCode()).as(saved.stderr()).isZero();
+      tally.succeed("backup", "--to", backup);
       assertThat(tally.run("namespace", "delete", "elsewhere").exitCode()).isZero();
       cluster.awaitDefinition("elsewhere", listed -> listed.getName().isEmpty());
-      Tally.Outcome restored = tally.run("restore", backup, "--namespace", "default,elsewhere");
-      assertThat(restored.exitCode()).as(restored.stderr()).isZero();
+      tally.succeed("restore", backup, "--namespace", "default,elsewhere");
       checks.assertEveryCount(SET, "elsewhere", 1);
       checks.assertTop20(SET, "elsewhere");
     }

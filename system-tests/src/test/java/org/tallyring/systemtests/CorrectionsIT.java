@@ -67,8 +67,9 @@ final class CorrectionsIT {
       client.namespaces().update(NamespaceUpdate.of("shop").keyTtl(Duration.ofDays(30)));
       assertThat(replay(tally, events)).isEqualTo(new ReplayTotals(EVENTS, 0, 0));
       assertThat(
-              output(
-                  tally, "key", "delete", "--prefix", "spam-", "--namespace", "shop", "--dry-run"))
+              tally
+                  .succeed("key", "delete", "--prefix", "spam-", "--namespace", "shop", "--dry-run")
+                  .stdout())
           .startsWith("would delete 100 keys of shop: spam-");
 
       TallyProcess drain = tally.begin("drain", "shard-2");
@@ -122,7 +123,7 @@ final class CorrectionsIT {
               rows(client, sales.by("country").window(WindowSelection.at(WindowLevel.DAY, FIRST))))
           .isEqualTo(Map.of("DE", 100L));
       assertThat(client.query(Query.of("first").countKeys()).total().keys()).hasValue(100);
-      assertThat(output(tally, "verify")).contains(" 0 mismatches");
+      assertThat(tally.succeed("verify").stdout()).contains(" 0 mismatches");
     } finally {
       callers.shutdownNow();
     }
@@ -200,14 +201,6 @@ final class CorrectionsIT {
 
   private static ReplayTotals replay(Tally tally, Path events) {
     String options = "--key key --time time --event-id id --label country --metric sales";
-    Tally.Outcome outcome = tally.replay(events, "shop", options.split(" "));
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return ReplayTotals.of(outcome);
-  }
-
-  private static String output(Tally tally, String command, String... options) {
-    Tally.Outcome outcome = tally.run(command, options);
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return outcome.stdout();
+    return ReplayTotals.of(tally.replay(events, "shop", options.split(" ")).assertSuccess());
   }
 }

@@ -12,8 +12,8 @@ import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,6 @@ import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Scrape;
-import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
@@ -49,7 +48,7 @@ final class FullHeapIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  private static Standalone server;
+  @AutoClose private static Standalone server;
   private static int neighbourWrites;
 
   private final Random random = new Random(Seed.get());
@@ -71,11 +70,6 @@ final class FullHeapIT {
             NamespaceDefinition.newBuilder()
                 .setName(NEIGHBOUR)
                 .addMetrics(MetricDefinition.newBuilder().setName("m0")));
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
   }
 
   @AfterEach
@@ -108,9 +102,10 @@ final class FullHeapIT {
     await().atMost(TIMEOUT).ignoreExceptions().until(() -> server.api().increments() == increments);
     assertThat(count(namespace, "known")).isEqualTo(11L * ROWS);
     writeAsNeighbour();
-    Tally.Outcome backup =
-        server.tally().run("backup", "--to", processes.directory().resolve("backup").toString());
-    assertThat(backup.exitCode()).as(backup.stderr()).isZero();
+    server
+        .tally()
+        .run("backup", "--to", processes.directory().resolve("backup").toString())
+        .assertSuccess();
     try (TallyringClient client = TallyringClient.builder().servers(server.address()).build()) {
       client.namespaces().createMetric(namespace, "added");
       client.namespaces().deleteKeysWithPrefix(namespace, "new");

@@ -58,13 +58,14 @@ final class IncrementalBackupIT {
     try (Standalone cluster = Standalone.withHeadBytes(processes, 128 << 10)) {
       Tally tally = cluster.tally();
       replay(tally, older);
-      run(tally, "webhook set pager --namespace shop --url http://" + cluster.address());
+      tally.succeed("webhook set pager --namespace shop --url http://" + cluster.address());
       secret = secret(tally, "--new-secret --overlap 1h --url http://" + cluster.address());
-      first = run(tally, "backup --incremental --output tsv --to " + to).lastLine().split("\t", -1);
+      first =
+          tally.succeed("backup --incremental --output tsv --to " + to).lastLine().split("\t", -1);
       replay(tally, newer);
       cluster.process().kill9();
       cluster.restart();
-      second = run(tally, "backup --output tsv --to " + to).lastLine().split("\t", -1);
+      second = tally.succeed("backup --output tsv --to " + to).lastLine().split("\t", -1);
 
       assertThat(Long.parseLong(second[2])).isPositive().isLessThan(Long.parseLong(first[2]) / 2);
       assertThat(String.join("\n", Scrape.of(cluster.address()).samples()))
@@ -76,7 +77,7 @@ final class IncrementalBackupIT {
     Files.move(processes.directory().resolve("data"), processes.directory().resolve("lost"));
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();
-      run(tally, "backup --keep 1 --to " + to);
+      tally.succeed("backup --keep 1 --to " + to);
       List<String> clusters =
           backups("list", to).lines().stream().map(line -> line.split("\t", -1)[4]).toList();
       assertThat(clusters).hasSize(3).allMatch(id -> id.matches("[0-9a-f]{16}"));
@@ -84,28 +85,28 @@ final class IncrementalBackupIT {
       assertThat(tally.run("restore", to, "--namespace", "shop").stderr())
           .contains("has backups of 2 clusters");
 
-      run(tally, "restore " + to + " --backup " + first[3]);
+      tally.succeed("restore " + to + " --backup " + first[3]);
       assertThat(counts(tally)).isEqualTo(atFirst);
       assertThat(secret(tally, "--url http://" + cluster.address())).isEqualTo(secret);
 
       assertThat(backups("prune", to, "--keep", "1").lines()).containsExactly(first[3]);
       assertThat(backups("check", to).exitCode()).isZero();
-      run(tally, "restore " + to + " --replace --namespace shop --backup " + second[3]);
+      tally.succeed("restore " + to + " --replace --namespace shop --backup " + second[3]);
       assertThat(replay(tally, older)).isEqualTo(new ReplayTotals(0, OLD_EVENTS, 0));
       assertThat(counts(tally)).isEqualTo(List.of(byKey, byCountry));
-      run(tally, "verify");
+      tally.succeed("verify");
 
-      run(tally, "backup --keep 1 --to " + to);
+      tally.succeed("backup --keep 1 --to " + to);
       assertThat(backups("prune", to, "--keep", "0", "--cluster", clusters.get(0)).lines())
           .containsExactly(second[3]);
       assertThat(backups("list", to).lines()).singleElement().asString().endsWith(clusters.get(2));
 
       Path block = repository.resolve(new DirectoryStore(repository).list("blocks/").firstKey());
       Files.write(block, Arrays.copyOf(Files.readAllBytes(block), (int) Files.size(block) - 1));
-      run(tally, "namespace delete shop");
+      tally.succeed("namespace delete shop");
       assertThat(backups("check", to).exitCode()).isEqualTo(1);
       assertThat(tally.run("restore", to, "--replace").stderr()).contains(block + " is damaged");
-      assertThat(run(tally, "namespace list").stdout()).doesNotContain("shop");
+      assertThat(tally.succeed("namespace list").stdout()).doesNotContain("shop");
     }
   }
 
@@ -129,17 +130,18 @@ final class IncrementalBackupIT {
   }
 
   private static ReplayTotals replay(Tally tally, Path events) {
-    Tally.Outcome outcome =
-        tally.replay(
-            events,
-            "shop",
-            "--key key --time time --event-id id --label country --metric sales".split(" "));
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return ReplayTotals.of(outcome);
+    return ReplayTotals.of(
+        tally
+            .replay(
+                events,
+                "shop",
+                "--key key --time time --event-id id --label country --metric sales".split(" "))
+            .assertSuccess());
   }
 
   private static String secret(Tally tally, String options) {
-    return run(tally, "webhook set pager --namespace shop --output tsv " + options)
+    return tally
+        .succeed("webhook set pager --namespace shop --output tsv " + options)
         .lastLine()
         .replaceAll(".*\t", "");
   }
@@ -151,20 +153,13 @@ final class IncrementalBackupIT {
     return Stream.of(query, query + " --by country")
         .map(
             each ->
-                run(tally, each).lines().stream()
+                tally.succeed(each).lines().stream()
                     .map(line -> line.split("\t", -1))
                     .filter(row -> row[row.length - 2].matches("key-.*|c[0-9]"))
                     .collect(
                         Collectors.toMap(
                             row -> row[row.length - 2], row -> Long.valueOf(row[row.length - 1]))))
         .toList();
-  }
-
-  private static Tally.Outcome run(Tally tally, String commandLine) {
-    String[] words = commandLine.split(" ", -1);
-    Tally.Outcome outcome = tally.run(words[0], Arrays.copyOfRange(words, 1, words.length));
-    assertThat(outcome.exitCode()).as(commandLine + ": " + outcome.stderr()).isZero();
-    return outcome;
   }
 
   private static Tally.Outcome backups(String... options) {

@@ -82,9 +82,7 @@ final class OperatedClusterIT {
   }
 
   private static String run(String command, String... options) {
-    Tally.Outcome outcome = cluster.tally(OBSERVER).run(command, options);
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return outcome.stdout();
+    return cluster.tally(OBSERVER).run(command, options).assertSuccess().stdout();
   }
 
   /** Waits until the status fails with a problem, and has further lines. */

@@ -41,20 +41,16 @@ final class RestoreIT {
       TallyProcess replay = tally.startReplayOfStdin(SET, SET.namespace());
       new LineFeed(SET, replay.stdin()).allowAll();
       assertThat(tally.outcome(replay, Duration.ofSeconds(90)).exitCode()).isZero();
-      assertDone(tally.run("snapshot", "create", "whole", "--namespace", SET.namespace()));
-      assertDone(tally.run("snapshot", "export", "whole", "--to", file.toString()));
+      tally.succeed("snapshot", "create", "whole", "--namespace", SET.namespace());
+      tally.succeed("snapshot", "export", "whole", "--to", file.toString());
       cluster.process().kill9();
     }
     try (ProcessCluster cluster = ProcessCluster.startOfRanges(processes, OTHER_RANGES)) {
       Tally tally = cluster.tally();
-      assertDone(tally.run("snapshot", "restore", file.toString(), "--namespace", "elsewhere"));
+      tally.succeed("snapshot", "restore", file.toString(), "--namespace", "elsewhere");
       TruthChecks checks = new TruthChecks(tally, cluster.api(), processes.directory());
       checks.assertEveryCount(SET, "elsewhere", 1);
       checks.assertTop20(SET, "elsewhere");
     }
-  }
-
-  private static void assertDone(Tally.Outcome outcome) {
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
   }
 }

@@ -3,7 +3,6 @@ package org.tallyring.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -12,7 +11,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.systemtests.cluster.Standalone;
-import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 
@@ -36,31 +34,31 @@ final class TenantBackupIT {
         recordHours(cluster, tenant);
       }
       String backup = "backup --incremental --output tsv --to " + to;
-      String first = run(cluster.tally(), backup).lastLine().split("\t", -1)[3];
+      String first = cluster.tally().succeed(backup).lastLine().split("\t", -1)[3];
       recordHours(cluster, "t11");
       recordHours(cluster, "t47");
 
       assertThat(
-              run(cluster.tally(), backup).lines().stream()
+              cluster.tally().succeed(backup).lines().stream()
                   .map(line -> line.split("\t", -1))
                   .filter(row -> !row[2].equals("0"))
                   .map(row -> row[0]))
           .containsExactly("t11", "t47");
 
-      run(cluster.tally(), "namespace delete t12");
-      run(cluster.tally(), "restore " + to + " --replace --backup " + first);
+      cluster.tally().succeed("namespace delete t12");
+      cluster.tally().succeed("restore " + to + " --replace --backup " + first);
       for (String tenant : List.of("t47", "t11", "t12")) {
         for (String time :
             List.of("--window all", "--start 2026-01-01T00:00:00Z --end 2026-01-05T04:00:00Z")) {
           assertThat(
-                  run(
-                          cluster.tally(),
-                          "top --metric sales --output tsv --namespace " + tenant + " " + time)
+                  cluster
+                      .tally()
+                      .succeed("top --metric sales --output tsv --namespace " + tenant + " " + time)
                       .lines())
               .containsExactly("1\t" + tenant + "-0\t50", "2\t" + tenant + "-1\t50");
         }
       }
-      run(cluster.tally(), "verify");
+      cluster.tally().succeed("verify");
     }
   }
 
@@ -75,12 +73,5 @@ final class TenantBackupIT {
           .setEventTimeMillis(FIRST_MILLIS + hour * 3_600_000L);
     }
     cluster.api().counters().record(request.build());
-  }
-
-  private static Tally.Outcome run(Tally tally, String commandLine) {
-    String[] words = commandLine.split(" ", -1);
-    Tally.Outcome outcome = tally.run(words[0], Arrays.copyOfRange(words, 1, words.length));
-    assertThat(outcome.exitCode()).as(commandLine + ": " + outcome.stderr()).isZero();
-    return outcome;
   }
 }

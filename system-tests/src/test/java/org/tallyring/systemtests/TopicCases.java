@@ -539,9 +539,10 @@ abstract class TopicCases {
           assertThat(stopped.stderr()).contains(cause);
         }
         Path file = orders.write(directory, format, format);
-        Tally.Outcome replay =
-            cluster().tally().run("replay", options(mapping, "--namespace", name, file.toString()));
-        assertThat(replay.exitCode()).as(replay.stderr()).isZero();
+        cluster()
+            .tally()
+            .run("replay", options(mapping, "--namespace", name, file.toString()))
+            .assertSuccess();
         assertOrders(name, format, orders, List.of());
       }
     }
@@ -580,11 +581,10 @@ abstract class TopicCases {
     namespaces.forEach(cluster()::awaitNamespace);
 
     TallyProcess reader = command("shop", "shop-topic", Orders.options("--group", "shop"));
-    Tally.Outcome replay =
-        cluster()
-            .tally()
-            .run("replay", Orders.options("--namespace", "shop-file", orders.file().toString()));
-    assertThat(replay.exitCode()).as(replay.stderr()).isZero();
+    cluster()
+        .tally()
+        .run("replay", Orders.options("--namespace", "shop-file", orders.file().toString()))
+        .assertSuccess();
     var posted =
         cluster()
             .api()

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,6 +28,7 @@ final class ChangeEventsIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   private static int namespaces;
@@ -35,11 +36,6 @@ final class ChangeEventsIT {
   @BeforeAll
   static void connect() {
     cluster = Standalone.shared(processes);
-  }
-
-  @AfterAll
-  static void disconnect() {
-    cluster.close();
   }
 
   @ParameterizedTest
@@ -116,9 +112,7 @@ final class ChangeEventsIT {
             file, namespace, "--metric=file", "--key=after.sku", "--time=after.at", "--source=s");
     assertThat(cluster.api().counts(namespace, "file", List.of("a"))).containsEntry("a", 100L);
 
-    Tally.Outcome undo = replay(file, namespace, "key=sku&time=at&source=s&undo");
-
-    assertThat(undo.exitCode()).as(undo.stderr()).isZero();
+    replay(file, namespace, "key=sku&time=at&source=s&undo").assertSuccess();
     assertCounts(namespace, "a", 0);
   }
 

@@ -20,7 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,6 +53,7 @@ final class DecimalsIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   @BeforeAll
@@ -98,13 +99,6 @@ final class DecimalsIT {
           .join();
     }
     cluster.api().awaitFreshRankings(NAMESPACE, "revenue");
-  }
-
-  @AfterAll
-  static void closeCluster() {
-    if (cluster != null) {
-      cluster.close();
-    }
   }
 
   @ParameterizedTest
@@ -303,14 +297,12 @@ final class DecimalsIT {
   }
 
   private static List<String> tally(String command, String... options) {
-    Tally.Outcome outcome =
-        cluster
-            .tally()
-            .run(
-                command,
-                ObjectArrays.concat(
-                    options, new String[] {"--namespace", NAMESPACE}, String.class));
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return outcome.lines();
+    return cluster
+        .tally()
+        .run(
+            command,
+            ObjectArrays.concat(options, new String[] {"--namespace", NAMESPACE}, String.class))
+        .assertSuccess()
+        .lines();
   }
 }

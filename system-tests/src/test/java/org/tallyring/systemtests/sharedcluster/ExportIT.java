@@ -48,7 +48,6 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.PostgresServer;
-import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
@@ -339,9 +338,7 @@ final class ExportIT {
             ? List.of(postgres.address(), "--password-file", password.toString())
             : List.of(directory.toString()));
 
-    Tally.Outcome export = cluster.tally().run("export", options.toArray(String[]::new));
-
-    assertThat(export.exitCode()).as(export.stderr()).isZero();
+    cluster.tally().succeed("export", options.toArray(String[]::new));
     String table =
         toDatabase
             ? "(select *, labels->>'country' as country, labels->>'device' as device from tally_label_counts) as labelled"

@@ -13,7 +13,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,6 +48,7 @@ final class FineSpansIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   @BeforeAll
@@ -56,17 +57,8 @@ final class FineSpansIT {
     tally("namespace", "create", NAMESPACE);
   }
 
-  @AfterAll
-  static void closeCluster() {
-    if (cluster != null) {
-      cluster.close();
-    }
-  }
-
   private static Tally.Outcome tally(String command, String... arguments) {
-    Tally.Outcome outcome = cluster.tally().run(command, arguments);
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return outcome;
+    return cluster.tally().run(command, arguments).assertSuccess();
   }
 
   /** Runs a command in {@link #NAMESPACE}. */

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,18 +27,12 @@ final class InvalidLinesIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   @BeforeAll
   static void startCluster() {
     cluster = Standalone.shared(processes);
-  }
-
-  @AfterAll
-  static void closeCluster() {
-    if (cluster != null) {
-      cluster.close();
-    }
   }
 
   @Test

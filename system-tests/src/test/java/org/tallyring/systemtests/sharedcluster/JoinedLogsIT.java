@@ -38,8 +38,6 @@ final class JoinedLogsIT {
               .formatted(page));
     }
     Path file = Files.writeString(processes.directory().resolve("joined.log"), lines);
-    Tally.Outcome outcome = cluster.tally().replay(file, "joined-logs", "--source", "web");
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return outcome;
+    return cluster.tally().replay(file, "joined-logs", "--source", "web").assertSuccess();
   }
 }

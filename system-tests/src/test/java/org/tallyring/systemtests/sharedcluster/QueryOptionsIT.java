@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,6 +38,7 @@ final class QueryOptionsIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   @BeforeAll
@@ -64,13 +65,6 @@ final class QueryOptionsIT {
       events.add(event("tied", key, 2, 7, ""));
     }
     post("/options/events", String.join("\n", events));
-  }
-
-  @AfterAll
-  static void closeCluster() {
-    if (cluster != null) {
-      cluster.close();
-    }
   }
 
   private static String event(String metric, String key, int day, int delta, String labels) {
@@ -326,8 +320,9 @@ final class QueryOptionsIT {
   private static void replay(String namespace, String name, String key, String delta) {
     Path file = BuildPaths.data().resolveSibling("cases").resolve(name);
     assumeTrue(Files.exists(file), () -> "optional test data is absent: " + file);
-    Tally.Outcome outcome =
-        cluster.tally().replay(file, namespace, "--key", key, "--time", "time", "--delta", delta);
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
+    cluster
+        .tally()
+        .replay(file, namespace, "--key", key, "--time", "time", "--delta", delta)
+        .assertSuccess();
   }
 }

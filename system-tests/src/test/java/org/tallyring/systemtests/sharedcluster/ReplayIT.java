@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,18 +32,12 @@ final class ReplayIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   @BeforeAll
   static void startCluster() {
     cluster = Standalone.forDataSets(processes);
-  }
-
-  @AfterAll
-  static void closeCluster() {
-    if (cluster != null) {
-      cluster.close();
-    }
   }
 
   static Stream<DataSet> sets() {
@@ -107,8 +101,7 @@ final class ReplayIT {
   void aReplayedFileIsCountedExactly(DataSet set) {
     Tally tally = cluster.tally();
     String namespace = set.namespace();
-    Tally.Outcome created = tally.createArchive(set, namespace);
-    assertThat(created.exitCode()).as(created.stderr()).isZero();
+    tally.createArchive(set, namespace).assertSuccess();
     long startNanos = System.nanoTime();
 
     Tally.Outcome replay = tally.replay(set, namespace, TIMEOUT);

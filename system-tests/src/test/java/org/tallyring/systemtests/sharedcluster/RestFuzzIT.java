@@ -8,7 +8,7 @@ import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -82,6 +82,7 @@ final class RestFuzzIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   private final Random random = new Random(Seed.get());
@@ -94,13 +95,6 @@ final class RestFuzzIT {
         {"name":"fuzz","time_zone":"Europe/Berlin","metrics":[{"name":"best","strategy":"max"},
          {"name":"sales","scale":2,"round":"half-up","horizon":"1m","labels":["country"]}]}""";
     assertThat(cluster.api().post("/v1/namespaces", definition).status()).isEqualTo(200);
-  }
-
-  @AfterAll
-  static void closeCluster() {
-    if (cluster != null) {
-      cluster.close();
-    }
   }
 
   @ParameterizedTest

@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,6 +59,7 @@ final class SpansIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   /** The file's events for {@link #METRIC}, in time order. */
@@ -105,20 +106,11 @@ final class SpansIT {
   }
 
   private static void succeed(String command, String... arguments) {
-    Tally.Outcome outcome = cluster.tally().run(command, arguments);
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
+    cluster.tally().succeed(command, arguments);
   }
 
   private static void replayInto(String namespace) {
-    Tally.Outcome replay = cluster.tally().replay(SET, namespace, REPLAY_TIMEOUT);
-    assertThat(replay.exitCode()).as(replay.stderr()).isZero();
-  }
-
-  @AfterAll
-  static void closeCluster() {
-    if (cluster != null) {
-      cluster.close();
-    }
+    cluster.tally().replay(SET, namespace, REPLAY_TIMEOUT).assertSuccess();
   }
 
   @ParameterizedTest
@@ -199,9 +191,7 @@ final class SpansIT {
   private static List<String> run(String command, String[] options, String... more) {
     List<String> all = new ArrayList<>(List.of(options));
     all.addAll(List.of(more));
-    Tally.Outcome outcome = cluster.tally().run(command, all.toArray(String[]::new));
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return outcome.lines();
+    return cluster.tally().run(command, all.toArray(String[]::new)).assertSuccess().lines();
   }
 
   @Test

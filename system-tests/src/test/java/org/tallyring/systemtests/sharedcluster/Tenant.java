@@ -45,9 +45,7 @@ record Tenant(Standalone cluster, String name) {
 
   /** Runs a command that must succeed. */
   Tally.Outcome run(String line) {
-    Tally.Outcome outcome = attempt(line);
-    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-    return outcome;
+    return attempt(line).assertSuccess();
   }
 
   TallyringClient client() {

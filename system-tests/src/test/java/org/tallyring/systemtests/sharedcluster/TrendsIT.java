@@ -19,7 +19,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +50,7 @@ final class TrendsIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private static Standalone cluster;
 
   private final String namespace = "trends-" + UUID.randomUUID();
@@ -58,11 +59,6 @@ final class TrendsIT {
   @BeforeAll
   static void start() {
     cluster = Standalone.shared(processes);
-  }
-
-  @AfterAll
-  static void closeCluster() {
-    cluster.close();
   }
 
   private void add(String key, long count, long millis) {

@@ -15,7 +15,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,18 +34,11 @@ final class DashboardIT {
   @RegisterExtension static final Tab tab = new Tab();
   @RegisterExtension static final Site site = new Site();
 
-  private static Shop shop;
+  @AutoClose private static Shop shop;
 
   @BeforeAll
   static void load() throws SQLException {
     shop = new Shop(site);
-  }
-
-  @AfterAll
-  static void close() throws SQLException {
-    if (shop != null) {
-      shop.close();
-    }
   }
 
   private static List<String> ranking(String where, String metric, String order, String page) {

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,7 +32,7 @@ final class RolesIT {
   private static String reader;
   private static String site;
   private static String admin;
-  private static TallyringClient client;
+  @AutoClose private static TallyringClient client;
 
   @BeforeAll
   static void start() throws IOException {
@@ -70,13 +70,6 @@ final class RolesIT {
         .tls(security.authority())
         .token(token)
         .build();
-  }
-
-  @AfterAll
-  static void stop() {
-    if (client != null) {
-      client.close();
-    }
   }
 
   private static void signIn(String token) {

@@ -2,7 +2,7 @@ package org.tallyring.systemtests.ui;
 
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,18 +18,11 @@ final class UsersPageIT {
   @RegisterExtension static final Tab tab = new Tab();
   @RegisterExtension static final Site site = new Site();
 
-  private static Shop shop;
+  @AutoClose private static Shop shop;
 
   @BeforeAll
   static void load() throws SQLException {
     shop = new Shop(site);
-  }
-
-  @AfterAll
-  static void close() throws SQLException {
-    if (shop != null) {
-      shop.close();
-    }
   }
 
   private static List<String> funnel(String first, String second, String filter) {
