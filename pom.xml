@@ -1194,6 +1194,9 @@
               <include>**/*IT.java</include>
             </includes>
             <groups>${test.tags}</groups>
+            <!-- Concurrent tiers must not share these files. -->
+            <tempDir>failsafe-${tally.tier}</tempDir>
+            <summaryFile>${project.build.directory}/test-reports/${tally.tier}/failsafe-summary.xml</summaryFile>
             <reportsDirectory>${project.build.directory}/test-reports/${tally.tier}</reportsDirectory>
             <systemPropertyVariables>
               <tally.tier>${tally.tier}</tally.tier>
@@ -1453,7 +1456,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Builds nothing, for running a tier on what `mvn package -DskipTests` has built. -->
+      <!-- Builds nothing, for running a tier on what `mvn package -DskipTests` has built. Two tiers can then run at once. -->
       <id>prebuilt</id>
       <properties>
         <!-- Jars are still packaged, if only to be found unchanged: other modules resolve them that way. -->
@@ -1464,7 +1467,6 @@
         <license.skipAddThirdParty>true</license.skipAddThirdParty>
         <maven.clean.skip>true</maven.clean.skip>
         <maven.main.skip>true</maven.main.skip>
-        <maven.resources.skip>true</maven.resources.skip>
         <maven.source.skip>true</maven.source.skip>
         <protobuf.skip>true</protobuf.skip>
       </properties>
@@ -1476,6 +1478,13 @@
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
                 <!-- The property maven.test.skip would also skip running the tests. -->
+                <skip>true</skip>
+              </configuration>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-resources-plugin</artifactId>
+              <configuration>
                 <skip>true</skip>
               </configuration>
             </plugin>

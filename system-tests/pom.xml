@@ -136,7 +136,7 @@
             <tally.maven.repository>${settings.localRepository}</tally.maven.repository>
             <!-- So that a project elsewhere is built with plug-ins that are here already. -->
             <tally.maven.plugins>-Dresources.version=${maven-resources-plugin.version} -Dcompiler.version=${maven-compiler-plugin.version} -Dsurefire.version=${maven-surefire.version}</tally.maven.plugins>
-            <tally.work>${project.build.directory}/system-tests</tally.work>
+            <tally.work>${project.build.directory}/system-tests/${tally.tier}</tally.work>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -17,6 +17,8 @@
 
   <properties>
     <shaded>org.tallyring.shaded</shaded>
+    <shaded.rebuild>true</shaded.rebuild>
+    <shaded.phase>package</shaded.phase>
   </properties>
 
   <dependencies>
@@ -38,7 +40,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <!-- There is never anything new to pack here, and the classes of the last build would win over the client's. -->
-          <forceCreation>true</forceCreation>
+          <forceCreation>${shaded.rebuild}</forceCreation>
         </configuration>
       </plugin>
       <plugin>
@@ -46,6 +48,7 @@
         <artifactId>maven-shade-plugin</artifactId>
         <executions>
           <execution>
+            <phase>${shaded.phase}</phase>
             <goals>
               <goal>shade</goal>
             </goals>
@@ -122,4 +125,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>prebuilt</id>
+      <properties>
+        <shaded.rebuild>false</shaded.rebuild>
+        <shaded.phase>none</shaded.phase>
+      </properties>
+    </profile>
+  </profiles>
 </project>
