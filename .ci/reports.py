@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Fails if a test is in no tier, or was skipped. Run it after all three tiers."""
+"""Fails if a test is in no tier, or was skipped. Run it after all tiers."""
 
 import re
 import sys
@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parent.parent
 # The first includes the default tier.
-TIERS = ("extended", "integrations", "clusters")
+TIERS = ("extended", "integrations", "chaos", "clusters")
 TEST = re.compile(r"^ *@(\w*Test|TestFactory|Property|Example)\b", re.MULTILINE)
 TAG = re.compile(r"^ *@Tag\((.*)\)", re.MULTILINE)
 SOAK_METHOD = re.compile(r"^ +@Tag\(Tier\.SOAK\)", re.MULTILINE)
@@ -54,7 +54,7 @@ def problems() -> Iterator[str]:
                 yield f"{name} has a method that only a soak runs; move it to a class of that tier"
             has_tests = name.endswith(("Test", "IT")) or TEST.search(source)
             if has_tests and name not in ran and not EXEMPT.search(source):
-                yield f"{name} ran in no tier; name it *Test or *IT, and run all three tiers"
+                yield f"{name} ran in no tier; name it *Test or *IT, and run all tiers"
 
 
 if __name__ == "__main__":
