@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,10 +34,11 @@ import org.tallyring.topology.window.WindowLevel;
 final class HistoryIT {
 
   private static final int EVENTS = 250_000;
+  private static final int THIRD = 20_000;
   private static final int KEYS = 2_000;
   private static final long FIRST_MILLIS = 1_767_225_600_000L;
   private static final String COLUMNS =
-      "--format csv --key key --time time --event-id id --label country --metric sales";
+      "--format csv --key key --time time --label country --metric sales";
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -48,7 +50,8 @@ final class HistoryIT {
     Path events = generate();
     try (Standalone cluster = Standalone.withHeap(processes, "128m")) {
       Tally tally = cluster.tally();
-      importThroughFaults(cluster, Files.readAllBytes(events));
+      assertThat(replay(tally, events, "shop")).isEqualTo(new ReplayTotals(EVENTS, 0, 0));
+      importThroughFaults(cluster, Files.readAllLines(events).subList(0, 1 + 3 * THIRD));
 
       assertCounts(cluster, "shop");
       assertThat(tally.succeed("verify").stdout()).contains(" 0 mismatches");
@@ -56,8 +59,7 @@ final class HistoryIT {
       tally.succeed("snapshot", "create", "aged", "--namespace", "shop");
       tally.succeed("snapshot", "export", "aged", "--to", backup.toString());
       tally.succeed("snapshot", "restore", backup.toString(), "--namespace", "copy");
-      assertThat(ReplayTotals.of(tally.replay(events, "copy", COLUMNS.split(" ")).assertSuccess()))
-          .isEqualTo(new ReplayTotals(0, EVENTS, 0));
+      assertThat(replay(tally, events, "copy")).isEqualTo(new ReplayTotals(0, EVENTS, 0));
       assertCounts(cluster, "copy");
       await()
           .untilAsserted(
@@ -68,25 +70,31 @@ final class HistoryIT {
     }
   }
 
-  private static void importThroughFaults(Standalone cluster, byte[] events) throws IOException {
+  private static ReplayTotals replay(Tally tally, Path events, String namespace) {
+    return ReplayTotals.of(
+        tally.replay(events, namespace, (COLUMNS + " --event-id id").split(" ")).assertSuccess());
+  }
+
+  /** Imports labels without event ids, so that only the producer session deduplicates retries. */
+  private static void importThroughFaults(Standalone cluster, List<String> lines) {
     Tally tally = cluster.tally();
     TallyProcess replay =
-        tally.begin("replay", ("- --create --namespace shop " + COLUMNS).split(" "));
-    int tenth = events.length / 10;
-    try (OutputStream input = replay.stdin()) {
-      input.write(events, 0, tenth);
-      await().until(() -> cluster.api().increments() > 0);
+        tally.begin("replay", ("- --create --namespace resent " + COLUMNS).split(" "));
+    try (PrintStream input = new PrintStream(replay.stdin(), true, StandardCharsets.UTF_8)) {
+      input.println(String.join("\n", lines.subList(0, THIRD)));
+      await().until(() -> cluster.api().increments() > EVENTS);
       tally.succeed("drain shard-2");
-      input.write(events, tenth, 7 * tenth);
-      await().until(() -> cluster.api().increments() >= EVENTS * 3 / 4);
-      // Batches of this part are in flight at the kill.
-      input.write(events, 8 * tenth, tenth);
+      input.println(String.join("\n", lines.subList(THIRD, 2 * THIRD)));
+      await().until(() -> cluster.api().increments() > EVENTS + THIRD);
       cluster.process().kill9();
       cluster.restart();
-      input.write(events, 9 * tenth, events.length - 9 * tenth);
+      input.println(String.join("\n", lines.subList(2 * THIRD, lines.size())));
     }
     assertThat(ReplayTotals.of(tally.outcome(replay, Duration.ofSeconds(90)).assertSuccess()))
-        .isEqualTo(new ReplayTotals(EVENTS, 0, 0));
+        .isEqualTo(new ReplayTotals(3 * THIRD, 0, 0));
+    Map<String, Long> expected = new TreeMap<>();
+    lines.stream().skip(1).forEach(line -> expected.merge(line.split(",", -1)[3], 1L, Long::sum));
+    assertCountries(cluster, "resent", expected);
   }
 
   /** One event per second; 10% are up to a day late. */
@@ -121,13 +129,23 @@ final class HistoryIT {
           .isEqualTo(firstDay);
       assertThat(client.rankings().rank("sales", "key-0", day, 0).count())
           .isEqualTo(firstDay.get("key-0"));
+    }
+    assertCountries(cluster, namespace, countries);
+  }
+
+  @SuppressWarnings("deprecation")
+  private static void assertCountries(
+      Standalone cluster, String namespace, Map<String, Long> expected) {
+    cluster.api().awaitFreshRankings(namespace, "sales");
+    try (TallyringClient client =
+        TallyringClient.builder().servers(cluster.address()).namespace(namespace).build()) {
       Map<String, Long> counted = new TreeMap<>();
       client
           .rankings()
           .breakdown("sales", "country", WindowSelection.allTime(), 20)
           .rows()
           .forEach(row -> counted.put(row.value(), row.count()));
-      assertThat(counted).isEqualTo(countries);
+      assertThat(counted).isEqualTo(expected);
     }
   }
 }
