@@ -114,11 +114,6 @@ public final class ProcessCluster implements AutoCloseable {
     return new ProcessCluster(processes, Kind.NODES, directories, ranges, "").started();
   }
 
-  /** Starts a cluster that runs an earlier release. */
-  public static ProcessCluster startEarlier(Processes processes, Path jar) {
-    return new ProcessCluster(processes, Kind.PLAIN, Map.of(), RANGES, "").startedFrom(jar);
-  }
-
   /** As {@link #startNodes}, with an earlier release. */
   public static ProcessCluster startEarlierNodes(Processes processes, Path jar) {
     return new ProcessCluster(processes, Kind.NODES, Map.of(), RANGES, "").startedFrom(jar);
