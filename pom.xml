@@ -194,7 +194,7 @@
       TieredStopAtLevel, UseSerialGC: most tests end before C2 compilation pays off.
       Xms, MetaspaceSize: each step of growth costs a full collection.
     -->
-    <test.argLine>--add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Xms1g -Xmx1g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${test.jvmOptions}</test.argLine>
+    <test.argLine>--add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Xms1g -Xmx1g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MarkSweepAlwaysCompactCount=1 ${test.jvmOptions}</test.argLine>
     <!-- Options that depend on the machine. -->
     <test.jvmOptions></test.jvmOptions>
 
