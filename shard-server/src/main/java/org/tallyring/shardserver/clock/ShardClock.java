@@ -152,9 +152,10 @@ public final class ShardClock implements InstantSource {
     update();
     long offset = millis - monotonicMillis.getAsLong();
     if (latestWitnessed == UNKNOWN) {
-// Until now it was only assumed.
-confirmed = UNKNOWN; }
-latestWitnessed = Math.max(latestWitnessed, offset);
+      // Until now it was only assumed.
+      confirmed = UNKNOWN;
+    }
+    latestWitnessed = Math.max(latestWitnessed, offset);
     if (Math.abs(followed - offset) <= TOLERATED_MILLIS) {
       confirmed = followed;
     } else if (offset < followed) {
