@@ -70,7 +70,10 @@ final class UpgradeIT {
       awaitStatus(cluster, "format " + StorageFormat.LATEST);
       // These writes switch the ranges, whose journals then have both formats.
       String events =
-          IntStream.range(0, 1_000).mapToObj("{\"key\":\"%d\"}"::formatted).toList().toString();
+          IntStream.range(0, 1_000)
+              .mapToObj("{\"metric\":\"clicks\",\"key\":\"%d\"}"::formatted)
+              .toList()
+              .toString();
       assertThat(cluster.api().post("/v1/namespaces/default/events", events).status())
           .isEqualTo(200);
       cluster.replace(Tier.isSoak() ? cluster.names() : List.of("node-2"), null);

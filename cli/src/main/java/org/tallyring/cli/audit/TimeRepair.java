@@ -32,6 +32,10 @@ record TimeRepair(Console console, ServerConnection connection) {
       listing.print(format, console.out());
     }
     console.out().flush();
+    if (ahead.isEmpty()) {
+      console.note("no range is ahead of " + timeOf(response));
+      return;
+    }
     console.note(
         "%s of %s ranges %s to %s"
             .formatted(
@@ -39,6 +43,7 @@ record TimeRepair(Console console, ServerConnection connection) {
                 response.getAheadMillisCount(),
                 confirmation.isDryRun() ? "would return" : "returned",
                 timeOf(response)));
+    console.note("expired windows stay expired, which can include the current hour and day");
   }
 
   private RepairTimeResponse call(boolean dryRun) {

@@ -108,8 +108,12 @@ final class RangeQueries {
   }
 
   private OwnedRange.Publication published(RankingFloors floors, Set<Long> namespaceUids) {
+    long now = clock.millis();
     Set<Long> covered =
-        namespaceUids.stream().filter(engine.reads()::isCurrent).collect(Collectors.toSet());
+        namespaceUids.stream()
+            .filter(engine.reads()::isCurrent)
+            .filter(uid -> !engine.reads().hasExpiredOpenWindow(uid, now))
+            .collect(Collectors.toSet());
     if (!latestCovered.containsAll(covered)) {
       // The last publication may be older than a restore.
       latest = null;

@@ -13,6 +13,7 @@ import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.event.AlertedNamespaces;
@@ -29,8 +30,10 @@ import org.tallyring.shardserver.engine.state.HeldNamespace;
 import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.time.JournalTime;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Queries of a range's applied state. Confined to the range's writer, which passes the immutable
@@ -189,6 +192,22 @@ public final class EngineReads {
   public long watermarkMillis(long namespaceUid) {
     NamespaceCounts namespace = state.held(namespaceUid);
     return namespace == null ? Long.MIN_VALUE : namespace.watermarkMillis();
+  }
+
+  /**
+   * Whether a wrong clock has expired the hour or day of a time. A publication cannot report that.
+   */
+  public boolean hasExpiredOpenWindow(long namespaceUid, long nowMillis) {
+    // Only then is it worth loading the namespace.
+    boolean possible =
+        state.time.millis() > nowMillis + BatchValidator.MAX_AHEAD_MILLIS
+            || nowMillis - state.time.returnedToMillis() < 2 * JournalTime.REPORTED_MILLIS;
+    HeldNamespace held = state.namespaces.find(namespaceUid);
+    NamespaceCounts namespace =
+        held == null ? null : possible ? state.namespaces.get(namespaceUid) : held.counts();
+    return namespace != null
+        && Math.max(namespace.edges().of(WindowLevel.HOUR), namespace.edges().of(WindowLevel.DAY))
+            > nowMillis;
   }
 
   /** The time to which journal time last returned; 0 if it never has. */
