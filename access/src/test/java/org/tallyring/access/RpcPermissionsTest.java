@@ -69,12 +69,14 @@ final class RpcPermissionsTest {
       AdminService/DeleteWebhook: admin:shop admin:* peer
       AdminService/DrainShard: admin:* peer
       AdminService/ExportSnapshot: admin:* peer
+      AdminService/FinalizeUpgrade: admin:* peer
       AdminService/GetMetricStats: read:shop admin:shop read:* admin:* peer
       AdminService/GetNamespace: read:shop ingest:shop write:shop admin:shop read:* write:* admin:* peer
       AdminService/GetNamespaceUse: read:shop admin:shop read:* admin:* peer
       AdminService/GetStatus: read:* admin:* peer
       AdminService/GetUsage: read:other admin:other read:shop admin:shop read:* admin:* peer
       AdminService/HoldJournal: admin:* peer
+      AdminService/HoldUpgrade: admin:* peer
       AdminService/ImportSnapshot: admin:* peer
       AdminService/ListBookies: read:* admin:* peer
       AdminService/ListIncrements: read:shop admin:shop read:* admin:* peer
@@ -88,6 +90,7 @@ final class RpcPermissionsTest {
       AdminService/RecordTaskSuccess: admin:* peer
       AdminService/RemoveBookie: admin:* peer
       AdminService/RepairHistory: admin:* peer
+      AdminService/RepairTime: admin:* peer
       AdminService/ResetUndoneSource: admin:shop admin:* peer
       AdminService/RestoreSnapshot: admin:* peer
       AdminService/SetNamespaceLimits: admin:* peer
