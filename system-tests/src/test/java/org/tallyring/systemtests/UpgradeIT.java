@@ -48,7 +48,7 @@ final class UpgradeIT {
       awaitVersion(cluster, PreviousRelease.VERSION);
 
       cluster.upgrade("node-1");
-      assertThat(cluster.tally().run("upgrade", "hold").stdout()).contains("you can roll back");
+      assertThat(cluster.tally().succeed("upgrade hold").stdout()).contains("you can roll back");
       assertThat(cluster.tally().run("upgrade", "finalize").stderr())
           .contains("Upgrade every shard");
       for (String name : List.of("node-2", "node-3")) {
