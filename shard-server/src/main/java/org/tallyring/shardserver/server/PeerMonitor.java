@@ -8,8 +8,10 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -33,6 +35,9 @@ final class PeerMonitor implements AutoCloseable {
 
   /** With this shard's own, the fewest clocks that outvote a wrong one. */
   private static final int MIN_PEERS = 2;
+
+  /** How often a shard that is not monitored is polled for its vote. */
+  private static final Duration VOTE_INTERVAL = Duration.ofSeconds(1);
 
   /** The error of a vote is at most half of this. */
   private static final Duration MAX_ROUND_TRIP = Duration.ofSeconds(1);
@@ -58,6 +63,12 @@ final class PeerMonitor implements AutoCloseable {
 
   private SortedMap<String, Member> registered = Collections.emptySortedMap();
   private List<Member> monitored = List.of();
+
+  /** The shards that only vote, if too few are monitored. */
+  private List<Member> voters = List.of();
+
+  private final Set<Long> awaitedVoters = ConcurrentHashMap.newKeySet();
+
   private volatile List<Long> suspected = List.of();
 
   PeerMonitor(
@@ -82,6 +93,8 @@ final class PeerMonitor implements AutoCloseable {
           }
         };
     var unused = thread.scheduleWithFixedDelay(check, interval, interval, TimeUnit.NANOSECONDS);
+    long millis = VOTE_INTERVAL.toMillis();
+    unused = thread.scheduleWithFixedDelay(this::pollVoters, millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /** The incarnations of the monitored shards that do not respond. */
@@ -95,7 +108,9 @@ final class PeerMonitor implements AutoCloseable {
     return environment
         .orTimeout(
             CompletableFuture.allOf(
-                monitored.stream().map(this::heartbeat).toArray(CompletableFuture<?>[]::new)),
+                Stream.concat(monitored.stream(), voters.stream())
+                    .map(this::heartbeat)
+                    .toArray(CompletableFuture<?>[]::new)),
             MAX_ROUND_TRIP)
         .handle((all, failure) -> failure == null);
   }
@@ -104,17 +119,22 @@ final class PeerMonitor implements AutoCloseable {
     SortedMap<String, Member> previous = registered;
     registered = watch.view().registered();
     if (!registered.equals(previous)) {
-      List<Member> assigned = Suspicions.monitoredBy(shardId, registered);
-      monitored =
-          Stream.concat(assigned.stream(), registered.values().stream())
-              .filter(member -> !member.getId().equals(shardId))
-              .distinct()
-              .limit(Math.max(MIN_PEERS, assigned.size()))
+      monitored = Suspicions.monitoredBy(shardId, registered);
+      // Starting after this shard spreads the polls over the cluster.
+      voters =
+          Stream.of(registered.tailMap(shardId), registered.headMap(shardId))
+              .flatMap(part -> part.values().stream())
+              .filter(member -> !member.getId().equals(shardId) && !monitored.contains(member))
+              .limit(Math.max(0, MIN_PEERS - monitored.size()))
               .toList();
       peers.keySet().retainAll(monitored.stream().map(Member::getIncarnation).toList());
       environment
           .clock()
-          .setPeers(monitored.stream().map(Member::getId).collect(Collectors.toSet()));
+          .setPeers(
+              Stream.concat(monitored.stream(), voters.stream())
+                  .map(Member::getId)
+                  .collect(Collectors.toSet()));
+      pollVoters();
     }
   }
 
@@ -129,6 +149,16 @@ final class PeerMonitor implements AutoCloseable {
                 environment.clock().vote(member.getId(), millis + roundTrip.toMillis() / 2);
               }
             });
+  }
+
+  private synchronized void pollVoters() {
+    for (Member voter : voters) {
+      if (awaitedVoters.add(voter.getIncarnation())) {
+        var unused =
+            heartbeat(voter)
+                .whenComplete((time, failure) -> awaitedVoters.remove(voter.getIncarnation()));
+      }
+    }
   }
 
   private synchronized List<Long> check() {

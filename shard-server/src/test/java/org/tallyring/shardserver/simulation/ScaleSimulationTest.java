@@ -59,7 +59,7 @@ final class ScaleSimulationTest {
             cost.of(SimulatedPeers.HEARTBEATS)
                 + cost.of(SimulatedPeers.CALLS)
                 + cost.of(SimulatedAggregator.POLLS))
-        .isLessThan(24L * shards * IDLE_SECONDS);
+        .isLessThan(21L * shards * IDLE_SECONDS);
   }
 
   private static void loseZone(SimulatedCluster cluster) {
