@@ -91,6 +91,8 @@
     <commons-text.version>1.15.0</commons-text.version>
     <!-- Held at 6.2.0, class files of Java 8: those of 9.x are of Java 25. -->
     <datasketches.version>6.2.0</datasketches.version>
+    <!-- The version that BookKeeper uses. -->
+    <hppc.version>0.9.1</hppc.version>
     <error-prone-annotations.version>2.52.0</error-prone-annotations.version>
     <!-- Reads workbooks as a stream: a sheet of a million rows takes no more memory than one of ten. -->
     <fastexcel.version>0.19.0</fastexcel.version>
@@ -783,6 +785,11 @@
         <groupId>org.apache.datasketches</groupId>
         <artifactId>datasketches-java</artifactId>
         <version>${datasketches.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.carrotsearch</groupId>
+        <artifactId>hppc</artifactId>
+        <version>${hppc.version}</version>
       </dependency>
       <dependency>
         <groupId>ch.qos.logback</groupId>

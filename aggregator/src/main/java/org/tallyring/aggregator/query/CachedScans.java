@@ -89,7 +89,6 @@ final class CachedScans {
               .distinct()
               .toList());
     }
-    ScanRequest built = request.setNamespace(namespace.getName()).build();
 
     boolean settled =
         endMillis <= nowMillis - Namespaces.latenessMillis(namespace) - SETTLING_MILLIS;
@@ -97,6 +96,7 @@ final class CachedScans {
         !RequestChecks.isPaged(plan.request())
             && plan.request().getRankOf().isEmpty()
             && plan.request().getKeysCount() == 0;
+    ScanRequest built = request.setNamespace(namespace.getName()).setReuse(!cached).build();
     Duration lifetime =
         settled
             ? FINAL_LIFETIME

@@ -460,6 +460,7 @@ final class QueryRun {
     ScanRequest.Builder request =
         ScanRequest.newBuilder()
             .setPlan(time.scan().toBuilder().clearKeys().addAllKeys(keys))
+            .setRowOnly(!plan.request().getRankOf().isEmpty())
             .setRows(RowSelection.newBuilder().setK(keys.size()));
     return scan(time, request)
         .thenApply(

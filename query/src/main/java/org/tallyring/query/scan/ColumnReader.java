@@ -213,7 +213,11 @@ final class ColumnReader {
     if (Sampling.isDigitMetric(column.getMetric())) {
       return 0;
     }
-    return lacksValues ? Long.MAX_VALUE : Math.abs(Math.max(unknown(), -Long.MAX_VALUE));
+    return lacksValues ? Long.MAX_VALUE : bound(unknown());
+  }
+
+  static long bound(long unknown) {
+    return Math.abs(Math.max(unknown, -Long.MAX_VALUE));
   }
 
   CountQuality quality() {

@@ -92,11 +92,14 @@ final class Group {
     IntToLongFunction[] counts =
         Arrays.stream(inputs).mapToObj(this::byKey).toArray(IntToLongFunction[]::new);
     long[] row = new long[columns.size()];
-    int[] slots = new int[keys.size()];
-    long[] values = new long[slots.length];
-    int size = 0;
-    for (int slot = 0; slot < slots.length; slot++) {
-      if (slot % KEYS_PER_CHECKPOINT == 0) {
+    GroupColumn first = columns.get(0);
+    int[] candidates =
+        scorer.needsFirstInput() && !plan.getZeros() ? columns.get(inputs[0]).usedSlots() : null;
+    int size = candidates == null ? keys.size() : candidates.length;
+    RankedRows.Builder rows = new RankedRows.Builder(plan, keys, size);
+    for (int index = 0; index < size; index++) {
+      int slot = candidates == null ? index : candidates[index];
+      if (index % KEYS_PER_CHECKPOINT == 0) {
         checkpoint.run();
       }
       if (!selected.test(slot)) {
@@ -106,25 +109,16 @@ final class Group {
         row[inputs[i]] = counts[i].applyAsLong(slot);
       }
       if (scorer.isDefined(row) && scorer.mayBeRanked(row)) {
-        slots[size] = slot;
-        values[size] = scorer.value(row);
-        boolean ranked =
-            scorer.isRanked(row, values[size]) || (plan.getZeros() && keys.exists(slot));
-        size += ranked ? 1 : 0;
+        long value = scorer.value(row);
+        if (scorer.isRanked(row, value) || (plan.getZeros() && keys.exists(slot))) {
+          rows.add(slot, value, rows.timed ? first.timeMillis(slot) : 0);
+        }
       }
     }
     List<IntToLongFunction> outputs =
         plan.getOutputs() == 1 && !plan.hasScoring()
             ? List.of()
             : IntStream.range(0, plan.getOutputs()).mapToObj(this::byKey).toList();
-    return new KeyRanking(
-        keys,
-        plan.getAscending(),
-        size == slots.length ? slots : Arrays.copyOf(slots, size),
-        size == values.length ? values : Arrays.copyOf(values, size),
-        plan.getFirstTies()
-            ? Arrays.stream(slots, 0, size).mapToLong(columns.get(0)::timeMillis).toArray()
-            : new long[0],
-        outputs);
+    return new KeyRanking(rows.build(), outputs);
   }
 }

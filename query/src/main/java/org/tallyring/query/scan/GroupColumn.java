@@ -20,7 +20,7 @@ final class GroupColumn {
   enum Mode {
     /** Only their sum. */
     SUM,
-    /** In an array by slot. */
+    /** By slot. */
     DENSE,
     /** In a list, for when many groups are filled at once or few keys have cells. */
     LIST
@@ -67,7 +67,9 @@ final class GroupColumn {
   private final Aggregate sum = new Aggregate();
   private final Map<Integer, Users> users = new HashMap<>();
 
-  /** By slot if dense, otherwise next to {@link #slots}. */
+  private @Nullable SlotSums bySlot;
+
+  /** In mode {@link Mode#LIST}, next to {@link #slots}. */
   private long[] counts = NO_COUNTS;
 
   private int[] slots = NO_SLOTS;
@@ -94,12 +96,12 @@ final class GroupColumn {
   }
 
   void add(int slot, long count) {
-    if (empty) {
-      empty = false;
-      counts = mode == Mode.DENSE ? new long[keys] : NO_COUNTS;
-    }
+    empty = false;
     if (mode == Mode.DENSE) {
-      counts[slot] += count;
+      if (bySlot == null) {
+        bySlot = new SlotSums(keys);
+      }
+      bySlot.add(slot, count);
     } else if (mode == Mode.SUM) {
       sum.add(count);
     } else {
@@ -163,18 +165,23 @@ final class GroupColumn {
     if (lookup != null) {
       return lookup;
     }
-    if (counts.length == 0) {
-      return users.isEmpty() ? slot -> 0 : slot -> estimate(users.get(slot));
-    }
-    long[] dense = mode == Mode.DENSE ? counts : addTo(new long[keys]);
-    return slot -> dense[slot];
+    return users.isEmpty() ? sums()::get : slot -> estimate(users.get(slot));
   }
 
-  private long[] addTo(long[] dense) {
-    for (int i = 0; i < size; i++) {
-      dense[slots[i]] += counts[i];
+  /** Ascending slots, among which are all that have a count. Null if any slot may have one. */
+  int @Nullable [] usedSlots() {
+    return values == null && isAdditive() ? sums().slots() : null;
+  }
+
+  private SlotSums sums() {
+    if (bySlot != null) {
+      return bySlot;
     }
-    return dense;
+    SlotSums sums = new SlotSums(keys);
+    for (int i = 0; i < size; i++) {
+      sums.add(slots[i], counts[i]);
+    }
+    return sums;
   }
 
   private static long estimate(@Nullable Users ofKey) {
@@ -189,7 +196,9 @@ final class GroupColumn {
    */
   void forEachActive(long[] scratch, ActiveKeys consumer) {
     users.keySet().forEach(slot -> consumer.accept(slot, 1));
-    addTo(scratch);
+    for (int i = 0; i < size; i++) {
+      scratch[slots[i]] += counts[i];
+    }
     for (int i = 0; i < size; i++) {
       if (scratch[slots[i]] > 0) {
         consumer.accept(slots[i], scratch[slots[i]]);
@@ -207,7 +216,12 @@ final class GroupColumn {
       return sum.toProto();
     }
     Aggregate total = new Aggregate();
-    int cells = lookup != null ? keys : mode == Mode.DENSE ? counts.length : size;
+    if (bySlot != null) {
+      for (int slot : bySlot.slots()) {
+        total.add(selected.test(slot) ? bySlot.get(slot) : 0);
+      }
+    }
+    int cells = lookup != null ? keys : size;
     for (int i = 0; i < cells; i++) {
       if (selected.test(mode == Mode.DENSE ? i : slots[i])) {
         total.add(lookup == null ? counts[i] : lookup.applyAsLong(i));

@@ -5,68 +5,103 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
-import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.ScanPlan;
 
 /**
- * The ranked keys of one group in one range. Thread-safe.
- *
- * <p>A selection takes one pass over the unsorted rows. The rows are sorted only when many
- * selections make binary search the cheaper plan, as with pages and frequent rank queries.
+ * The ranked keys of one group in one range: a base, and the changes since it was built. Immutable,
+ * so successive rankings share their base, and a reader of pages keeps its moment.
  */
 final class KeyRanking {
 
-  /** Sorting costs about as much as this many passes. */
-  private static final int PASSES_PER_SORT = 8;
+  private final RankedRows base;
 
-  private final RangeKeys keys;
-  private final boolean ascending;
+  /** The rows of the base that no longer hold. */
+  private final RankedRows outdated;
 
-  /** Ascending. */
-  private final int[] slots;
+  /** The rows that replace them, and those of new keys. */
+  private final RankedRows changed;
 
-  private final long[] values;
-
-  /** The times that order equal values; empty if only keys do. */
-  private final long[] times;
+  /** The rows that updates have copied since the base was built. */
+  private final long copied;
 
   /** The counts by slot of each output column; empty if the value is the only count. */
   private final List<IntToLongFunction> outputs;
 
-  private int passes;
-  private int @Nullable [] sorted;
-
-  KeyRanking(
-      RangeKeys keys,
-      boolean ascending,
-      int[] slots,
-      long[] values,
-      long[] times,
-      List<IntToLongFunction> outputs) {
-    this.keys = keys;
-    this.ascending = ascending;
-    this.slots = slots;
-    this.values = values;
-    this.times = times;
+  KeyRanking(RankedRows base, List<IntToLongFunction> outputs) {
+    this.base = base;
     this.outputs = outputs;
+    changed = new RankedRows.Builder(base.plan, base.keys, 0).build();
+    outdated = changed;
+    copied = 0;
+  }
+
+  private KeyRanking(KeyRanking before, RankedRows outdated, RankedRows changed) {
+    this.outdated = outdated;
+    this.changed = changed;
+    base = before.base;
+    outputs = before.outputs;
+    copied = before.copied + outdated.size() + changed.size();
   }
 
   int size() {
-    return slots.length;
+    return base.size() - outdated.size() + changed.size();
   }
 
-  /** The approximate heap size. */
-  long bytes() {
-    return 16L * slots.length
-        + 8L * times.length
-        + (long) Long.BYTES * outputs.size() * keys.size();
+  ScanPlan plan() {
+    return base.plan;
+  }
+
+  /** See {@link RankedView#forEachPart}. */
+  void forEachPart(ObjLongConsumer<Object> parts) {
+    parts.accept(base, base.bytes() + (long) Long.BYTES * outputs.size() * base.keys.size());
+    parts.accept(this, 1_024 + outdated.bytes() + changed.bytes());
+  }
+
+  boolean isIndexed() {
+    return base.isIndexed() && outdated.isIndexed() && changed.isIndexed();
+  }
+
+  /** The rows of those slots that are ranked. The slots must ascend. */
+  RankedRows rowsOf(int... slots) {
+    RankedRows.Builder found = new RankedRows.Builder(plan(), changed.keys, slots.length);
+    for (int slot : slots) {
+      RankedRows rows = changed.find(slot) >= 0 || outdated.find(slot) >= 0 ? changed : base;
+      int row = rows.find(slot);
+      if (row >= 0) {
+        found.add(rows, row);
+      }
+    }
+    return found.build();
+  }
+
+  /** All rows. */
+  RankedRows rows() {
+    return copied == 0 ? base : base.with(outdated.slots, changed);
+  }
+
+  /**
+   * Replaces a result of {@link #rowsOf}. The changes are folded into a new base once copying them
+   * has cost as much as that does.
+   */
+  KeyRanking replace(RankedRows before, RankedRows after) {
+    RankedRows.Builder ofBase = new RankedRows.Builder(plan(), after.keys, before.size());
+    for (int row = 0; row < before.size(); row++) {
+      if (changed.find(before.slots[row]) < 0) {
+        ofBase.add(before, row);
+      }
+    }
+    KeyRanking next =
+        new KeyRanking(
+            this, outdated.with(new int[0], ofBase.build()), changed.with(before.slots, after));
+    return next.copied > base.size() ? new KeyRanking(next.rows(), outputs) : next;
   }
 
   /**
@@ -79,165 +114,108 @@ final class KeyRanking {
       List<KeyRow> probes,
       Predicate<ByteString> inRange,
       ScanGroup.Builder group) {
-    int[] order =
-        order(
-            selection.getSkip() > 0
-                ? PASSES_PER_SORT + 1
-                : (selection.getK() > 0 ? 1 : 0) + probes.size());
     if (selection.getK() > 0) {
       group.addAllRows(
-          nearest(
-              order,
-              selection.hasAfter() ? new Pivot(selection.getAfter()) : null,
-              1,
+          page(
+              selection.hasAfter() ? selection.getAfter() : null,
               selection.getSkip(),
               selection.getK()));
     }
+    boolean equalTies = selection.getEqualTies();
     for (KeyRow probe : probes) {
-      Pivot pivot = new Pivot(probe);
-      IntPredicate before =
-          selection.getEqualTies()
-              ? row -> pivot.compareValue(row) < 0
-              : row -> pivot.compare(row) < 0;
-      int own =
-          inRange.test(probe.getKey())
-              ? Arrays.binarySearch(slots, keys.slotOf(probe.getKey()))
-              : -1;
+      int own = inRange.test(probe.getKey()) ? ownRowsBefore(probe, equalTies) : 0;
       group
           .addPositionsBuilder()
-          .setBefore(count(order, before) - (own >= 0 && before.test(own) ? 1 : 0))
-          .addAllAbove(neighbors(order, probe, -1, selection.getNeighbors()))
-          .addAllBelow(neighbors(order, probe, 1, selection.getNeighbors()));
+          .setBefore(countBefore(probe, equalTies) - own)
+          .addAllAbove(neighbors(probe, -1, selection.getNeighbors()))
+          .addAllBelow(neighbors(probe, 1, selection.getNeighbors()));
     }
   }
 
-  private List<KeyRow> neighbors(int @Nullable [] order, KeyRow probe, int direction, int limit) {
+  private int countBefore(KeyRow pivot, boolean onlyValue) {
+    return base.countBefore(pivot, onlyValue)
+        - outdated.countBefore(pivot, onlyValue)
+        + changed.countBefore(pivot, onlyValue);
+  }
+
+  /** A probe can be newer than this ranking, in which its key then has another value. */
+  private int ownRowsBefore(KeyRow probe, boolean onlyValue) {
+    RangeKeys keys = changed.keys;
+    int slot = probe.hasSlot() ? probe.getSlot() : -1;
+    if (slot < 0
+        || (slot < keys.size() && !Arrays.equals(keys.get(slot), probe.getKey().toByteArray()))) {
+      if (isIndexed() && countThrough(probe) > countBefore(probe, false)) {
+        return 0;
+      }
+      slot = keys.slotOf(probe.getKey());
+    }
+    return rowsOf(slot).countBefore(probe, onlyValue);
+  }
+
+  /** As {@link #countBefore}, including an equal row. */
+  private int countThrough(KeyRow pivot) {
+    ByteString successor = pivot.getKey().concat(ByteString.copyFrom(new byte[1]));
+    return countBefore(pivot.toBuilder().setKey(successor).build(), false);
+  }
+
+  private List<KeyRow> page(@Nullable KeyRow after, int skip, int limit) {
+    if (skip == 0) {
+      return nearest(after, 1, limit);
+    }
+    long start = (long) skip + (after == null ? 0 : countThrough(after));
+    if (start >= size()) {
+      return List.of();
+    }
+    // The last skipped row is the later of the last skipped ones of the two parts.
+    KeyRow last =
+        Stream.of(base, changed)
+            .flatMap(
+                rows -> {
+                  int[] order = rows.sort();
+                  int end =
+                      RankedRows.endOfPrefix(
+                          order, 0, row -> countThrough(row(rows, row)) <= start);
+                  return end == 0 ? Stream.empty() : Stream.of(row(rows, order[end - 1]));
+                })
+            .max(RowOrder.of(plan().getAscending()))
+            .orElseThrow();
+    return nearest(last, 1, limit);
+  }
+
+  private List<KeyRow> neighbors(KeyRow probe, int direction, int limit) {
     return limit == 0
         ? List.of()
-        : nearest(order, new Pivot(probe), direction, 0, limit + 1).stream()
+        : nearest(probe, direction, limit + 1).stream()
             .filter(row -> !row.getKey().equals(probe.getKey()))
             .limit(limit)
             .toList();
   }
 
-  /** The rows in rank order, or null while passes are cheaper. */
-  private synchronized int @Nullable [] order(int morePasses) {
-    if (sorted == null) {
-      passes += morePasses;
-      if (passes > PASSES_PER_SORT) {
-        sorted =
-            IntStream.range(0, size())
-                .boxed()
-                .sorted(this::compare)
-                .mapToInt(Integer::intValue)
-                .toArray();
-      }
+  private List<KeyRow> nearest(@Nullable KeyRow pivot, int direction, int limit) {
+    Stream<KeyRow> ofBase =
+        base.nearest(pivot, direction, limit, row -> outdated.find(base.slots[row]) < 0)
+            .mapToObj(row -> row(base, row));
+    if (changed.size() == 0) {
+      return ofBase.toList();
     }
-    return sorted;
+    Comparator<KeyRow> order = RowOrder.of(plan().getAscending());
+    return Stream.concat(
+            ofBase,
+            changed
+                .nearest(pivot, direction, limit, row -> true)
+                .mapToObj(row -> row(changed, row)))
+        .sorted(direction > 0 ? order : order.reversed())
+        .limit(limit)
+        .toList();
   }
 
-  private int compare(int row, int other) {
-    int byValue = RowOrder.compare(ascending, values[row], values[other]);
-    int byTime = byValue != 0 ? byValue : Long.compare(time(row), time(other));
-    return byTime != 0 ? byTime : keys.compare(slots[row], slots[other]);
-  }
-
-  private long time(int row) {
-    return times.length == 0 ? 0 : times[row];
-  }
-
-  /** The number of rows that pass a test which holds for a prefix of the ranking. */
-  private int count(int @Nullable [] order, IntPredicate test) {
-    int low = 0;
-    if (order == null) {
-      for (int row = 0; row < size(); row++) {
-        low += test.test(row) ? 1 : 0;
-      }
-      return low;
-    }
-    for (int high = size(); low < high; ) {
-      int middle = (low + high) >>> 1;
-      if (test.test(order[middle])) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
-  }
-
-  /**
-   * The rows next to a pivot, nearest first.
-   *
-   * @param pivot null for the start of the ranking
-   * @param direction 1 for the rows after it, -1 for those before it
-   * @param skip the number of nearest rows to omit; 0 unless the rows are sorted
-   */
-  private List<KeyRow> nearest(
-      int @Nullable [] order, @Nullable Pivot pivot, int direction, int skip, int limit) {
-    if (order != null) {
-      int first =
-          pivot == null
-              ? 0
-              : direction > 0
-                  ? count(order, row -> pivot.compare(row) <= 0)
-                  : count(order, row -> pivot.compare(row) < 0) - 1;
-      return IntStream.iterate(
-              first + direction * Math.min(skip, size()),
-              at -> at >= 0 && at < size(),
-              at -> at + direction)
-          .limit(limit)
-          .mapToObj(at -> row(order[at]))
-          .toList();
-    }
-    Comparator<Integer> nearestFirst = (row, other) -> direction * compare(row, other);
-    PriorityQueue<Integer> heap = new PriorityQueue<>(nearestFirst.reversed());
-    int farthest = -1;
-    for (int row = 0; row < size(); row++) {
-      if ((farthest < 0 || direction * compare(row, farthest) < 0)
-          && (pivot == null || direction * pivot.compare(row) > 0)) {
-        heap.add(row);
-        if (heap.size() > limit) {
-          heap.remove();
-        }
-        farthest = heap.size() == limit ? heap.element() : -1;
-      }
-    }
-    return heap.stream().sorted(nearestFirst).map(this::row).toList();
-  }
-
-  private KeyRow row(int row) {
+  KeyRow row(RankedRows rows, int row) {
     KeyRow.Builder message =
         KeyRow.newBuilder()
-            .setKey(UnsafeByteOperations.unsafeWrap(keys.get(slots[row])))
-            .setValue(values[row])
-            .setTimeMillis(time(row));
-    outputs.forEach(output -> message.addCounts(output.applyAsLong(slots[row])));
-    return (outputs.isEmpty() ? message.addCounts(values[row]) : message).build();
-  }
-
-  /** A row that need not be in this ranking. */
-  private final class Pivot {
-
-    private final long value;
-    private final long time;
-    private final byte[] key;
-
-    Pivot(KeyRow row) {
-      value = row.getValue();
-      time = row.getTimeMillis();
-      key = row.getKey().toByteArray();
-    }
-
-    int compareValue(int row) {
-      return RowOrder.compare(ascending, values[row], value);
-    }
-
-    /** Negative if a row ranks before this one. */
-    int compare(int row) {
-      int byValue = compareValue(row);
-      int byTime = byValue != 0 ? byValue : Long.compare(time(row), time);
-      return byTime != 0 ? byTime : Arrays.compareUnsigned(keys.get(slots[row]), key);
-    }
+            .setKey(UnsafeByteOperations.unsafeWrap(rows.keys.get(rows.slots[row])))
+            .setValue(rows.values[row])
+            .setTimeMillis(rows.tieMillis(row));
+    outputs.forEach(output -> message.addCounts(output.applyAsLong(rows.slots[row])));
+    return (outputs.isEmpty() ? message.addCounts(rows.values[row]) : message).build();
   }
 }

@@ -1,6 +1,7 @@
 package org.tallyring.query.scan;
 
 import com.google.protobuf.ByteString;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import org.tallyring.proto.internal.v1.Probe;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -13,9 +14,9 @@ import org.tallyring.proto.internal.v1.ScanResponse;
 public final class RankedView {
 
   /** The result without rows. Its only group is the root. */
-  private final ScanResponse summary;
+  final ScanResponse summary;
 
-  private final KeyRanking ranking;
+  final KeyRanking ranking;
 
   RankedView(ScanResponse summary, KeyRanking ranking) {
     this.summary = summary;
@@ -37,8 +38,23 @@ public final class RankedView {
     return response.build();
   }
 
-  /** The heap that the view takes, approximately. */
-  public long bytes() {
-    return 1_024 + ranking.bytes();
+  /** Whether a selection visits only a few rows besides those that it returns. */
+  public boolean isIndexed() {
+    return ranking.isIndexed();
+  }
+
+  /** Whether the updates from another view to this one have changed no row. */
+  public boolean hasRowsOf(RankedView earlier) {
+    return ranking == earlier.ranking;
+  }
+
+  /** Whether every increment is known to be in the counts that were read. */
+  public boolean hasAllLabels() {
+    return summary.getUnknownBound() == 0;
+  }
+
+  /** Visits the objects that take heap, with their sizes. Successive views share some of them. */
+  public void forEachPart(ObjLongConsumer<Object> parts) {
+    ranking.forEachPart(parts);
   }
 }

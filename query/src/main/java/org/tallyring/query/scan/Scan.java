@@ -6,10 +6,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.StringJoiner;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.Condition;
+import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.window.Intervals;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -103,6 +107,65 @@ public final class Scan {
   /** Whether the result is one ranking of keys, which a {@link RankedView} can hold. */
   public boolean isOneRanking() {
     return plan.getRankKeys() && plan.getBy().isEmpty() && slices.isEmpty();
+  }
+
+  /** Whether the result ranks all keys by one count, so that a {@link ViewUpdate} can follow it. */
+  public boolean isMaintainable() {
+    return isOneRanking()
+        && plan.getColumnsCount() == 1
+        && !plan.getColumns(0).hasBaseline()
+        && !plan.hasScoring()
+        && !plan.getZeros()
+        && plan.getConditionsCount() + plan.getKeysCount() == 0
+        && plan.getPrefix().isEmpty()
+        && plan.getContains().isEmpty()
+        && plan.getSearch().isEmpty()
+        && period.subtracted().isEmpty();
+  }
+
+  /** The same scan of another time. */
+  public Scan of(Interval other) {
+    return new Scan(
+        plan.toBuilder().setPeriod(Period.newBuilder().addAdded(Intervals.toProto(other))).build(),
+        other.width().calendar());
+  }
+
+  /** How far this scan's span has slid from another's. Empty unless they mostly overlap. */
+  public OptionalLong slideMillis(Scan other) {
+    Interval span = intervals().get(0);
+    Interval from = other.intervals().get(0);
+    long distance =
+        Math.abs(span.startMillis() - from.startMillis())
+            + Math.abs(span.endMillis() - from.endMillis());
+    return intervals().size() == 1
+            && other.intervals().size() == 1
+            && span.level() == from.level()
+            && span.width().equals(from.width())
+            && distance < span.endMillis() - span.startMillis()
+            && Math.abs(span.startMillis() - from.startMillis())
+                < from.endMillis() - from.startMillis()
+        ? OptionalLong.of(distance)
+        : OptionalLong.empty();
+  }
+
+  /** Describes what is read, without keys and label values. */
+  @Override
+  public String toString() {
+    StringJoiner text = new StringJoiner("; ");
+    bounds.forEach(
+        (metric, intervals) ->
+            intervals.forEach(
+                time ->
+                    text.add(
+                        metric
+                            + (readsLabels(metric) ? " by label" : "")
+                            + (time.level() == WindowLevel.ALL
+                                ? " of all time"
+                                : " from "
+                                    + time.width().calendar().text(time.startMillis())
+                                    + " to "
+                                    + time.width().calendar().text(time.endMillis())))));
+    return text + (slices.isEmpty() ? "" : ", in " + slices.size() + " steps");
   }
 
   BucketSet period() {

@@ -79,6 +79,13 @@ public final class Scorer {
     return !scoring.getRatio() || counts[inputs[1]] != 0;
   }
 
+  /** Whether a row is ranked only if its first input is not 0. */
+  boolean needsFirstInput() {
+    return scoring.getBaselineMillis() > 0
+        ? !ascending && scoring.getMinCount() > 0
+        : inputs.length == 1;
+  }
+
   /** False for most rows that are not ranked by growth, without computing their score. */
   boolean mayBeRanked(long[] counts) {
     if (!scoring.hasUsual()) {

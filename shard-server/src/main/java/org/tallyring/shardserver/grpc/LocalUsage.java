@@ -91,6 +91,7 @@ final class LocalUsage {
         total.setMaxMemoryBytes(namespace.getLimits().getMaxMemory());
         total.setChargedBytes(quotas.of(namespace).use().getMemory());
       }
+      total.setQueryMillis(quotas.of(namespace).queryMillis());
       int index = 2 * totals.size();
       total.setHeapBytes(ranges.stream().mapToLong(sizes -> sizes[index]).sum());
       total.setDiskBytes(ranges.stream().mapToLong(sizes -> sizes[index + 1]).sum());

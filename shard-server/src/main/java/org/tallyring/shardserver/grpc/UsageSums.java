@@ -34,7 +34,8 @@ final class UsageSums {
     if (a.hasChargedBytes()) {
       sum.setChargedBytes(a.getChargedBytes() + b.getChargedBytes());
     }
-    return sum.setHeapBytes(a.getHeapBytes() + b.getHeapBytes())
+    return sum.setQueryMillis(a.getQueryMillis() + b.getQueryMillis())
+        .setHeapBytes(a.getHeapBytes() + b.getHeapBytes())
         .setDiskBytes(a.getDiskBytes() + b.getDiskBytes())
         .build();
   }

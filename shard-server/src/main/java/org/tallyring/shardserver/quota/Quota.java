@@ -2,6 +2,8 @@ package org.tallyring.shardserver.quota;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.NamespaceUse;
@@ -29,6 +31,7 @@ public final class Quota {
   /** The bytes that count against {@code max_memory}, by range. */
   private final Map<Object, Long> memory = new HashMap<>();
 
+  private final LongAdder queryNanos = new LongAdder();
   private @Nullable TokenBucket bucket;
   private NamespaceUse others = NamespaceUse.getDefaultInstance();
   private int shards = 1;
@@ -104,6 +107,15 @@ public final class Quota {
       keys.put(range, held + newKeys);
     }
     return room;
+  }
+
+  /** Adds the time that a query has worked on this shard. */
+  public void addQueryTime(long nanos) {
+    queryNanos.add(nanos);
+  }
+
+  public long queryMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(queryNanos.sum());
   }
 
   /** Sets a range's key count. */

@@ -76,6 +76,7 @@ class AllOperationsModelTest {
 
   private static final class Run {
     private final Random random;
+    private final ViewChecks views;
     private final ModelCounts model = new ModelCounts();
     private final NamespaceDefinition.Builder definition =
         NamespaceDefinition.newBuilder()
@@ -127,6 +128,7 @@ class AllOperationsModelTest {
 
     Run(long seed) {
       random = new Random(seed);
+      views = new ViewChecks(seed);
       cluster = new ModelCluster(1 << random.nextInt(2), StorageFormat.LATEST, seed);
       cluster.evict(pick(List.of(FlushingEngine.Eviction.values())));
       METRICS.forEach(name -> definition.addMetricsBuilder().setName(name));
@@ -160,6 +162,7 @@ class AllOperationsModelTest {
       define();
       for (int step = 0; step < STEPS; step++) {
         pick(operations).run();
+        views.check(cluster, definition, now);
         cluster.owner(random.nextInt(cluster.ranges())).step();
         check(key());
       }

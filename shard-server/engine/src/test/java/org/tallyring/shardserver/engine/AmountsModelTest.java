@@ -64,6 +64,7 @@ class AmountsModelTest {
 
   private static final class Run {
     private final Random random;
+    private final ViewChecks views;
     private final NamespaceDefinition.Builder definition =
         NamespaceDefinition.newBuilder().setEventIdHorizonMillis(3_000 * DAY);
     private final List<Counted> counted = new ArrayList<>();
@@ -79,6 +80,7 @@ class AmountsModelTest {
 
     Run(long seed) {
       random = new Random(seed);
+      views = new ViewChecks(seed);
       cluster = new ModelCluster(1 << random.nextInt(2), StorageFormat.LATEST, seed);
       if (seed % 3 == 0) {
         cluster.evict(
@@ -109,6 +111,7 @@ class AmountsModelTest {
       define();
       for (int step = 0; step < 100; step++) {
         pick(operations).run();
+        views.check(cluster, definition, now);
         cluster.owner(random.nextInt(cluster.ranges())).step();
         check(pick(METRICS.subList(0, 3)), key());
       }

@@ -36,7 +36,7 @@ final class FrozenRange implements RangeCounts {
   FrozenRange(NamespaceCounts namespace, Scan scan) {
     this.scan = scan;
     KeyTable table = namespace.keys();
-    stored = new StoredKeys(table.frozenKeys(), table.size());
+    stored = keysOf(table);
     List<ByteString> named = scan.plan().getKeysList();
     for (int index = 0; index < named.size(); index++) {
       indexes.put(table.slotOf(named.get(index).toByteArray()), index);
@@ -54,6 +54,10 @@ final class FrozenRange implements RangeCounts {
                 namespace, counts, scan, named.isEmpty() ? null : indexes, this::keys));
       }
     }
+  }
+
+  static RangeKeys keysOf(KeyTable table) {
+    return new StoredKeys(table.frozenKeys(), table.size());
   }
 
   @Override

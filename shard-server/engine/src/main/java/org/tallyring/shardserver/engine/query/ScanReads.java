@@ -74,6 +74,15 @@ public final class ScanReads {
   }
 
   /**
+   * The reads of a scan that is one ranking.
+   *
+   * @param checkpoint called often by a scan; it stops the scan by throwing
+   */
+  public ViewReads view(long namespaceUid, Scan scan, Runnable checkpoint) {
+    return new ViewReads(this, namespaceUid, state.namespaces.get(namespaceUid), scan, checkpoint);
+  }
+
+  /**
    * Freezes what a scan reads, so that another thread can run it while the writer continues.
    *
    * @throws KeysNotHeldException if it needs every key of a metric that counts heavy hitters

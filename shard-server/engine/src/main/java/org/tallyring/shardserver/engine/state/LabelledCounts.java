@@ -46,6 +46,7 @@ public final class LabelledCounts {
   private List<String> labels;
   private final LabelSets sets;
 
+  private final MetricCounts metric;
   private final MetricCounts counts;
   private final History history;
   private final DailyLabelLimits limits;
@@ -70,6 +71,7 @@ public final class LabelledCounts {
       MetricBuckets buckets,
       History history) {
     this.history = history;
+    this.metric = metric;
     this.limits = new DailyLabelLimits(labels.size());
     this.labels = List.copyOf(labels);
     this.sets = new LabelSets(keys, labels.size());
@@ -220,6 +222,7 @@ public final class LabelledCounts {
             ? limits.day(counts.buckets().width().start(WindowLevel.DAY, rows.timesMillis[from]))
             : null;
     CellStrategy cellStrategy = counts.cellStrategy();
+    ChangeLog changes = metric.changes();
     for (int i = 0; i < count; i++) {
       int row = from + i;
       if (cellStrategy != null && !cellStrategy.counts(rows, row)) {
@@ -235,6 +238,16 @@ public final class LabelledCounts {
       if (set != KeyTable.NO_SLOT) {
         // Writes at an index of at most i, so it overwrites no unread guess.
         scratch.append(rows, row, set);
+      }
+      if (changes != null) {
+        combinationOf[i] = set == KeyTable.NO_SLOT ? KeyTable.NO_SLOT : sets.combination(set);
+      }
+    }
+    if (changes != null) {
+      changes.setCombinations(combinationOf, count);
+      if (scratch.size < count && metric.keepsValues()) {
+        // Only a scan shows whether a value without its labels is the chosen one.
+        metric.dropViews();
       }
     }
     if (scratch.size > 0) {

@@ -73,6 +73,9 @@ public final class MetricCounts {
   /** Changes the {@link CountsVersion} on a swap or a deletion. Not stored in snapshots. */
   private int invalidations;
 
+  /** Null unless a view follows this metric. */
+  private @Nullable ChangeLog changes;
+
   private long hits;
 
   /** The number of pruned entries, excluding those of the current log. */
@@ -116,6 +119,7 @@ public final class MetricCounts {
   }
 
   private void setStrategy(Strategy newStrategy) {
+    dropViews();
     strategy = newStrategy;
     exact = newStrategy.isExact();
     bucketWidth = newStrategy.bucketWidth().in(buckets.width().calendar());
@@ -183,6 +187,26 @@ public final class MetricCounts {
 
   public void noteQuotaSpan(long millis) {
     quotaSpanMillis = Math.max(quotaSpanMillis, millis);
+  }
+
+  /** Logs increments from now on, for as long as the result is reachable. */
+  public ChangeLog.Position follow() {
+    if (changes == null) {
+      changes = new ChangeLog(keys);
+    }
+    return changes.position();
+  }
+
+  @Nullable ChangeLog changes() {
+    return changes;
+  }
+
+  /** Required after any change of counts that is not an increment. */
+  void dropViews() {
+    if (changes != null) {
+      changes.close();
+      changes = null;
+    }
   }
 
   boolean isExact() {
@@ -409,6 +433,7 @@ public final class MetricCounts {
 
   /** Makes aggregators drop their cached results of final windows. */
   void invalidateResults() {
+    dropViews();
     lateCorrections++;
     invalidations++;
   }
@@ -448,6 +473,9 @@ public final class MetricCounts {
     boolean complete = true;
     long increments = rows.increments(from, to);
     hits += increments;
+    if (changes != null && !changes.append(rows, from, to)) {
+      dropViews();
+    }
     boolean interleaved = exact && openWindows.bind(cursor.current);
     long sum = interleaved ? RunningTotal.of(rows.deltas, from, to) : 0;
     for (WindowLevel level : LEVELS) {
