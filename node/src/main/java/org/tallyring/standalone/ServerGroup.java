@@ -191,14 +191,13 @@ public final class ServerGroup implements AutoCloseable {
   public CompletableFuture<Void> connectAggregator() {
     AggregatorServer started = aggregator();
     started.retryDiscovery();
-    // The first collection uses gRPC, to open the connections that all other queries need.
+    // The first collection uses gRPC, to open the connections that admin calls and streams need.
     return started
         .complete()
         .thenRun(
             () ->
                 shardsByAddress.forEach(
-                    (address, shard) ->
-                        started.addInProcessShard(address, shard::collectTopK, shard::record)));
+                    (address, shard) -> started.addInProcessShard(address, shard.directMethods())));
   }
 
   /** The time of all its servers. */

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RankingFloor;
 import org.tallyring.proto.internal.v1.RankingId;
@@ -69,7 +70,7 @@ public final class Collector implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(Collector.class);
 
   private final Cluster cluster;
-  private final CollectCalls calls;
+  private final ShardCalls calls;
   private final CollectedRankings collected;
   private final OpenRankings rankings;
   private final CollectorMetrics metrics;
@@ -94,7 +95,7 @@ public final class Collector implements AutoCloseable {
       CollectorMetrics metrics,
       EventLoop loop) {
     this.cluster = cluster;
-    this.calls = new CollectCalls(calls, loop);
+    this.calls = calls;
     this.collected = collected;
     this.rankings = rankings;
     this.metrics = metrics;
@@ -156,11 +157,6 @@ public final class Collector implements AutoCloseable {
       loop.execute(() -> collect(this::isBehind));
     }
     return all;
-  }
-
-  /** Bypasses gRPC for the shard that listens on {@code address}, given as {@code host:port}. */
-  public void addInProcessShard(String address, InProcessShard shard) {
-    calls.addInProcessShard(address, shard);
   }
 
   /** Completes when a collection has covered every range for the first time. */
@@ -250,8 +246,9 @@ public final class Collector implements AutoCloseable {
       int weight = longPollWait.isZero() ? 1 : 0;
       awaited.addAndGet(weight);
       calls
-          .collect(
+          .to(
               address,
+              RangeServiceGrpc.getCollectTopKMethod(),
               CollectTopKRequest.newBuilder()
                   .addAllKnown(known)
                   .addAllFloors(floors)

@@ -2,23 +2,15 @@ package org.tallyring.aggregator.collect;
 
 import com.google.common.collect.Iterables;
 import io.grpc.Deadline;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 
@@ -31,39 +23,15 @@ import org.tallyring.proto.v1.RecordResponse;
  */
 public final class RecordCalls {
 
-  /** The {@code Record} RPC of a shard in this process, including its errors. Must not block. */
-  @FunctionalInterface
-  public interface Recorder {
-    CompletableFuture<RecordResponse> record(RecordRequest request, Deadline deadline);
-  }
-
   private final Cluster cluster;
   private final ShardCalls calls;
-  private final Map<String, Recorder> inProcessShards = new ConcurrentHashMap<>();
-
-  /** The direct calls in flight, with the addresses of their shards. */
-  private final Map<CompletableFuture<?>, String> inFlight = new ConcurrentHashMap<>();
 
   public RecordCalls(Cluster cluster, ShardCalls calls) {
     this.cluster = cluster;
     this.calls = calls;
-    cluster.watch(
-        topology ->
-            inFlight.forEach(
-                (call, address) -> {
-                  if (!topology.addresses().containsValue(address)) {
-                    call.cancel(false);
-                  }
-                }));
-  }
-
-  /** Bypasses gRPC for the shard at this address from now on. */
-  public void addInProcessShard(String address, Recorder shard) {
-    inProcessShards.put(address, shard);
   }
 
   /** Records a request. Once sent, it fails over to another shard only if it has a request id. */
-  @SuppressWarnings("CollectionUndefinedEquality") // Calls are compared by identity.
   public CompletableFuture<RecordResponse> record(RecordRequest request, Duration timeout) {
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
     Retry retry = request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE;
@@ -73,41 +41,9 @@ public final class RecordCalls {
         (address, resent) -> {
           RecordRequest sent = resent ? request.toBuilder().setResent(true).build() : request;
           long nanos = deadline.timeRemaining(TimeUnit.NANOSECONDS);
-          Recorder shard = inProcessShards.get(address);
-          if (shard == null) {
-            return calls.to(
-                address, CounterServiceGrpc.getRecordMethod(), sent, Duration.ofNanos(nanos));
-          }
-
-          CompletableFuture<RecordResponse> call =
-              CompletableFuture.completedFuture(sent)
-                  .thenCompose(same -> shard.record(sent, deadline));
-          inFlight.put(call, address);
-          var unused =
-              call.orTimeout(nanos, TimeUnit.NANOSECONDS)
-                  .whenComplete((response, failure) -> inFlight.remove(call));
-          return call.exceptionally(
-              failure -> {
-                throw toClientError(failure, retry);
-              });
+          return calls.to(
+              address, CounterServiceGrpc.getRecordMethod(), sent, Duration.ofNanos(nanos));
         });
-  }
-
-  private static StatusRuntimeException toClientError(Throwable failure, Retry retry) {
-    if (failure instanceof CancellationException) {
-      return Errors.of(
-          Status.Code.UNAVAILABLE,
-          retry == Retry.SAFE
-              ? ErrorReason.ERROR_REASON_NOT_READY
-              : ErrorReason.ERROR_REASON_IN_DOUBT,
-          "the shard left the cluster before it responded; the request may or may not have been applied");
-    }
-    return failure instanceof TimeoutException
-        ? Errors.of(
-            Status.Code.DEADLINE_EXCEEDED,
-            ErrorReason.ERROR_REASON_DEADLINE,
-            "the shard did not respond before the deadline")
-        : ShardCalls.toClientError(failure);
   }
 
   /** Returns the live shards in the order in which to try them. */
@@ -115,10 +51,10 @@ public final class RecordCalls {
     List<String> addresses = calls.rotatedAddresses();
     String owner = owner(request);
     List<String> silent = new ArrayList<>(addresses);
-    silent.removeIf(address -> !calls.isSilent(address) || inProcessShards.containsKey(address));
+    silent.removeIf(address -> !calls.isSilent(address));
     if (owner == null ? silent.isEmpty() : !silent.contains(owner)) {
       // Always the same shard of a standalone, so that concurrent requests form one burst.
-      String first = Iterables.find(inProcessShards.keySet(), addresses::contains, owner);
+      String first = Iterables.find(calls.inProcessAddresses(), addresses::contains, owner);
       if (addresses.remove(first)) {
         addresses.add(0, first);
       }

@@ -13,19 +13,22 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.call.Departure;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Unary calls to shards. Thread-safe and never blocking; futures fail with a {@link
- * StatusRuntimeException} that carries a reason, and cancelling one cancels its call.
+ * Unary calls to shards, over gRPC or within this process. Thread-safe and never blocking; futures
+ * fail with a {@link StatusRuntimeException} that carries a reason, and cancelling one cancels its
+ * call.
  */
 public final class ShardCalls {
 
@@ -45,6 +48,7 @@ public final class ShardCalls {
 
   private final Cluster cluster;
   private final AtomicInteger nextIndex = new AtomicInteger();
+  private final Map<String, InProcessShard> inProcessShards = new ConcurrentHashMap<>();
 
   /**
    * The shards that the last call could not connect to. Because the collector polls constantly,
@@ -59,6 +63,22 @@ public final class ShardCalls {
     this.cluster = cluster;
   }
 
+  /** Bypasses gRPC for the shard at this address from now on. */
+  public void addInProcessShard(String address, InProcessShard shard) {
+    inProcessShards.put(address, shard);
+    unreachableAddresses.remove(address);
+    cluster.watch(
+        topology -> {
+          if (!topology.addresses().containsValue(address)) {
+            shard.disconnect();
+          }
+        });
+  }
+
+  Set<String> inProcessAddresses() {
+    return inProcessShards.keySet();
+  }
+
   /** Whether a call may be retried on another shard. */
   public enum Retry {
     /** The call is read-only or idempotent. */
@@ -69,6 +89,11 @@ public final class ShardCalls {
 
   public <Q, R> CompletableFuture<R> to(
       String address, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+    InProcessShard shard = inProcessShards.get(address);
+    CompletableFuture<R> direct = shard == null ? null : shard.call(method, request, timeout);
+    if (direct != null) {
+      return direct;
+    }
     CallOptions options =
         CallOptions.DEFAULT
             .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
@@ -90,7 +115,9 @@ public final class ShardCalls {
               "shard at " + address + " is unreachable: " + unreachable.getMessage(),
               RETRY_DELAY));
     }
-    CallFuture<R> future = new CallFuture<>(call, departure);
+    CallFuture<R> future =
+        new CallFuture<>(
+            () -> call.cancel("the caller cancelled the call", null), departure::wasPossible);
     var unused =
         future.whenComplete(
             (message, failure) -> {
@@ -129,7 +156,7 @@ public final class ShardCalls {
    * Calls a live shard, chosen round-robin. Fails over if the shard is unreachable or, for a {@code
    * SAFE} call, unavailable. Each shard is tried at most once.
    *
-   * @param preferred the address to try first, if that shard is live; null for any
+   * @param preferred the address to try first, if that shard is live and not silent; null for any
    */
   public <Q, R> CompletableFuture<R> toAny(
       MethodDescriptor<Q, R> method,
@@ -138,7 +165,7 @@ public final class ShardCalls {
       Retry retry,
       @Nullable String preferred) {
     List<String> addresses = rotatedAddresses();
-    if (preferred != null && addresses.remove(preferred)) {
+    if (preferred != null && !isSilent(preferred) && addresses.remove(preferred)) {
       addresses.add(0, preferred);
     }
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
@@ -176,7 +203,7 @@ public final class ShardCalls {
   }
 
   boolean isSilent(String address) {
-    return silentAddresses.contains(address);
+    return silentAddresses.contains(address) && !inProcessShards.containsKey(address);
   }
 
   /**
@@ -226,11 +253,6 @@ public final class ShardCalls {
       case ERROR_REASON_UNSPECIFIED, ERROR_REASON_NOT_READY, ERROR_REASON_NO_SESSION -> true;
       default -> false;
     };
-  }
-
-  /** Converts a failure to the error that the aggregator's client receives. */
-  static StatusRuntimeException toClientError(Throwable failure) {
-    return Errors.fromProto(Errors.toProto(failure));
   }
 
   /** Tries the shards in order until a call succeeds or must not be retried. */
@@ -302,17 +324,24 @@ public final class ShardCalls {
   }
 
   /** The result of one call. */
-  private static final class CallFuture<R> extends CompletableFuture<R>
-      implements StreamObserver<R> {
+  static final class CallFuture<R> extends CompletableFuture<R> implements StreamObserver<R> {
 
-    private final ClientCall<?, R> call;
-    private final Departure departure;
+    private final Runnable cancellation;
+    private final BooleanSupplier maybeSent;
     private volatile boolean connectionLost;
     private @Nullable R message;
 
-    CallFuture(ClientCall<?, R> call, Departure departure) {
-      this.call = call;
-      this.departure = departure;
+    CallFuture(Runnable cancellation, BooleanSupplier maybeSent) {
+      this.cancellation = cancellation;
+      this.maybeSent = maybeSent;
+    }
+
+    void end(R response, @Nullable Throwable failure) {
+      if (failure == null) {
+        complete(response);
+      } else {
+        onError(failure);
+      }
     }
 
     @Override
@@ -322,7 +351,7 @@ public final class ShardCalls {
 
     /** Whether the failed call certainly did not reach the shard. */
     boolean wasNeverSent() {
-      return !departure.wasPossible();
+      return !maybeSent.getAsBoolean();
     }
 
     /** Whether the connection was lost after the shard may have received the call. */
@@ -336,7 +365,7 @@ public final class ShardCalls {
       connectionLost =
           Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
               && CONNECTION_LOSS_CODES.contains(Status.fromThrowable(failure).getCode());
-      completeExceptionally(toClientError(failure));
+      completeExceptionally(Errors.fromProto(Errors.toProto(failure)));
     }
 
     @Override
@@ -355,7 +384,7 @@ public final class ShardCalls {
     public boolean cancel(boolean mayInterruptIfRunning) {
       boolean cancelled = super.cancel(mayInterruptIfRunning);
       if (cancelled) {
-        call.cancel("the caller cancelled the call", null);
+        cancellation.run();
       }
       return cancelled;
     }

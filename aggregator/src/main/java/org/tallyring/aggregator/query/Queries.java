@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.query;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.security.SecureRandom;
@@ -181,25 +182,22 @@ public final class Queries {
     return DirectLookups.counts(request)
         .map(
             lookup ->
-                calls
-                    .toAny(
-                        CounterServiceGrpc.getGetCountsMethod(),
-                        lookup,
-                        LOOKUP_TIMEOUT,
-                        ShardCalls.Retry.SAFE)
+                callOwner(request, CounterServiceGrpc.getGetCountsMethod(), lookup)
                     .thenApply(counts -> DirectLookups.result(request, counts)))
         .or(
             () ->
                 DirectLookups.series(request)
                     .map(
                         lookup ->
-                            calls
-                                .toAny(
-                                    CounterServiceGrpc.getGetSeriesMethod(),
-                                    lookup,
-                                    LOOKUP_TIMEOUT,
-                                    ShardCalls.Retry.SAFE)
+                            callOwner(request, CounterServiceGrpc.getGetSeriesMethod(), lookup)
                                 .thenApply(series -> DirectLookups.result(request, series))));
+  }
+
+  private <Q, R> CompletableFuture<R> callOwner(
+      QueryRequest request, MethodDescriptor<Q, R> method, Q lookup) {
+    String owner =
+        collected.topology().ownerAddress(request.getNamespace(), request.getKeys(0).toByteArray());
+    return calls.toAny(method, lookup, LOOKUP_TIMEOUT, ShardCalls.Retry.SAFE, owner);
   }
 
   private CompletableFuture<QueryResponse> scan(

@@ -39,10 +39,9 @@ import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.aggregator.collect.InProcessShard;
-import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.aggregator.grpc.OpenStreams;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -256,12 +255,10 @@ public final class AggregatorServer implements AutoCloseable {
   }
 
   /**
-   * Registers a shard of this process, to be polled and written to without gRPC. Its address is
-   * {@code host:port}.
+   * Registers a shard of this process, to be called without gRPC. Its address is {@code host:port}.
    */
-  public void addInProcessShard(
-      String address, InProcessShard shard, RecordCalls.Recorder recorder) {
-    services.addInProcessShard(address, shard, recorder);
+  public void addInProcessShard(String address, DirectMethods methods) {
+    services.addInProcessShard(address, methods);
   }
 
   /** Completes when the topology is known and a collection has covered every range. */

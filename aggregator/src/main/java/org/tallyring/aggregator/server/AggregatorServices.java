@@ -1,11 +1,13 @@
 package org.tallyring.aggregator.server;
 
+import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.BindableService;
 import io.grpc.Grpc;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
@@ -34,6 +36,7 @@ import org.tallyring.aggregator.web.RestServices;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
+import org.tallyring.proto.call.DirectMethods;
 
 /**
  * Wires together an aggregator's state and services. A server, usually {@link AggregatorServer},
@@ -144,9 +147,18 @@ public final class AggregatorServices implements AutoCloseable {
     cluster.lookNow();
   }
 
-  void addInProcessShard(String address, InProcessShard shard, RecordCalls.Recorder recorder) {
-    writes.addInProcessShard(address, recorder);
-    collector.addInProcessShard(address, shard);
+  void addInProcessShard(String address, DirectMethods methods) {
+    calls.addInProcessShard(address, new InProcessShard(methods, loop, this::currentLoop));
+  }
+
+  /** A request continues on its own event loop, which has to write the response anyway. */
+  private Executor currentLoop() {
+    for (var worker : CommonPools.workerGroup()) {
+      if (worker.inEventLoop()) {
+        return worker;
+      }
+    }
+    return loop;
   }
 
   /** Completes when the topology is known and a collection has covered every range. */

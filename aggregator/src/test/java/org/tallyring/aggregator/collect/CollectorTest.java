@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,8 +24,11 @@ import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.merge.MergedTopK;
 import org.tallyring.aggregator.merge.RangeMerge;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.window.RankingKey;
@@ -47,10 +51,11 @@ final class CollectorTest {
   private final CollectedRankings collected = new CollectedRankings(loop::nanoTime);
   private final OpenRankings rankings = new OpenRankings(collected);
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+  private final ShardCalls calls = new ShardCalls(cluster);
   private final Collector collector =
       new Collector(
           cluster,
-          new ShardCalls(cluster),
+          calls,
           collected,
           rankings,
           new CollectorMetrics(registry, collected, clock),
@@ -444,8 +449,8 @@ final class CollectorTest {
         .addresses()
         .forEach(
             (id, address) ->
-                collector.addInProcessShard(
-                    address,
+                addInProcessShard(
+                    id,
                     request ->
                         CompletableFuture.supplyAsync(
                             () -> shards.collect(id, request), responses::add)));
@@ -526,9 +531,16 @@ final class CollectorTest {
     assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
   }
 
-  private void addInProcessShard(String shardId, InProcessShard shard) {
-    collector.addInProcessShard(
-        requireNonNull(collected.topology().addresses().get(shardId)), shard);
+  private void addInProcessShard(
+      String shardId, Function<CollectTopKRequest, CompletableFuture<CollectTopKResponse>> shard) {
+    calls.addInProcessShard(
+        requireNonNull(cluster.topology().addresses().get(shardId)),
+        new InProcessShard(
+            DirectMethods.NONE.with(
+                RangeServiceGrpc.getCollectTopKMethod(),
+                (request, deadline, cancelled) -> shard.apply(request)),
+            loop,
+            () -> loop));
   }
 
   @Test

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
+import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.fake.MovableClock;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -58,6 +60,7 @@ final class RecordCallsTest {
             @Override
             public void doubt() {}
           });
+  private final ManualEventLoop loop = new ManualEventLoop();
   private final RecordCalls writes = new RecordCalls(cluster, calls);
 
   @AfterEach
@@ -87,12 +90,17 @@ final class RecordCallsTest {
   }
 
   private void inProcess(CompletableFuture<RecordResponse> response) {
-    writes.addInProcessShard(
+    calls.addInProcessShard(
         address("a"),
-        (request, deadline) -> {
-          called.add("direct");
-          return response;
-        });
+        new InProcessShard(
+            DirectMethods.NONE.with(
+                CounterServiceGrpc.getRecordMethod(),
+                (request, deadline, cancelled) -> {
+                  called.add("direct");
+                  return response;
+                }),
+            loop,
+            () -> Runnable::run));
   }
 
   private List<String> routesOf(RecordRequest request) {
@@ -163,8 +171,10 @@ final class RecordCallsTest {
   void aDirectCallTimesOutWithoutCompletingTheShardsFuture() {
     CompletableFuture<RecordResponse> response = new CompletableFuture<>();
     inProcess(response);
-    assertThat(reason(writes.record(clickWithId(), Duration.ofMillis(1))))
-        .isEqualTo(ErrorReason.ERROR_REASON_DEADLINE);
+    CompletableFuture<RecordResponse> call = writes.record(clickWithId(), TIMEOUT);
+    loop.advance(TIMEOUT);
+
+    assertThat(reason(call)).isEqualTo(ErrorReason.ERROR_REASON_DEADLINE);
     assertThat(response).isNotDone();
   }
 }

@@ -2,12 +2,15 @@ package org.tallyring.aggregator.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -16,13 +19,16 @@ import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.CollectorMetrics;
+import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.QueryRequest;
@@ -207,6 +213,30 @@ final class SelectiveCollectionTest {
     loop.advance(PERIOD);
 
     assertThat(top(OPEN).getTotalCount()).isEqualTo(42);
+  }
+
+  @Test
+  void aCountGoesToItsOwner() {
+    String owner =
+        cluster.topology().ownerAddress("default", ByteString.copyFromUtf8("key-0").toByteArray());
+    AtomicInteger lookups = new AtomicInteger();
+    DirectMethods methods =
+        DirectMethods.NONE.with(
+            CounterServiceGrpc.getGetCountsMethod(),
+            (request, deadline, cancelled) -> {
+              lookups.incrementAndGet();
+              return new CompletableFuture<>();
+            });
+    calls.addInProcessShard(
+        Objects.requireNonNull(owner), new InProcessShard(methods, loop, () -> loop));
+
+    for (int i = 0; i < 4; i++) {
+      var unused =
+          queries.rerun(
+              QueryRequest.newBuilder().addKeys(ByteString.copyFromUtf8("key-0")).build());
+    }
+
+    assertThat(lookups).hasValue(4);
   }
 
   private void restoreWithTotal(long total) {

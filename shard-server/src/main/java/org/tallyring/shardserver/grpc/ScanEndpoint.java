@@ -2,6 +2,8 @@ package org.tallyring.shardserver.grpc;
 
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
@@ -24,6 +26,10 @@ final class ScanEndpoint extends ScanServiceGrpc.ScanServiceImplBase {
 
   @Override
   public void scan(ScanRequest request, StreamObserver<ScanResponse> call) {
+    Calls.respond(call, run(request, Context.current()::isCancelled));
+  }
+
+  CompletableFuture<ScanResponse> run(ScanRequest request, BooleanSupplier cancelled) {
     if (request.getPlan().getColumnsCount() == 0
         || request.getPlan().getPeriod().getAddedCount() == 0) {
       throw Errors.invalid(
@@ -31,11 +37,8 @@ final class ScanEndpoint extends ScanServiceGrpc.ScanServiceImplBase {
           "plan",
           "plan: empty (expected: a column and a period)");
     }
-    Context context = Context.current();
-    Calls.respond(
-        call,
-        namespaces
-            .findWithMetric(request.getNamespace(), request.getPlan().getColumns(0).getMetric())
-            .thenCompose(namespace -> scans.merged(namespace, request, context::isCancelled)));
+    return namespaces
+        .findWithMetric(request.getNamespace(), request.getPlan().getColumns(0).getMetric())
+        .thenCompose(namespace -> scans.merged(namespace, request, cancelled));
   }
 }

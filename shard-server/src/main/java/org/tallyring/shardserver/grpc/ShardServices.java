@@ -1,14 +1,12 @@
 package org.tallyring.shardserver.grpc;
 
 import io.grpc.BindableService;
-import io.grpc.Deadline;
 import io.grpc.ServerBuilder;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -18,11 +16,11 @@ import org.tallyring.access.AuthInterceptor;
 import org.tallyring.access.CallLimitInterceptor;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.proto.internal.v1.CollectTopKRequest;
-import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.RecordRequest;
-import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
@@ -49,7 +47,7 @@ public final class ShardServices implements AutoCloseable {
   private final HealthStatusManager health = new HealthStatusManager();
   private final String shardId;
   private final BatchRouter router;
-  private final DirectWrites writes;
+  private final DirectMethods directMethods;
   private final TopologyEndpoint topology;
   private final RangeEndpoint rangeEndpoint;
   private final RangeScans scans;
@@ -113,6 +111,7 @@ public final class ShardServices implements AutoCloseable {
     new AbandonedSnapshots(snapshots, shardId, watch, snapshotCalls).start();
 
     scans = new RangeScans(shardId, table, ranges, clock);
+    var scanEndpoint = new ScanEndpoint(scans, namespaces);
     rules =
         new RuleMonitor(
             routing.shard,
@@ -151,7 +150,20 @@ public final class ShardServices implements AutoCloseable {
     String clusterId = watch.view().config().getId();
     RowRecorder rows =
         new RowRecorder(clusterId, table, router, namespaces, clock, routing.scheduler);
-    writes = new DirectWrites(rows::record, calls, executor);
+    var direct = new DirectCalls(calls, executor);
+    directMethods =
+        DirectMethods.NONE
+            .with(CounterServiceGrpc.getRecordMethod(), direct.write(rows::record))
+            .with(CounterServiceGrpc.getGetCountsMethod(), direct.lookup(counts::counts))
+            .with(CounterServiceGrpc.getGetSeriesMethod(), direct.lookup(series::series))
+            .with(
+                RangeServiceGrpc.getCollectTopKMethod(),
+                DirectCalls.internal(
+                    (request, deadline, cancelled) -> rangeEndpoint.collectTopK(request)))
+            .with(
+                ScanServiceGrpc.getScanMethod(),
+                DirectCalls.internal(
+                    (request, deadline, cancelled) -> scanEndpoint.run(request, cancelled)));
     services =
         List.of(
             new CounterBinding(
@@ -163,7 +175,7 @@ public final class ShardServices implements AutoCloseable {
                     new SourcePositionsReader(routing.fanOut, namespaces),
                     executor)),
             rangeEndpoint,
-            new ScanEndpoint(scans, namespaces),
+            scanEndpoint,
             admin,
             topology);
     new QuotaPoller(shardId, watch, ranges.quotas(), routing.peers).start(routing.scheduler);
@@ -178,12 +190,8 @@ public final class ShardServices implements AutoCloseable {
     topology.setColocated(neighbours.stream().map(each -> each.shardId).toList());
   }
 
-  public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
-    return rangeEndpoint.collectTopK(request);
-  }
-
-  public CompletableFuture<RecordResponse> record(RecordRequest request, Deadline deadline) {
-    return writes.record(request, deadline);
+  public DirectMethods directMethods() {
+    return directMethods;
   }
 
   /** Adds all services and interceptors to a server builder. */

@@ -1,13 +1,11 @@
 package org.tallyring.shardserver.server;
 
-import io.grpc.Deadline;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -18,13 +16,10 @@ import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.internal.v1.CollectTopKRequest;
-import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.GetStatusResponse;
-import org.tallyring.proto.v1.RecordRequest;
-import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.alert.Alerts;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
@@ -272,14 +267,9 @@ public final class ShardServer implements AutoCloseable {
     return shard.isReady();
   }
 
-  /** Serves the CollectTopK RPC directly to an aggregator in this process. */
-  public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
-    return services.collectTopK(request);
-  }
-
-  /** Serves the Record RPC directly to an aggregator in this process. */
-  public CompletableFuture<RecordResponse> record(RecordRequest request, Deadline deadline) {
-    return services.record(request, deadline);
+  /** The RPCs that an aggregator in this process calls without gRPC. */
+  public DirectMethods directMethods() {
+    return services.directMethods();
   }
 
   public int port() {

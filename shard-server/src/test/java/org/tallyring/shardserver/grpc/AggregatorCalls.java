@@ -2,7 +2,10 @@ package org.tallyring.shardserver.grpc;
 
 import java.time.InstantSource;
 import java.util.Set;
-import org.tallyring.aggregator.collect.InProcessShard;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
@@ -17,7 +20,7 @@ public final class AggregatorCalls {
     return TopologyMessages.of("simulation", view, SessionState.CONNECTED, Set.of());
   }
 
-  public static InProcessShard rankings(
+  public static Function<CollectTopKRequest, CompletableFuture<CollectTopKResponse>> rankings(
       String shardId, ShardRanges ranges, ClusterWatch watch, InstantSource clock) {
     return new RangeRankings(shardId, ranges, () -> watch.view().namespaces(), clock)::collect;
   }

@@ -3,17 +3,22 @@ package org.tallyring.shardserver.simulation;
 import io.grpc.Channel;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.CollectorMetrics;
+import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.shardserver.grpc.AggregatorCalls;
 
 /** The aggregator's production ranking collection, in a simulated process. */
@@ -24,7 +29,8 @@ final class SimulatedAggregator implements Cluster, EventLoop {
   final OpenRankings rankings;
   private final SimulatedCluster cluster;
   private final SimulatedThread thread;
-  private final Collector collector;
+  private final ShardCalls calls = new ShardCalls(this);
+  private final List<Consumer<TopologySnapshot>> listeners = new ArrayList<>();
   private Consumer<CollectTopKResponse> inspector = response -> {};
   private TopologySnapshot topology = TopologySnapshot.UNKNOWN;
 
@@ -34,10 +40,10 @@ final class SimulatedAggregator implements Cluster, EventLoop {
     thread = process.newThread();
     CollectedRankings collected = new CollectedRankings(process::nanos);
     rankings = new OpenRankings(collected);
-    collector =
+    Collector collector =
         new Collector(
             this,
-            new ShardCalls(this),
+            calls,
             collected,
             rankings,
             new CollectorMetrics(new CompositeMeterRegistry(), collected, process.clock()),
@@ -52,35 +58,41 @@ final class SimulatedAggregator implements Cluster, EventLoop {
 
   /** Routes the polls of a shard over the simulated network. */
   void connectTo(String id) {
-    collector.addInProcessShard(
-        id,
-        request -> {
-          cluster.timeline.trace.count(POLLS);
-          SimulatedShard polled = cluster.shard(id);
-          return polled.call(
-              thread,
-              shard ->
-                  polled
-                      .rankings
-                      .collectTopK(request)
-                      .thenApply(
-                          response -> {
-                            inspector.accept(response);
-                            return response;
-                          }));
-        });
+    DirectMethods methods =
+        DirectMethods.NONE.with(
+            RangeServiceGrpc.getCollectTopKMethod(),
+            (request, deadline, cancelled) -> {
+              cluster.timeline.trace.count(POLLS);
+              SimulatedShard polled = cluster.shard(id);
+              return polled.call(
+                  thread,
+                  shard ->
+                      polled
+                          .rankings
+                          .apply(request)
+                          .thenApply(
+                              response -> {
+                                inspector.accept(response);
+                                return response;
+                              }));
+            });
+    calls.addInProcessShard(id, new InProcessShard(methods, this, () -> this));
   }
 
   /** The topology comes straight from ZooKeeper, instead of through a shard. */
   @Override
   public Watch watch(Consumer<TopologySnapshot> listener) {
+    listeners.add(listener);
+    if (listeners.size() > 1) {
+      return () -> listeners.remove(listener);
+    }
     SimulatedCoordination coordination = cluster.zooKeeper.connect(process);
     coordination.listen(
         view -> {
           TopologySnapshot next = TopologySnapshot.of(AggregatorCalls.topology(view));
           if (!next.equals(topology)) {
             topology = next;
-            listener.accept(next);
+            listeners.forEach(each -> each.accept(next));
           }
         });
     return coordination::close;

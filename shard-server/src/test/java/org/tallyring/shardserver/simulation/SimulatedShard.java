@@ -8,7 +8,8 @@ import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.tallyring.aggregator.collect.InProcessShard;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.grpc.AggregatorCalls;
@@ -25,7 +26,7 @@ final class SimulatedShard {
   final SimulatedProcess process;
   final SimulatedCoordination coordination;
   final Shard shard;
-  final InProcessShard rankings;
+  final Function<CollectTopKRequest, CompletableFuture<CollectTopKResponse>> rankings;
   private final Port port;
   private final SimulatedThread main;
   private final CompletableFuture<Void> exited = new CompletableFuture<>();

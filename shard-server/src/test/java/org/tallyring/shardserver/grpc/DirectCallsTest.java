@@ -8,9 +8,13 @@ import static org.tallyring.shardserver.grpc.ShardCluster.key;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -20,13 +24,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.Window;
 
-final class DirectWritesTest {
+final class DirectCallsTest {
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
 
@@ -48,7 +57,22 @@ final class DirectWritesTest {
   }
 
   private CompletableFuture<RecordResponse> direct(RecordRequest.Builder request) {
-    return cluster.services(FIRST).record(request.build(), deadline);
+    return direct(CounterServiceGrpc.getRecordMethod(), request.build());
+  }
+
+  private <Q, R> CompletableFuture<R> direct(MethodDescriptor<Q, R> method, Q request) {
+    return Objects.requireNonNull(cluster.services(FIRST).directMethods().find(method))
+        .start(request, deadline, () -> false);
+  }
+
+  private <Q, R> void assertSameError(MethodDescriptor<Q, R> method, Q request) {
+    assertThat(Errors.toProto(catchThrowable(() -> direct(method, request).join())))
+        .isEqualTo(
+            Errors.toProto(
+                catchThrowable(
+                    () ->
+                        ClientCalls.blockingUnaryCall(
+                            cluster.channel(FIRST), method, CallOptions.DEFAULT, request))));
   }
 
   private RecordResponse overGrpc(RecordRequest.Builder request) throws Exception {
@@ -94,37 +118,68 @@ final class DirectWritesTest {
   }
 
   @Test
+  void readsEqualThoseOfTheRpcs() {
+    direct(clicks(1, 10)).join();
+    for (int keys : List.of(3, 1000)) {
+      GetCountsRequest.Builder request = GetCountsRequest.newBuilder().setMetric("clicks");
+      request.getWindowBuilder().setWindow(Window.WINDOW_ALL);
+      IntStream.range(0, keys).forEach(i -> request.addKeys(key(i % 3)));
+      assertThat(
+              direct(CounterServiceGrpc.getGetCountsMethod(), request.build())
+                  .join()
+                  .getCountsList())
+          .hasSize(keys)
+          .isEqualTo(
+              CounterServiceGrpc.newBlockingStub(cluster.channel(SECOND))
+                  .getCounts(request.build())
+                  .getCountsList());
+      assertSameError(
+          CounterServiceGrpc.getGetCountsMethod(), request.setMetric("missing").build());
+    }
+    assertSameError(CounterServiceGrpc.getGetSeriesMethod(), GetSeriesRequest.getDefaultInstance());
+    assertSameError(ScanServiceGrpc.getScanMethod(), ScanRequest.getDefaultInstance());
+  }
+
+  @Test
   void aRequestHoldsACallSlotUntilItEnds() {
     List<Runnable> tasks = new ArrayList<>();
     CompletableFuture<RecordResponse> response = new CompletableFuture<>();
-    DirectWrites writes =
-        new DirectWrites((request, until) -> response, new InFlightCalls(1), tasks::add);
+    DirectCalls calls = new DirectCalls(new InFlightCalls(1), tasks::add);
+    var writes = calls.write((request, until) -> response);
     RecordRequest click = clicks(1, 1).build();
-    CompletableFuture<RecordResponse> first = writes.record(click, deadline);
+    CompletableFuture<RecordResponse> first = writes.start(click, deadline, () -> false);
     tasks.remove(0).run();
-    assertThat(Errors.reasonOf(catchThrowable(() -> writes.record(click, deadline).join())))
+    assertThat(
+            Errors.reasonOf(
+                catchThrowable(() -> writes.start(click, deadline, () -> false).join())))
         .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
 
+    assertThat(
+            Errors.reasonOf(
+                catchThrowable(
+                    () -> calls.lookup(request -> response).start(click, deadline, () -> false))))
+        .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
     response.complete(RecordResponse.getDefaultInstance());
     assertThat(first).isCompleted();
-    assertThat(writes.record(click, deadline))
+    assertThat(writes.start(click, deadline, () -> false))
         .as("admitted, but not on the caller's thread")
         .isNotDone();
   }
 
   @Test
   void aClosedShardIsUnavailable() {
-    DirectWrites writes =
-        new DirectWrites(
-            (request, until) -> new CompletableFuture<>(),
-            new InFlightCalls(1),
-            task -> {
-              throw new RejectedExecutionException();
-            });
+    var writes =
+        new DirectCalls(
+                new InFlightCalls(1),
+                task -> {
+                  throw new RejectedExecutionException();
+                })
+            .write((request, until) -> new CompletableFuture<>());
     for (int count : List.of(1, 100)) {
       assertThat(
               Errors.reasonOf(
-                  catchThrowable(() -> writes.record(clicks(1, count).build(), deadline).join())))
+                  catchThrowable(
+                      () -> writes.start(clicks(1, count).build(), deadline, () -> false).join())))
           .isEqualTo(ErrorReason.ERROR_REASON_NOT_READY);
     }
   }
