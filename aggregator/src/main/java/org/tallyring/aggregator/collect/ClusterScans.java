@@ -1,22 +1,23 @@
 package org.tallyring.aggregator.collect;
 
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Longs;
 import io.grpc.Status;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.call.MovingRangeRetries;
+import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeVersion;
@@ -27,7 +28,7 @@ import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.query.merge.ScanMerge;
 
-/** Runs scans on all live shards and merges their results. Thread-safe and never blocking. */
+/** Runs scans on the live shards and merges their results. Thread-safe and never blocking. */
 public final class ClusterScans {
 
   /** Gives a shard time to learn of a new namespace, or to finish an ownership change. */
@@ -39,7 +40,11 @@ public final class ClusterScans {
   /** Longer than the shard's own time limit for a scan. */
   private static final Duration TIMEOUT = Duration.ofSeconds(9);
 
-  private static final int MAX_RESTARTS = 2;
+  /**
+   * No retry is scheduled after this time, because slow responses mean that the shards are busy.
+   */
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(1);
+
   private static final Logger logger = LoggerFactory.getLogger(ClusterScans.class);
 
   /**
@@ -57,13 +62,11 @@ public final class ClusterScans {
   private final Cluster cluster;
   private final ShardCalls calls;
   private final EventLoop loop;
-  private final MovingRangeRetries movingRangeRetries;
 
   public ClusterScans(Cluster cluster, ShardCalls calls, EventLoop loop) {
     this.cluster = cluster;
     this.calls = calls;
     this.loop = loop;
-    this.movingRangeRetries = new MovingRangeRetries(loop::schedule, loop::nanoTime);
   }
 
   /**
@@ -71,94 +74,81 @@ public final class ClusterScans {
    * shard are omitted.
    *
    * @param abandoned completes when the result is no longer needed, which cancels the calls
-   * @return fails if a shard rejects the request or cannot read its history, and with NO_SESSION if
-   *     all shards are disconnected from ZooKeeper
+   * @return fails if a shard rejects the request, is overloaded or cannot read its history, and
+   *     with NO_SESSION if all shards are disconnected from ZooKeeper
    */
   public CompletableFuture<Result> run(ScanRequest request, CompletableFuture<?> abandoned) {
-    ScatterGather scan = new ScatterGather(request, abandoned);
-    return movingRangeRetries
-        .run(() -> scan.round(MAX_RESTARTS), done -> done)
-        .thenApply(done -> scan.result());
+    Scan scan = new Scan(request, cluster.topology().rangeCount(), abandoned);
+    return scan.run().thenApply(scan::merge);
   }
 
-  /** Accumulates the responses to one scan. Its rounds run sequentially. */
-  private final class ScatterGather {
-
+  private final class Scan extends FanOut<ScanResponse> {
     private final ScanRequest request;
     private final CompletableFuture<?> abandoned;
-    private final BitSet wanted = new BitSet();
-    private final BitSet included = new BitSet();
-    private final List<ScanResponse> parts = new ArrayList<>();
+    private final long startNanos = loop.nanoTime();
     private final long[] minEpochs;
+    private final AtomicInteger disconnected = new AtomicInteger();
+
+    /** Completes with the first error that fails the scan, which cancels the other calls. */
+    private final CompletableFuture<Throwable> rejection = new CompletableFuture<>();
+
     private long reading;
     private volatile boolean allResponded = true;
 
-    ScatterGather(ScanRequest request, CompletableFuture<?> abandoned) {
+    Scan(ScanRequest request, int rangeCount, CompletableFuture<?> abandoned) {
+      super(
+          request.getRangesCount() > 0
+              ? request.getRangesList().stream().distinct().toList()
+              : IntStream.range(0, rangeCount).boxed().toList(),
+          loop::schedule);
       this.request = request;
       this.abandoned = abandoned;
-      this.reading = request.getReading();
-      minEpochs = new long[cluster.topology().rangeCount()];
-      request.getRangesList().forEach(wanted::set);
-      if (wanted.isEmpty()) {
-        wanted.set(0, minEpochs.length);
-      }
+      reading = request.getReading();
+      minEpochs = new long[rangeCount];
     }
 
-    /** Completes with true if another round would add nothing. */
-    CompletableFuture<Boolean> round(int restarts) {
-      updateMinEpochs();
+    @Override
+    protected CompletableFuture<List<Part<ScanResponse>>> call(List<Integer> ranges) {
+      TopologySnapshot topology = updateMinEpochs();
       ScanRequest.Builder next =
           request.toBuilder().setReading(reading).addAllMinEpochs(Longs.asList(minEpochs));
-      if (!included.isEmpty()) {
-        next.clearRanges()
-            .addAllRanges(wanted.stream().filter(range -> !included.get(range)).boxed().toList());
+      ScanRequest sent =
+          (ranges.size() < wanted.size() ? next.clearRanges().addAllRanges(ranges) : next).build();
+      disconnected.set(0);
+      // A pinned ranking stays at its shard when the range moves.
+      if (request.getPinned() || request.getRangesCount() == 0) {
+        return callShards(topology, address -> true, sent);
       }
-      ScanRequest sent = next.build();
-      Queue<Throwable> disconnected = new ConcurrentLinkedQueue<>();
-      List<CompletableFuture<ScanResponse>> responses =
-          cluster.topology().addresses().entrySet().stream()
-              .map(
-                  shard ->
-                      callWithRetry(shard.getValue(), sent)
-                          .exceptionally(
-                              thrown ->
-                                  handleShardFailure(shard, Errors.unwrap(thrown), disconnected)))
-              .toList();
-      return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+      List<@Nullable String> owners =
+          ranges.stream().<@Nullable String>map(topology::ownerAddress).toList();
+      return callShards(topology, owners::contains, sent)
           .thenCompose(
-              all -> {
-                if (!responses.isEmpty() && disconnected.size() == responses.size()) {
-                  return CompletableFuture.failedFuture(disconnected.element());
-                }
-                if (!accept(responses.stream().map(CompletableFuture::join).toList())
-                    && restarts > 0
-                    && !request.getPinned()) {
-                  return round(restarts - 1);
-                }
-                return CompletableFuture.completedFuture(
-                    !allResponded
-                        || request.getPinned()
-                        || included.equals(wanted)
-                        || parts.stream().anyMatch(part -> part.getNotKeptCount() > 0));
-              });
+              parts ->
+                  parts.stream().mapToInt(part -> part.ranges().size()).sum() >= ranges.size()
+                      ? CompletableFuture.completedFuture(parts)
+                      // The topology may be stale.
+                      : callShards(topology, address -> !owners.contains(address), sent)
+                          .thenApply(others -> concat(parts, others)));
     }
 
-    private void updateMinEpochs() {
-      TopologySnapshot topology = cluster.topology();
-      Arrays.setAll(minEpochs, range -> Math.max(minEpochs[range], topology.epoch(range)));
+    @Override
+    protected boolean mayRetry(FanOut.Result<ScanResponse> incomplete) {
+      return allResponded
+          && !request.getPinned()
+          && loop.nanoTime() - startNanos < RETRY_TIMEOUT.toNanos()
+          && incomplete.responses().stream().allMatch(part -> part.getNotKeptCount() == 0);
     }
 
     /**
-     * Adds the responses, or discards all results and returns false if one is from a replaced
-     * owner. A shard merges its ranges, so a single range cannot be removed. The next round
-     * excludes that owner.
+     * Restarts if a replaced owner has responded. The raised epochs then exclude it, and a new
+     * reading id excludes the rankings that it has pinned.
      */
-    private boolean accept(List<ScanResponse> responses) {
+    @Override
+    protected boolean mustRestart(List<Part<ScanResponse>> newest, boolean overlapping) {
       updateMinEpochs();
-      boolean consistent = true;
-      for (ScanResponse response : responses) {
-        parts.add(response);
-        for (RangeVersion range : response.getRangesList()) {
+      boolean replaced = overlapping;
+      for (Part<ScanResponse> part : newest) {
+        for (RangeVersion range : part.response().getRangesList()) {
           int id = range.getRangeId();
           if (id >= minEpochs.length) {
             throw Errors.of(
@@ -166,75 +156,105 @@ public final class ClusterScans {
                 ErrorReason.ERROR_REASON_NOT_READY,
                 "the cluster was replaced by one with more ranges. Retry the query");
           }
-          consistent &=
-              !included.get(id) && (request.getPinned() || range.getEpoch() >= minEpochs[id]);
+          replaced |= !request.getPinned() && range.getEpoch() < minEpochs[id];
           minEpochs[id] = Math.max(minEpochs[id], range.getEpoch());
-          included.set(id);
         }
       }
-      if (!consistent) {
-        parts.clear();
-        included.clear();
-        // Reading ids are odd, so the next one cannot be 0.
-        reading += reading == 0 ? 0 : 2;
-      }
-      return consistent;
+      // Reading ids are odd, so the next one cannot be 0.
+      reading += replaced && reading != 0 && !request.getPinned() ? 2 : 0;
+      return replaced;
     }
 
-    private ScanResponse handleShardFailure(
-        Map.Entry<String, String> shard, Throwable failure, Queue<Throwable> disconnected) {
-      if (abandoned.isDone()
-          || Status.fromThrowable(failure).getCode() == Status.Code.OUT_OF_RANGE
-          || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE
-          || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_BAD_STRATEGY) {
-        throw new CompletionException(failure);
+    private TopologySnapshot updateMinEpochs() {
+      TopologySnapshot topology = cluster.topology();
+      Arrays.setAll(minEpochs, range -> Math.max(minEpochs[range], topology.epoch(range)));
+      return topology;
+    }
+
+    private CompletableFuture<List<Part<ScanResponse>>> callShards(
+        TopologySnapshot topology, Predicate<String> addresses, ScanRequest sent) {
+      CompletableFuture<List<Part<ScanResponse>>> parts =
+          CompletableFuture.completedFuture(List.of());
+      for (Map.Entry<String, String> shard : topology.addresses().entrySet()) {
+        if (addresses.test(shard.getValue()) && !rejection.isDone()) {
+          parts =
+              callWithRetry(shard.getValue(), sent)
+                  .thenApply(Scan::part)
+                  .exceptionally(failure -> omit(shard, Errors.unwrap(failure), topology))
+                  .thenCombine(parts, (last, first) -> concat(first, last));
+        }
       }
-      if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NO_SESSION) {
-        disconnected.add(failure);
+      return parts;
+    }
+
+    private static List<Part<ScanResponse>> part(ScanResponse response) {
+      return List.of(
+          new Part<>(
+              response, Lists.transform(response.getRangesList(), RangeVersion::getRangeId)));
+    }
+
+    /** Omits the ranges of a failed shard, or throws if the failure concerns the whole scan. */
+    private List<Part<ScanResponse>> omit(
+        Map.Entry<String, String> shard, Throwable failure, TopologySnapshot topology) {
+      boolean rejected =
+          switch (Errors.reasonOf(failure)) {
+            case ERROR_REASON_HISTORY_UNAVAILABLE,
+                ERROR_REASON_BAD_STRATEGY,
+                ERROR_REASON_OVERLOADED ->
+                true;
+            case ERROR_REASON_NO_SESSION ->
+                disconnected.incrementAndGet() == topology.addresses().size();
+            default -> Status.fromThrowable(failure).getCode() == Status.Code.OUT_OF_RANGE;
+          };
+      if (rejected || abandoned.isDone() || rejection.isDone()) {
+        rejection.complete(failure);
+        throw new CompletionException(rejection.join());
       }
-      if (!cluster.topology().isLive(shard.getKey())) {
-        // Its ranges are moving to other shards, where the next rounds look for them.
-        return ScanResponse.getDefaultInstance();
+      // Otherwise its ranges are moving to other shards, where the next rounds look for them.
+      if (cluster.topology().isLive(shard.getKey())) {
+        allResponded = false;
+        logger.warn(
+            "{} at {} did not respond to a query, so its ranges are missing from the result: {}",
+            shard.getKey(),
+            shard.getValue(),
+            failure.toString());
       }
-      allResponded = false;
-      logger.warn(
-          "{} at {} did not respond to a query, so its ranges are missing from the result: {}",
-          shard.getKey(),
-          shard.getValue(),
-          failure.toString());
-      return ScanResponse.getDefaultInstance();
+      return List.of();
     }
 
     private CompletableFuture<ScanResponse> callWithRetry(String address, ScanRequest sent) {
-      return call(address, sent)
+      return callOnce(address, sent)
           .exceptionallyCompose(
               failure -> {
                 Status.Code code = Status.fromThrowable(failure).getCode();
                 if (code != Status.Code.UNAVAILABLE && code != Status.Code.NOT_FOUND) {
                   return CompletableFuture.failedFuture(failure);
                 }
-                CompletableFuture<Void> later = new CompletableFuture<>();
-                loop.schedule(() -> later.complete(null), RETRY_DELAY);
-                return later.thenCompose(
-                    due ->
-                        cluster.topology().addresses().containsValue(address)
-                            ? call(address, sent)
-                            : CompletableFuture.failedFuture(failure));
+                return after(RETRY_DELAY)
+                    .thenCompose(
+                        due ->
+                            cluster.topology().addresses().containsValue(address)
+                                ? callOnce(address, sent)
+                                : CompletableFuture.failedFuture(failure));
               });
     }
 
-    private CompletableFuture<ScanResponse> call(String address, ScanRequest sent) {
+    private CompletableFuture<ScanResponse> callOnce(String address, ScanRequest sent) {
       CompletableFuture<ScanResponse> call =
           calls.to(address, ScanServiceGrpc.getScanMethod(), sent, TIMEOUT);
-      var unused = abandoned.thenRun(() -> call.cancel(false));
-      probeLater(address, new WeakReference<>(call));
+      if (!call.isDone()) {
+        var unused = abandoned.runAfterEither(rejection, () -> call.cancel(false));
+        if (!calls.inProcessAddresses().contains(address)) {
+          probeLater(address, new WeakReference<>(call));
+        }
+      }
       return call;
     }
 
-    Result result() {
+    ClusterScans.Result merge(FanOut.Result<ScanResponse> found) {
       ScanMerge merge = new ScanMerge(request);
-      parts.forEach(merge::add);
-      return new Result(merge.result(), wanted.cardinality(), reading);
+      found.responses().forEach(merge::add);
+      return new ClusterScans.Result(merge.result(), wanted.size(), reading);
     }
   }
 

@@ -79,7 +79,10 @@ public record TopologySnapshot(
     if (!isKnown()) {
       return null;
     }
-    int rangeId = new RangeTable(rangeCount()).rangeOf(new KeyHash(namespace).hash(key));
+    return ownerAddress(new RangeTable(rangeCount()).rangeOf(new KeyHash(namespace).hash(key)));
+  }
+
+  @Nullable String ownerAddress(int rangeId) {
     return rangeId < topology.getRangesCount()
         ? addresses.get(topology.getRanges(rangeId).getOwner())
         : null;

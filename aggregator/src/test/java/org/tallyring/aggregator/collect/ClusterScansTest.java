@@ -2,9 +2,12 @@ package org.tallyring.aggregator.collect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -12,12 +15,16 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
+import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
@@ -49,7 +56,8 @@ final class ClusterScansTest {
   private final ManualEventLoop loop = new ManualEventLoop();
   private final FakeShards shards = new FakeShards(CLOCK, RANGES, "shard-1", "shard-2");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");
-  private final ClusterScans scans = new ClusterScans(cluster, new ShardCalls(cluster), loop);
+  private final ShardCalls calls = new ShardCalls(cluster);
+  private final ClusterScans scans = new ClusterScans(cluster, calls, loop);
 
   @BeforeEach
   void seedCounts() {
@@ -76,6 +84,54 @@ final class ClusterScansTest {
     assertThat(result).isCompleted();
     assertThat(result.join().response().getRangesList()).hasSize(RANGES);
     assertThat(result.join().response().getGroups(0).getRowsList()).hasSize(KEYS);
+  }
+
+  private void overload(String shardId) {
+    DirectMethods methods =
+        DirectMethods.NONE.with(
+            ScanServiceGrpc.getScanMethod(),
+            (request, deadline, cancelled) -> {
+              throw Errors.retryable(
+                  Status.Code.RESOURCE_EXHAUSTED,
+                  ErrorReason.ERROR_REASON_OVERLOADED,
+                  "too many scans",
+                  SHORT_DELAY);
+            });
+    calls.addInProcessShard(
+        Objects.requireNonNull(cluster.topology().addresses().get(shardId)),
+        new InProcessShard(methods, loop, () -> loop));
+  }
+
+  @Test
+  void anOverloadedShardFailsTheScanAtOnceWithItsRetryDelay() {
+    shards.holdsScans = true;
+    overload("shard-2");
+
+    assertThat(
+            scans
+                .run(SCAN_ALL_KEYS, abandoned)
+                .handle((none, failure) -> Errors.retryDelayOf(failure)))
+        .isCompletedWithValue(Optional.of(SHORT_DELAY));
+    assertThat(shards.scansCancelled).hasValue(1);
+  }
+
+  @Test
+  void aNamedRangeIsReadOnlyAtItsOwner() {
+    shards.pausedShard = "shard-2";
+
+    assertThat(scans.run(SCAN_ALL_KEYS.toBuilder().addRanges(0).build(), abandoned))
+        .isCompletedWithValueMatching(ClusterScans.Result::isComplete);
+  }
+
+  @Test
+  void aNamedRangeIsFoundDespiteAStaleTopology() {
+    shards.move(0, "shard-2");
+    cluster.stop("shard-1");
+
+    var result = scans.run(SCAN_ALL_KEYS.toBuilder().addRanges(0).build(), abandoned);
+    loop.advance(ClusterScans.RETRY_DELAY);
+
+    assertThat(result).isCompletedWithValueMatching(ClusterScans.Result::isComplete);
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
+import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.KeptFrom;
 import org.tallyring.proto.internal.v1.QueryCountsRequest;
@@ -200,7 +201,7 @@ final class CountsReader {
     };
   }
 
-  private static QueryCountsResponse merge(ShardFanOut.Result<QueryCountsResponse> found) {
+  private static QueryCountsResponse merge(FanOut.Result<QueryCountsResponse> found) {
     QueryCountsResponse.Builder merged = QueryCountsResponse.newBuilder();
     found.responses().forEach(merged::mergeFrom);
     return merged.build();

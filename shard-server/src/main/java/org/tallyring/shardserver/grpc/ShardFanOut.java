@@ -12,23 +12,29 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.MovingRangeRetries;
+import org.tallyring.proto.call.FanOut;
+import org.tallyring.proto.call.FanOut.Part;
+import org.tallyring.proto.call.FanOut.Result;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.query.merge.ScanMerge;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.peer.Calls;
@@ -40,15 +46,13 @@ import org.tallyring.topology.range.RangeTable;
 /**
  * Reads ranges at their owners: on the event loops of local ranges, and with one call to each peer.
  * Retries while ranges are moving. Thread-safe and non-blocking.
- *
- * <p>Both owners of a moving range may respond for it. A response cannot be split by range, so one
- * that overlaps another is dropped, and its other ranges are read again.
  */
 final class ShardFanOut {
 
   private static final Logger log = LoggerFactory.getLogger(ShardFanOut.class);
 
   private static final long PEER_SECONDS = 5;
+  private static final long SCAN_SECONDS = 10;
   private static final Duration INCOMPLETE_DELAY = Duration.ofMillis(200);
 
   /**
@@ -65,54 +69,26 @@ final class ShardFanOut {
       Function<List<Integer>, Q> request,
       BiFunction<R, List<Integer>, List<Integer>> ranges) {}
 
-  /** A response, and the ranges that it covers. */
-  private record Part<R>(R response, List<Integer> ranges) {}
-
-  /** Responses that have no range in common. */
-  static final class Result<R> {
-    private final List<Part<R>> parts = new ArrayList<>();
-    private final Set<Integer> ranges = new TreeSet<>();
-
-    /** Drops each part that overlaps an earlier one. */
-    private Result(Stream<Part<R>> candidates) {
-      for (Part<R> part : candidates.toList()) {
-        if (!part.ranges().isEmpty() && part.ranges().stream().noneMatch(ranges::contains)) {
-          parts.add(part);
-          ranges.addAll(part.ranges());
-        }
-      }
-    }
-
-    List<R> responses() {
-      return parts.stream().map(Part::response).toList();
-    }
-
-    Set<Integer> ranges() {
-      return ranges;
-    }
-
-    private Result<R> or(Result<R> other) {
-      return new Result<>(Stream.concat(parts.stream(), other.parts.stream()));
-    }
-  }
-
   private final RangeTable table;
   private final ShardRanges ranges;
   private final RangeOwners owners;
   private final PeerChannels peers;
-  private final MovingRangeRetries retries;
+  private final BiConsumer<Runnable, Duration> schedule;
 
   ShardFanOut(
       RangeTable table,
       ShardRanges ranges,
       RangeOwners owners,
       PeerChannels peers,
-      MovingRangeRetries retries) {
+      ScheduledExecutorService scheduler) {
     this.table = table;
     this.ranges = ranges;
     this.owners = owners;
     this.peers = peers;
-    this.retries = retries;
+    schedule =
+        (task, delay) -> {
+          var unused = scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
+        };
   }
 
   List<Integer> allRanges() {
@@ -129,19 +105,85 @@ final class ShardFanOut {
   /** Reads those of the ranges that this shard serves. */
   <R> CompletableFuture<Result<R>> local(
       Collection<Integer> rangeIds, BiFunction<Integer, RangeEngine, R> read) {
+    return localParts(rangeIds, read).thenApply(Result::new);
+  }
+
+  private <R> CompletableFuture<List<Part<R>>> localParts(
+      Collection<Integer> rangeIds, BiFunction<Integer, RangeEngine, R> read) {
     List<Part<R>> parts = new ArrayList<>();
-    return RangeFanOut.<R, Result<R>>fromEach(
+    return RangeFanOut.<R, List<Part<R>>>fromEach(
         rangeIds.stream().flatMap(id -> ranges.find(id).stream()).toList(),
         range -> range.read(engine -> read.apply(range.rangeId(), engine)),
         (range, response) -> parts.add(new Part<>(response, List.of(range.rangeId()))),
-        () -> new Result<>(parts.stream()));
+        () -> parts);
   }
 
   /** Reads the ranges wherever they are served. Omits those that have no responding owner. */
   <Q, R> CompletableFuture<Result<R>> read(Collection<Integer> rangeIds, Read<Q, R> read) {
-    Run<Q, R> run = new Run<>(rangeIds, read);
-    return retries.run(
-        run::attempt, result -> run.peerFailed || result.ranges.containsAll(rangeIds));
+    return new Run<>(
+            List.copyOf(rangeIds),
+            ids -> localParts(ids, read.local()),
+            (peer, ids, served) ->
+                callPeer(peer, read.method(), read.request().apply(ids), PEER_SECONDS)
+                    .thenApply(response -> part(response, read.ranges().apply(response, served))),
+            false)
+        .run();
+  }
+
+  /**
+   * Blocks for a scan of all requested ranges, for the checks of rules.
+   *
+   * @throws io.grpc.StatusRuntimeException INCOMPLETE if one is missing
+   */
+  ScanResponse scan(ScanRequest request, ScanEndpoint local) {
+    List<Integer> wanted = request.getRangesCount() > 0 ? request.getRangesList() : allRanges();
+    ScanMerge merge = new ScanMerge(request);
+    new Run<>(
+            wanted,
+            ids ->
+                local
+                    .run(request, () -> false)
+                    .orTimeout(SCAN_SECONDS, TimeUnit.SECONDS)
+                    .thenApply(ShardFanOut::scanned),
+            (peer, ids, served) ->
+                callPeer(
+                        peer,
+                        ScanServiceGrpc.getScanMethod(),
+                        request.toBuilder().clearRanges().addAllRanges(ids).build(),
+                        SCAN_SECONDS)
+                    .thenApply(ShardFanOut::scanned),
+            true)
+        .run()
+        .join()
+        .responses()
+        .forEach(merge::add);
+    ScanResponse result = merge.result();
+    if (result.getRangesCount() < wanted.size()) {
+      throw incomplete(result.getRangesCount(), wanted.size());
+    }
+    return result;
+  }
+
+  private static List<Part<ScanResponse>> scanned(ScanResponse response) {
+    if (response.getNotKeptCount() > 0) {
+      throw Errors.of(
+          Code.OUT_OF_RANGE,
+          ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
+          "its buckets have expired. Raise the retention if this persists");
+    }
+    return part(response, response.getRangesList().stream().map(RangeVersion::getRangeId).toList());
+  }
+
+  private static <R> List<Part<R>> part(R response, List<Integer> ranges) {
+    return ranges.isEmpty() ? List.of() : List.of(new Part<>(response, ranges));
+  }
+
+  private <Q, R> CompletableFuture<R> callPeer(
+      Member peer, MethodDescriptor<Q, R> method, Q request, long seconds) {
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(seconds, TimeUnit.SECONDS);
+    return Calls.toFuture(
+        ClientCalls.futureUnaryCall(
+            peers.channel(peer.getAddress()).newCall(method, options), request));
   }
 
   /**
@@ -160,76 +202,78 @@ final class ShardFanOut {
         INCOMPLETE_DELAY);
   }
 
-  /**
-   * The attempts of one read. Their results accumulate: while ranges move one after another, no
-   * single attempt may cover them all.
-   */
-  private final class Run<Q, R> {
-    private final Collection<Integer> rangeIds;
-    private final Read<Q, R> read;
-    private volatile Result<R> result = new Result<>(Stream.empty());
+  private interface PeerRead<R> {
+    CompletableFuture<List<Part<R>>> start(
+        Member peer, List<Integer> missing, List<Integer> served);
+  }
+
+  private final class Run<R> extends FanOut<R> {
+    private final Function<List<Integer>, CompletableFuture<List<Part<R>>>> local;
+    private final PeerRead<R> remote;
+
+    /** Whether every failure is the caller's, which makes its own retries. */
+    private final boolean strict;
 
     /** Whether a current owner has failed. That ends the retries, which would fail too. */
     private volatile boolean peerFailed;
 
-    Run(Collection<Integer> rangeIds, Read<Q, R> read) {
-      this.rangeIds = rangeIds;
-      this.read = read;
+    Run(
+        List<Integer> wanted,
+        Function<List<Integer>, CompletableFuture<List<Part<R>>>> local,
+        PeerRead<R> remote,
+        boolean strict) {
+      super(wanted, schedule);
+      this.local = local;
+      this.remote = remote;
+      this.strict = strict;
     }
 
-    CompletableFuture<Result<R>> attempt() {
+    @Override
+    protected CompletableFuture<List<Part<R>>> call(List<Integer> missing) {
       Map<Member, List<Integer>> byPeer = new HashMap<>();
-      for (int id : rangeIds) {
+      for (int id : wanted) {
         owners
             .peerServing(id)
             .ifPresent(peer -> byPeer.computeIfAbsent(peer, absent -> new ArrayList<>()).add(id));
       }
-      CompletableFuture<Result<R>> found = local(missing(rangeIds), read.local());
-      for (Map.Entry<Member, List<Integer>> peer : byPeer.entrySet()) {
-        if (!missing(peer.getValue()).isEmpty()) {
-          found = found.thenCombine(remote(peer.getKey(), peer.getValue()), Result::or);
+      CompletableFuture<List<Part<R>>> found = local.apply(missing);
+      for (Map.Entry<Member, List<Integer>> entry : byPeer.entrySet()) {
+        Member peer = entry.getKey();
+        List<Integer> served = entry.getValue();
+        List<Integer> ids = served.stream().filter(missing::contains).toList();
+        if (!ids.isEmpty()) {
+          found =
+              found.thenCombine(
+                  remote
+                      .start(peer, ids, served)
+                      .exceptionally(failure -> omit(peer, served, failure)),
+                  this::concat);
         }
       }
-      return found.thenApply(newest -> result = newest.or(result));
+      return found;
     }
 
-    private List<Integer> missing(Collection<Integer> ids) {
-      return ids.stream().filter(id -> !result.ranges.contains(id)).toList();
+    @Override
+    protected boolean mayRetry(Result<R> incomplete) {
+      return !strict && !peerFailed;
     }
 
     /** Propagates errors of the query itself. Any other failure omits the peer's ranges. */
-    private CompletableFuture<Result<R>> remote(Member peer, List<Integer> served) {
-      CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS);
-      return Calls.toFuture(
-              ClientCalls.futureUnaryCall(
-                  peers.channel(peer.getAddress()).newCall(read.method(), options),
-                  read.request().apply(missing(served))))
-          .thenApply(
-              response ->
-                  new Result<>(
-                      Stream.of(new Part<>(response, read.ranges().apply(response, served)))))
-          .exceptionally(
-              failure -> {
-                Throwable cause = Errors.unwrap(failure);
-                Code code = Status.fromThrowable(cause).getCode();
-                if (code == Code.NOT_FOUND || code == Code.OUT_OF_RANGE) {
-                  throw new CompletionException(cause);
-                }
-                log.warn(
-                    "{} at {}: {} failed ({})",
-                    peer.getId(),
-                    peer.getAddress(),
-                    read.method().getBareMethodName(),
-
-                    // The text of a timeout differs each time, which defeats the log's rate limit.
-                    code == Code.DEADLINE_EXCEEDED ? code : cause.toString());
-                if (served.stream()
-                    .flatMap(id -> owners.peerServing(id).stream())
-                    .anyMatch(owner -> owner.getId().equals(peer.getId()))) {
-                  peerFailed = true;
-                }
-                return new Result<>(Stream.empty());
-              });
+    private List<Part<R>> omit(Member peer, List<Integer> served, Throwable failure) {
+      Throwable cause = Errors.unwrap(failure);
+      Code code = Status.fromThrowable(cause).getCode();
+      if (strict || code == Code.NOT_FOUND || code == Code.OUT_OF_RANGE) {
+        throw new CompletionException(cause);
+      }
+      // The text of a timeout differs each time, which defeats the log's rate limit.
+      Object text = code == Code.DEADLINE_EXCEEDED ? code : cause.toString();
+      log.warn("{} at {}: a lookup failed ({})", peer.getId(), peer.getAddress(), text);
+      if (served.stream()
+          .flatMap(id -> owners.peerServing(id).stream())
+          .anyMatch(owner -> owner.getId().equals(peer.getId()))) {
+        peerFailed = true;
+      }
+      return List.of();
     }
   }
 }

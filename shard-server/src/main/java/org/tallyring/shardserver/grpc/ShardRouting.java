@@ -1,8 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.tallyring.proto.call.MovingRangeRetries;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
@@ -45,12 +43,7 @@ public final class ShardRouting {
     watch = coordination.watch();
     namespaces = new NamespaceDirectory(watch, coordination.namespaces());
     owners = new RangeOwners(shard.id(), watch);
-    var retries =
-        new MovingRangeRetries(
-            (task, delay) -> {
-              var unused = scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
-            });
-    fanOut = new ShardFanOut(shard.table(), ranges, owners, peers, retries);
+    fanOut = new ShardFanOut(shard.table(), ranges, owners, peers, scheduler);
     var forwarding = new Forwarding(peers, scheduler);
     router = new BatchRouter(shard.table().rangeCount(), ranges, owners, forwarding, namespaces);
   }

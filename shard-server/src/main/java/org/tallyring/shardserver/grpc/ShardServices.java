@@ -117,7 +117,7 @@ public final class ShardServices implements AutoCloseable {
             routing.shard,
             ranges,
             watch,
-            new OwnerScans(watch, routing.peers)::complete,
+            request -> routing.fanOut.scan(request, scanEndpoint),
             routing.scheduler);
     rangeEndpoint =
         new RangeEndpoint(
