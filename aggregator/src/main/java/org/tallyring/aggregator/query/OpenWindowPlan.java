@@ -3,8 +3,10 @@ package org.tallyring.aggregator.query;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.UnsafeByteOperations;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import org.tallyring.aggregator.collect.Coverage;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.merge.MergedTopK;
@@ -32,16 +34,16 @@ final class OpenWindowPlan {
 
   private record Shape(int k, boolean equalTies) {}
 
-  private record Root(Shape shape, QueryRow row) {}
+  /** Further shapes of a ranking are built for each query. */
+  private static final int MAX_SHAPES = 8;
 
   private final OpenRankings rankings;
 
   /**
-   * The rows last built for each ranking. Between two collections, most readers request the same
-   * rows.
+   * The rows built for each ranking. Between two collections, most readers request the same rows.
    */
-  private final Cache<MergedTopK, Root> roots =
-      Caffeine.newBuilder().weakKeys().maximumSize(64).build();
+  private final Cache<MergedTopK, Map<Shape, QueryRow>> roots =
+      Caffeine.newBuilder().weakKeys().maximumSize(64).executor(Runnable::run).build();
 
   OpenWindowPlan(OpenRankings rankings) {
     this.rankings = rankings;
@@ -79,13 +81,15 @@ final class OpenWindowPlan {
       return Optional.empty();
     }
     Shape shape = new Shape(plan.isOneRanking() ? plan.k() : 0, plan.hasEqualTies());
-    Root root = roots.getIfPresent(merged);
-    if (root == null || !root.shape().equals(shape)) {
-      root = new Root(shape, root(merged.ranking(), total, shape));
-      roots.put(merged, root);
+    Map<Shape, QueryRow> built = roots.get(merged, added -> new ConcurrentHashMap<>());
+    QueryRow root = built.get(shape);
+    if (root == null) {
+      root = root(merged.ranking(), total, shape);
+      if (built.size() < MAX_SHAPES) {
+        built.put(shape, root);
+      }
     }
-    QueryResponse.Builder response =
-        ResultTree.header(plan, label(time, open)).setTotal(root.row());
+    QueryResponse.Builder response = ResultTree.header(plan, label(time, open)).setTotal(root);
     total.ifPresent(response::setTotalCount);
     return Optional.of(response.build());
   }

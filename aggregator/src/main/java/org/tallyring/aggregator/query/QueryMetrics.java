@@ -4,7 +4,10 @@ import io.grpc.Status;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.topology.window.Resolved;
@@ -19,6 +22,7 @@ public final class QueryMetrics {
           .toArray(Duration[]::new);
 
   private final MeterRegistry registry;
+  private final Map<List<String>, Timer> timers = new ConcurrentHashMap<>();
 
   public QueryMetrics(MeterRegistry registry) {
     this.registry = registry;
@@ -52,12 +56,15 @@ public final class QueryMetrics {
 
     private void end(String outcome) {
       started.stop(
-          Timer.builder("tallyring.topk.request.duration")
-              .description("Latency of queries")
-              .tag("kind", kind)
-              .tag("outcome", outcome)
-              .serviceLevelObjectives(LATENCY_BUCKETS)
-              .register(registry));
+          timers.computeIfAbsent(
+              List.of(kind, outcome),
+              tags ->
+                  Timer.builder("tallyring.topk.request.duration")
+                      .description("Latency of queries")
+                      .tag("kind", kind)
+                      .tag("outcome", outcome)
+                      .serviceLevelObjectives(LATENCY_BUCKETS)
+                      .register(registry)));
     }
   }
 }

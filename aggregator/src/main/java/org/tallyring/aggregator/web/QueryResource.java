@@ -17,7 +17,6 @@ import org.tallyring.aggregator.query.Queries;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.CompleteRanking;
 import org.tallyring.query.text.QueryForm;
-import org.tallyring.query.text.ResultDocument;
 
 /**
  * The REST routes for queries. Each maps to a {@link QueryForm}.
@@ -35,9 +34,11 @@ final class QueryResource {
   private static final String SPREADSHEET = "spreadsheet";
 
   private final Queries queries;
+  private final RenderedResults rendered;
 
-  QueryResource(Queries queries) {
+  QueryResource(Queries queries, RenderedResults rendered) {
     this.queries = queries;
+    this.rendered = rendered;
   }
 
   /** Any query, as a JSON object of parameters. */
@@ -289,7 +290,7 @@ final class QueryResource {
                 result ->
                     csv
                         ? table.of(result)
-                        : parameters.reply().with(Json.of(ResultDocument.of(request, result))));
+                        : rendered.response(request, result, parameters.reply()));
     if (!response.isDone()) {
       var unused = context.log().whenComplete().thenRun(() -> response.cancel(false));
     }

@@ -3,10 +3,8 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpData;
 import java.nio.charset.StandardCharsets;
-import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.MetadataFields;
-import org.tallyring.query.text.ResultDocument;
 
 /**
  * A query result encoded as server-sent events.
@@ -18,12 +16,10 @@ import org.tallyring.query.text.ResultDocument;
  */
 record RankingEvent(String id, HttpData ranking, HttpData label) {
 
-  static RankingEvent of(QueryRequest request, QueryResponse result, Reply reply) {
-    ObjectNode document = Json.of(ResultDocument.of(request, result));
-    String id = Reply.tag(document);
+  static RankingEvent of(String id, byte[] document, QueryResponse result, Reply reply) {
     ObjectNode label = Json.of(MetadataFields.of(result.getLabel()));
     return new RankingEvent(
-        id, event("ranking", id, reply.bytes(document)), event("label", id, reply.bytes(label)));
+        id, event("ranking", id, document), event("label", id, reply.bytes(label)));
   }
 
   /** Encodes an error as a {@code failure} event. */

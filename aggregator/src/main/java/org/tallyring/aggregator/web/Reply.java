@@ -31,9 +31,15 @@ final class Reply {
   }
 
   HttpResponse with(ObjectNode document) {
-    String tag = "W/\"" + tag(document) + (countsAsStrings ? "t" : "") + "\"";
+    return with(tag(document), HttpData.wrap(bytes(document)));
+  }
+
+  /** Responds with a document, given its {@link #tag} and its {@link #bytes}. */
+  HttpResponse with(String hash, HttpData json) {
+    String tag = "W/\"" + hash + (countsAsStrings ? "t" : "") + "\"";
     boolean notModified =
-        Arrays.stream(ifNoneMatch.split(",")).map(String::strip).anyMatch(tag::equals);
+        !ifNoneMatch.isEmpty()
+            && Arrays.stream(ifNoneMatch.split(",")).map(String::strip).anyMatch(tag::equals);
     ResponseHeaders headers =
         ResponseHeaders.builder(notModified ? HttpStatus.NOT_MODIFIED : HttpStatus.OK)
             .contentType(MediaType.JSON_UTF_8)
@@ -41,9 +47,7 @@ final class Reply {
             // May be cached, but must be revalidated.
             .set(HttpHeaderNames.CACHE_CONTROL, "no-cache")
             .build();
-    return notModified
-        ? HttpResponse.of(headers)
-        : HttpResponse.of(headers, HttpData.wrap(bytes(document)));
+    return notModified ? HttpResponse.of(headers) : HttpResponse.of(headers, json);
   }
 
   /** Serializes a document in the requested number format. */

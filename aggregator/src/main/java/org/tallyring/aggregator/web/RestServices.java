@@ -50,10 +50,11 @@ public final class RestServices {
       DeniedCallLog denials) {
     StreamLifetime lifetime = new StreamLifetime(streams);
     RestErrors errors = new RestErrors();
+    RenderedResults rendered = new RenderedResults();
     for (Object resource :
         List.of(
-            new QueryResource(queries),
-            new TopKStreamResource(queries, watches, lifetime),
+            new QueryResource(queries, rendered),
+            new TopKStreamResource(queries, watches, lifetime, rendered),
             new EventsResource(cluster, writes, namespaces, authenticator, registry),
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(admin),

@@ -1,7 +1,5 @@
 package org.tallyring.aggregator.web;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
@@ -37,21 +35,14 @@ final class TopKStreamResource {
   private final Queries queries;
   private final QueryWatches watches;
   private final StreamLifetime lifetime;
+  private final RenderedResults rendered;
 
-  /** All watchers of a query share one result, so it is encoded only once. */
-  private final Cache<QueryResponse, RankingEvent> events = events();
-
-  /** Like {@link #events}, for clients that request counts as strings. */
-  private final Cache<QueryResponse, RankingEvent> eventsWithStringCounts = events();
-
-  TopKStreamResource(Queries queries, QueryWatches watches, StreamLifetime lifetime) {
+  TopKStreamResource(
+      Queries queries, QueryWatches watches, StreamLifetime lifetime, RenderedResults rendered) {
+    this.rendered = rendered;
     this.lifetime = lifetime;
     this.queries = queries;
     this.watches = watches;
-  }
-
-  private static Cache<QueryResponse, RankingEvent> events() {
-    return Caffeine.newBuilder().weakKeys().maximumSize(64).build();
   }
 
   /**
@@ -76,13 +67,11 @@ final class TopKStreamResource {
 
   private HttpResponse begin(
       ServiceRequestContext context, QueryRequest request, QueryResponse first, Reply reply) {
-    Cache<QueryResponse, RankingEvent> encoded =
-        reply.countsAsStrings() ? eventsWithStringCounts : events;
     HttpResponseWriter response = HttpResponse.streaming();
     TopKStream stream =
         new TopKStream(
             response,
-            result -> encoded.get(result, uncached -> RankingEvent.of(request, uncached, reply)),
+            result -> rendered.shared(request, result, reply).event().get(),
             context.request().headers().get(LAST_EVENT_ID, ""));
     watches.begin(request, stream);
     context.clearRequestTimeout();
