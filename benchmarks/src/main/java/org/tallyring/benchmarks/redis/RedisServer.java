@@ -107,7 +107,8 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
-  RespConnection connect() throws IOException {
+  /** Opens a connection, which the caller closes. */
+  public RespConnection connect() throws IOException {
     return RespConnection.to(port);
   }
 
@@ -120,7 +121,7 @@ public final class RedisServer implements AutoCloseable {
   }
 
   /** The CPU time that the server and its replicas have used, in nanoseconds. */
-  double cpuNanos() {
+  public double cpuNanos() {
     return process.cpuNanos() + replicas.stream().mapToDouble(RedisServer::cpuNanos).sum();
   }
 

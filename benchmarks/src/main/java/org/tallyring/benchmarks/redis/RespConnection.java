@@ -11,12 +11,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.List;
 
 /**
  * A minimal RESP client for a Redis on loopback. Commands are buffered, and replies arrive in
  * command order. Not thread-safe.
  */
-final class RespConnection implements Closeable {
+public final class RespConnection implements Closeable {
 
   private static final int BUFFER_BYTES = 64 << 10;
   private static final byte[] END = {'\r', '\n'};
@@ -47,9 +48,24 @@ final class RespConnection implements Closeable {
   }
 
   /** Sends a command and waits for its reply. No other command may be in flight. */
-  String call(String... words) throws IOException {
+  public String call(String... words) throws IOException {
     write(encode(words));
     flush();
+    return replyTo(words);
+  }
+
+  /** As {@link #call}, for several commands in one round trip. Discards the replies. */
+  public void pipeline(List<String[]> commands) throws IOException {
+    for (String[] words : commands) {
+      write(encode(words));
+    }
+    flush();
+    for (String[] words : commands) {
+      replyTo(words);
+    }
+  }
+
+  private String replyTo(String[] words) throws IOException {
     String reply = reply();
     if (reply.startsWith("-")) {
       throw new IOException("redis: " + words[0] + ": " + reply.substring(1));

@@ -1,0 +1,175 @@
+package org.tallyring.benchmarks.rankings;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.tallyring.benchmarks.failover.GeneratedCluster;
+import org.tallyring.benchmarks.process.ServerProcesses;
+import org.tallyring.benchmarks.redis.RedisServer;
+import org.tallyring.load.process.FreePorts;
+import org.tallyring.load.process.ServerProcess;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Starts the servers, and measures the selected rows in their order. */
+@Command(
+    name = "benchmarks/run rankings",
+    description = {
+      "Measures ranks and sliding rankings during 1,000 writes/s, compared with Redis.",
+      "Exits with 1 if a query or a write failed."
+    })
+public final class RankingsRun implements Callable<Integer> {
+
+  private static final int LAST_PORT_OFFSET = 30;
+  private static final int MAX_KEYS = 10_000_000;
+
+  /** The peak is last, because it changes the data, and waits for the other rankings to expire. */
+  private static final String DEFAULT_ROWS =
+      "ranks,tenant,1h,24h,30d,country,offset,trending,panels,ranks-max,redis-ranks,redis-24h,peak";
+
+  private static final String OTHER_ROWS = "ranks-30d,redis-30d";
+
+  @Option(names = "--keys", description = "The number of keys. Default: ${DEFAULT-VALUE}.")
+  private int keys = 200_000;
+
+  @Option(names = "--nodes", description = "Run three nodes instead of a standalone.")
+  private boolean nodes;
+
+  @Option(
+      names = "--rows",
+      split = ",",
+      defaultValue = DEFAULT_ROWS,
+      description = {
+        "The rows, in order; a row may repeat. Default: " + DEFAULT_ROWS + ".",
+        "Others: " + OTHER_ROWS + "."
+      })
+  private List<String> rows = new ArrayList<>();
+
+  @Option(
+      names = "--seconds",
+      description = "Measure each row this long. Default: ${DEFAULT-VALUE}.")
+  private int seconds = 5;
+
+  @Option(
+      names = "--warm-up",
+      description = "Seconds of warm-up for ranks and writes. Default: ${DEFAULT-VALUE}.")
+  private int warmUp = 5;
+
+  @Option(names = "--redis-server", description = "The Redis program. Default: ${DEFAULT-VALUE}.")
+  private String redisServer = "redis-server";
+
+  @Option(names = "--data", description = "Where to create the servers' temporary directories.")
+  private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Option(names = "--keep", description = "Keep Tallyring's data and logs.")
+  private boolean keep;
+
+  @Option(names = "--tally", hidden = true)
+  private Path tally = Path.of("deploy/bin/tally");
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Shows this help.")
+  @SuppressWarnings("UnusedVariable") // Read by picocli.
+  private boolean help;
+
+  private RankingsRun() {}
+
+  /** Runs the benchmark. */
+  public static void main(String[] args) {
+    System.exit(new CommandLine(new RankingsRun()).execute(args));
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    List<String> known = List.of((DEFAULT_ROWS + "," + OTHER_ROWS).split(",", -1));
+    if (!known.containsAll(rows)) {
+      System.err.println("--rows: " + rows + " (expected: some of " + known + ")");
+      return 2;
+    }
+    if (keys < 1 || keys > MAX_KEYS || seconds < 1 || warmUp < 0) {
+      System.err.println(
+          "--keys must be 1 to " + MAX_KEYS + ", --seconds at least 1, and --warm-up at least 0");
+      return 2;
+    }
+    if (rows.stream().anyMatch(RankingsRun::isRedis)) {
+      // Fails before the first measurement if Redis is missing.
+      System.err.print(ServerProcesses.run(List.of(redisServer, "--version")));
+    }
+    data = data.toAbsolutePath();
+    int port = FreePorts.find(LAST_PORT_OFFSET);
+    Collection<Long> pids = start(port);
+    Events events = new Events(keys);
+    ResultTable table = new ResultTable(Duration.ofSeconds(seconds));
+    System.out.printf(
+        Locale.ROOT,
+        "%,d keys on %s, %d s per row%n%n",
+        keys,
+        nodes ? "three nodes" : "a standalone",
+        seconds);
+    table.printHeader();
+    try (TallyringRows tallyring =
+        new TallyringRows(
+            "127.0.0.1:" + port,
+            () -> ServerCpu.of(pids),
+            events,
+            table,
+            Duration.ofSeconds(warmUp))) {
+      for (String row : rows) {
+        if (isRedis(row)) {
+          try (RedisServer redis =
+              RedisServer.start(redisServer, RedisServer.Fsync.EVERYSEC, 0, 0, data)) {
+            RedisRows.measure(row, redis, events, table);
+          }
+        } else {
+          tallyring.measure(row);
+        }
+      }
+    }
+    return table.hasErrors() ? 1 : 0;
+  }
+
+  private static boolean isRedis(String row) {
+    return row.startsWith("redis-");
+  }
+
+  /** Starts servers that run until this process exits, and returns their process ids. */
+  private Collection<Long> start(int port) throws IOException, InterruptedException {
+    Path directory = ServerProcess.directory(data);
+    ServerProcesses server = new ServerProcesses(tally, directory);
+    GeneratedCluster cluster = GeneratedCluster.ofNodes(tally, directory, port);
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(server, cluster, directory)));
+    if (!nodes) {
+      return List.of(
+          server
+              .start("standalone", List.of("--port=" + port, "--data=" + directory.resolve("data")))
+              .pid());
+    }
+    cluster.start();
+    cluster.awaitBalanced();
+    return cluster.pids().values();
+  }
+
+  private void cleanUp(ServerProcesses server, GeneratedCluster cluster, Path directory) {
+    server.close();
+    cluster.close();
+    if (keep) {
+      System.err.println("the data is in " + directory);
+      return;
+    }
+    try {
+      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+    } catch (IOException e) {
+      System.err.println("cannot delete " + directory + ": " + e);
+    }
+  }
+}

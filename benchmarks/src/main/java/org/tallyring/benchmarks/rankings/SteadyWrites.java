@@ -1,0 +1,43 @@
+package org.tallyring.benchmarks.rankings;
+
+import com.google.common.util.concurrent.Futures;
+import java.io.IOException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Sends 1,000 writes/s from its own thread, in bursts that keep the load generator cheap. */
+final class SteadyWrites {
+
+  /** Sends a number of writes. */
+  interface Writer {
+    void send(int count) throws IOException;
+  }
+
+  private static final int BURST = 50;
+
+  private SteadyWrites() {}
+
+  /** Writes until the measurement returns, and fails if the writer did. */
+  static void during(Writer writer, Runnable measurement) {
+    AtomicBoolean done = new AtomicBoolean();
+    FutureTask<Boolean> writing =
+        new FutureTask<>(
+            () -> {
+              for (long due = System.nanoTime();
+                  !done.get();
+                  due += TimeUnit.MILLISECONDS.toNanos(BURST)) {
+                TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
+                writer.send(BURST);
+              }
+              return true;
+            });
+    new Thread(writing, "steady-writes").start();
+    try {
+      measurement.run();
+    } finally {
+      done.set(true);
+    }
+    Futures.getUnchecked(writing);
+  }
+}

@@ -1,0 +1,215 @@
+package org.tallyring.benchmarks.rankings;
+
+import static org.tallyring.benchmarks.rankings.Events.CLICKS;
+import static org.tallyring.benchmarks.rankings.Events.SCORES;
+
+import com.google.common.util.concurrent.AsyncCallable;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.tallyring.benchmarks.rankings.Callers.Caller;
+import org.tallyring.client.MetricOptions;
+import org.tallyring.client.Query;
+import org.tallyring.client.RecordTotals;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.client.WindowSelection;
+import org.tallyring.client.channel.ShardChannels;
+import org.tallyring.client.loop.NetworkLoop;
+import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryServiceGrpc;
+
+/** Loads a Tallyring server, and measures its rows. Not thread-safe. */
+final class TallyringRows implements AutoCloseable {
+
+  static final int RANK_CALLERS = 20;
+
+  private static final String SHOP = "shop";
+  private static final String TENANT = "tenant";
+  private static final int TENANT_KEYS = 50;
+
+  /** Enough identical queries for the server to maintain their ranking. */
+  private static final int WARM_UP_CALLS = 4;
+
+  /** The server stops maintaining a ranking a minute after its last query. */
+  private static final Duration VIEW_EXPIRY = Duration.ofSeconds(65);
+
+  private final Events events;
+  private final ResultTable table;
+  private final Duration warmUp;
+  private final Supplier<ServerCpu> cpu;
+  private final TallyringClient shop;
+  private final TallyringClient tenant;
+  private final NetworkLoop loop = NetworkLoop.start("readers");
+  private final ShardChannels channels =
+      new ShardChannels(
+          address -> loop.connect(NettyChannelBuilder.forTarget(address).usePlaintext()));
+
+  /** The client library would retry failed queries, and hide them. */
+  private final QueryServiceGrpc.QueryServiceFutureStub queries;
+
+  private final Set<String> loaded = new HashSet<>();
+  private long viewsExpireAt = System.nanoTime();
+  private int bursts;
+
+  TallyringRows(
+      String address, Supplier<ServerCpu> cpu, Events events, ResultTable table, Duration warmUp) {
+    this.cpu = cpu;
+    this.events = events;
+    this.table = table;
+    this.warmUp = warmUp;
+    shop = TallyringClient.builder().servers(address).namespace(SHOP).build();
+    tenant = TallyringClient.builder().servers(address).namespace(TENANT).build();
+    queries = QueryServiceGrpc.newFutureStub(channels.channel(address));
+    shop.namespaces().create(SHOP, List.of(CLICKS));
+    shop.namespaces().addLabel(SHOP, CLICKS, Events.COUNTRY);
+    shop.namespaces().createMetric(SHOP, SCORES, MetricOptions.defaults().max());
+    tenant.namespaces().create(TENANT, List.of(CLICKS));
+    IntStream.range(0, TENANT_KEYS).forEach(key -> tenant.record(CLICKS, ZipfKeys.key(key)));
+  }
+
+  void measure(String row) {
+    String metric = row.equals("ranks-max") ? SCORES : CLICKS;
+    if (loaded.add(metric)) {
+      measureWrites("loading " + metric, () -> events.load(shop, metric));
+      // Snapshots and compaction follow the load, and would raise the first baseline.
+      whileWriting(metric, () -> Uninterruptibles.sleepUninterruptibly(warmUp));
+    }
+    if (row.equals("peak")) {
+      measurePeak();
+    } else {
+      whileWriting(metric, () -> measureReads(row));
+    }
+    requireAcknowledged();
+    if (metric.equals(CLICKS) && !row.equals(TENANT)) {
+      viewsExpireAt = System.nanoTime() + VIEW_EXPIRY.toNanos();
+    }
+  }
+
+  private void measureReads(String row) {
+    List<Caller> small = List.of(caller(TENANT, () -> ranking("24h")));
+    switch (row) {
+      case "ranks" -> measureRanks(row, Query.of(CLICKS), small);
+      case "ranks-30d" -> measureRanks(row, last(Events.HOURS), List.of());
+      case "ranks-max" -> measureRanks(row, Query.of(SCORES).firstTies(), List.of());
+      case "panels" ->
+          measurePolls(row, pollers(Events.COUNTRIES.stream().map(TallyringRows::panel)), small);
+      case TENANT -> measurePolls(row, small, List.of());
+      default -> measurePolls(row, pollers(Stream.of(ranking(row))), List.of());
+    }
+  }
+
+  private static Query ranking(String row) {
+    return switch (row) {
+      case "1h" -> last(1).rankKeys();
+      case "24h" -> last(24).rankKeys();
+      case "30d" -> last(Events.HOURS).rankKeys();
+      case "country" -> panel(Events.COUNTRIES.get(0));
+      case "offset" -> Query.of(CLICKS).rankKeys().offset(500);
+      case "trending" -> Query.of(CLICKS).trending();
+      default -> throw new IllegalArgumentException("row: " + row + " (expected: a ranking)");
+    };
+  }
+
+  private static Query last(int hours) {
+    return Query.of(CLICKS).window(WindowSelection.last(Duration.ofHours(hours)));
+  }
+
+  private static Query panel(String country) {
+    return last(7 * 24).rankKeys().whereIn(Events.COUNTRY, country);
+  }
+
+  private void measureRanks(String row, Query ranking, List<Caller> small) {
+    Caller caller = caller(SHOP, () -> ranking.rankOf(events.anyKey(), 0));
+    table.measure(
+        row, cpu, Collections.nCopies(RANK_CALLERS, caller), Duration.ZERO, warmUp, 1, small);
+  }
+
+  private void measurePolls(String row, List<Caller> callers, List<Caller> small) {
+    table.measure(row, cpu, callers, Callers.REFRESH_PAUSE, Duration.ZERO, WARM_UP_CALLS, small);
+  }
+
+  private void measurePeak() {
+    Uninterruptibles.sleepUninterruptibly(
+        Duration.ofNanos(viewsExpireAt - System.nanoTime()).minus(warmUp));
+    writeAtPeak(warmUp);
+    measureWrites("peak, no rankings", () -> writeAtPeak(table.length));
+    List<Caller> five =
+        pollers(Stream.of("1h", "24h", "30d", "country", "offset").map(TallyringRows::ranking));
+    Callers warm = new Callers(five, Callers.REFRESH_PAUSE, Duration.ZERO, WARM_UP_CALLS);
+    whileWriting(CLICKS, warm::await);
+    Callers measured = new Callers(five, Callers.REFRESH_PAUSE, table.length, 1);
+    measureWrites("peak, 5 rankings", () -> writeAtPeak(table.length));
+    table.add("5 rankings during peak", warm, measured.await());
+  }
+
+  private void writeAtPeak(Duration length) {
+    long endAt = System.nanoTime() + length.toNanos();
+    while (System.nanoTime() - endAt < 0) {
+      events.send(shop, CLICKS, 1_000);
+    }
+    shop.flush();
+  }
+
+  private void measureWrites(String name, Runnable writes) {
+    long before = shop.totals().applied();
+    ServerCpu start = cpu.get();
+    writes.run();
+    table.addWrites(name, shop.totals().applied() - before, start, cpu.get());
+    requireAcknowledged();
+  }
+
+  private void whileWriting(String metric, Runnable measurement) {
+    SteadyWrites.during(
+        count -> {
+          events.send(shop, metric, count);
+          // The tenant's ranking must change between its polls too.
+          if (bursts++ % 10 == 0) {
+            tenant.record(CLICKS, ZipfKeys.key(bursts / 10 % TENANT_KEYS));
+          }
+        },
+        measurement);
+  }
+
+  private void requireAcknowledged() {
+    shop.flush();
+    RecordTotals totals = shop.totals();
+    if (totals.failed() + totals.inDoubt() > 0) {
+      throw new IllegalStateException(
+          "writes failed: " + totals + ". If the server is full, lower --keys or set TALLY_HEAP");
+    }
+  }
+
+  private List<Caller> pollers(Stream<Query> rankings) {
+    return rankings.map(ranking -> caller(SHOP, () -> ranking)).toList();
+  }
+
+  private Caller caller(String namespace, Supplier<Query> query) {
+    AsyncCallable<QueryResponse> call =
+        () ->
+            queries
+                .withDeadlineAfter(30, TimeUnit.SECONDS)
+                .query(
+                    query.get().toProto().toBuilder()
+                        .setNamespace(namespace)
+                        .setRequireComplete(true)
+                        .build());
+    return new Caller(loop, call);
+  }
+
+  @Override
+  public void close() {
+    shop.close();
+    tenant.close();
+    channels.close();
+    loop.close();
+  }
+}

@@ -1,0 +1,5 @@
+/** Measures ranks and sliding rankings under writes, compared with Redis. */
+@NullMarked
+package org.tallyring.benchmarks.rankings;
+
+import org.jspecify.annotations.NullMarked;
