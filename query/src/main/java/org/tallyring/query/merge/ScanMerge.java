@@ -1,5 +1,6 @@
 package org.tallyring.query.merge;
 
+import org.tallyring.proto.internal.v1.RangeVersion;
 import com.google.common.math.LongMath;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -49,20 +50,21 @@ public final class ScanMerge {
    * @throws io.grpc.StatusRuntimeException QUERY_LIMIT
    */
   public void add(ScanResponse part) {
-    merged.addAllNotKept(part.getNotKeptList()).addAllRetained(part.getRetainedList());
-    if (part.getRangesCount() == 0) {
-      return;
-    }
+    part.getNotKeptList().forEach(merged::addNotKept);
+part.getRetainedList().forEach(merged::addRetained);
+if (part.getRangesCount() > 0) { add(part, part.getRangesList(), part.getAsOfMillis(), part.getGroupsList()); }
+}
+
+/** Adds a result whose ranges, time and groups are given separately, which saves copying it. */
+public void add(ScanResponse part, List<RangeVersion> ranges, long asOfMillis, List<ScanGroup> partGroups) {
     merged
         .setAsOfMillis(
             merged.getRangesCount() == 0
-                ? part.getAsOfMillis()
-                : Math.min(merged.getAsOfMillis(), part.getAsOfMillis()))
+                ? asOfMillis : Math.min(merged.getAsOfMillis(), asOfMillis))
         .setVersion(
             merged.getRangesCount() == 0
                 ? part.getVersion()
                 : Math.min(merged.getVersion(), part.getVersion()))
-        .addAllRanges(part.getRangesList())
         .setRevision(merged.getRevision() + part.getRevision())
         .setQuality(Qualities.worse(merged.getQuality(), part.getQuality()))
         .setUnknown(merged.getUnknown() + part.getUnknown())
@@ -72,7 +74,8 @@ public final class ScanMerge {
             || part.getPreviousStartMillis() > merged.getPreviousStartMillis())) {
       merged.setPreviousStartMillis(part.getPreviousStartMillis());
     }
-    total.add(part.getTotal());
+    ranges.forEach(merged::addRanges);
+total.add(part.getTotal());
     part.getExtentsList()
         .forEach(
             extent ->
@@ -84,7 +87,7 @@ public final class ScanMerge {
                             .setStartMillis(Math.min(one.getStartMillis(), other.getStartMillis()))
                             .setEndMillis(Math.max(one.getEndMillis(), other.getEndMillis()))
                             .build()));
-    for (ScanGroup group : part.getGroupsList()) {
+    for (ScanGroup group : partGroups) {
       int groupsBefore = groups.size();
       MergedGroup into = groups.computeIfAbsent(group.getId(), id -> new MergedGroup());
       int rowsBefore = into.rows.size();
@@ -135,8 +138,9 @@ public final class ScanMerge {
     }
 
     private ProbePosition sum(ProbePosition one, ProbePosition other) {
-      return ProbePosition.newBuilder()
-          .setBefore(one.getBefore() + other.getBefore())
+      ProbePosition.Builder sum = ProbePosition.newBuilder().setBefore(one.getBefore() + other.getBefore());
+if (selection.getNeighbors() == 0) { return sum.build(); }
+return sum
           .addAllAbove(
               first(
                   selection.getNeighbors(),

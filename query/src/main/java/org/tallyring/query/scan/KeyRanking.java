@@ -1,5 +1,6 @@
 package org.tallyring.query.scan;
 
+import org.tallyring.proto.internal.v1.ProbePosition;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
@@ -124,12 +125,11 @@ final class KeyRanking {
     boolean equalTies = selection.getEqualTies();
     for (KeyRow probe : probes) {
       int own = inRange.test(probe.getKey()) ? ownRowsBefore(probe, equalTies) : 0;
-      group
-          .addPositionsBuilder()
-          .setBefore(countBefore(probe, equalTies) - own)
-          .addAllAbove(neighbors(probe, -1, selection.getNeighbors()))
-          .addAllBelow(neighbors(probe, 1, selection.getNeighbors()));
-    }
+      ProbePosition.Builder position = ProbePosition.newBuilder().setBefore(countBefore(probe, equalTies) - own);
+neighbors(probe, -1, selection.getNeighbors()).forEach(position::addAbove);
+neighbors(probe, 1, selection.getNeighbors()).forEach(position::addBelow);
+group.addPositions(position);
+}
   }
 
   private int countBefore(KeyRow pivot, boolean onlyValue) {
@@ -143,8 +143,8 @@ final class KeyRanking {
     RangeKeys keys = changed.keys;
     int slot = probe.hasSlot() ? probe.getSlot() : -1;
     if (slot < 0
-        || (slot < keys.size() && !Arrays.equals(keys.get(slot), probe.getKey().toByteArray()))) {
-      if (isIndexed() && countThrough(probe) > countBefore(probe, false)) {
+        || (slot < keys.size() && keys.compare(slot, probe.getKey().toByteArray()) != 0)) {
+      if (countThrough(probe) > countBefore(probe, false)) {
         return 0;
       }
       slot = keys.slotOf(probe.getKey());

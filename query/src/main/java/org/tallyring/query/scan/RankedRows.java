@@ -1,5 +1,6 @@
 package org.tallyring.query.scan;
 
+import java.util.Objects;
 import com.carrotsearch.hppc.sorting.IndirectSort;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -16,16 +17,15 @@ import org.tallyring.proto.internal.v1.ValueRule;
 /**
  * Immutable rows of a ranking, by ascending slot. Thread-safe.
  *
- * <p>A selection takes one pass over the rows. They are sorted only when many selections have made
- * binary search the cheaper plan.
+ * <p>The top rows take one pass. The rows are sorted for any other selection, and once passes have cost as much as sorting.
  */
 final class RankedRows {
 
-  /** The number of passes after which the rows are sorted. */
-  private static final int PASSES_PER_SORT = 32;
+  /** Sorting costs about as much as this many passes. */
+private static final int PASSES_PER_SORT = 16;
 
-  /** A pass that compares rows with a pivot reads the keys of ties, and counts as this many. */
-  private static final int PIVOT_PASSES = 4;
+/** Inserting a row by binary search costs about as much as sorting this many. */
+private static final int ROWS_PER_INSERTION = 16;
 
   /** Sorting this many rows takes less than a millisecond. */
   private static final int FEW_ROWS = 2_048;
@@ -121,8 +121,7 @@ final class RankedRows {
   }
 
   /**
-   * A copy without some slots and with other rows. It stays sorted if that costs less than the
-   * passes that it saves.
+   * A copy without some slots and with other rows. It stays sorted if that is cheaper than sorting it again.
    *
    * @param dropped ascending; includes each slot that is both here and in {@code inserted}
    */
@@ -150,7 +149,7 @@ final class RankedRows {
     }
     RankedRows merged = rows.build();
     int[] order = sorted;
-    if (order != null && (passes.get() + 1.0) * size() >= 2.0 * PASSES_PER_SORT * placed.length) {
+    if (order != null && placed.length <= size() / ROWS_PER_INSERTION) {
       merged.sorted =
           merged.merge(
               renumber(order, moved, kept), renumber(inserted.sort(), placed, placed.length));
@@ -186,20 +185,16 @@ final class RankedRows {
   /** The rows in rank order. The caller must not change them. */
   int[] sort() {
     int[] order = sorted;
-    if (order == null) {
-      order = IndirectSort.mergesort(0, size(), this::compare);
-      sorted = order;
-    }
-    return order;
-  }
+    return order == null ? sortOnce() : order;
+}
 
-  /** Null while passes are cheaper, and while another thread sorts. */
-  private int @Nullable [] order(int morePasses) {
-    long before = passes.getAndAdd(morePasses);
-    return before <= PASSES_PER_SORT && before + morePasses > PASSES_PER_SORT ? sort() : sorted;
-  }
+private synchronized int[] sortOnce() {
+int[] order = Objects.requireNonNullElseGet(sorted, () -> RowSort.of(this));
+sorted = order;
+return order;
+}
 
-  private int compare(int row, int other) {
+int compare(int row, int other) {
     int byValue = RowOrder.compare(plan.getAscending(), values[row], values[other]);
     int byTime = byValue != 0 ? byValue : Long.compare(tieMillis(row), tieMillis(other));
     return byTime != 0 ? byTime : keys.compare(slots[row], slots[other]);
@@ -214,7 +209,7 @@ final class RankedRows {
         return byValue;
       }
       int byTime = Long.compare(tieMillis(row), pivot.getTimeMillis());
-      return byTime != 0 ? byTime : Arrays.compareUnsigned(keys.get(slots[row]), key);
+      return byTime != 0 ? byTime : keys.compare(slots[row], key);
     };
   }
 
@@ -224,11 +219,7 @@ final class RankedRows {
       return 0;
     }
     IntUnaryOperator side = comparedWith(pivot, onlyValue);
-    IntPredicate before = row -> side.applyAsInt(row) < 0;
-    int[] order = order(PIVOT_PASSES);
-    return order == null
-        ? (int) IntStream.range(0, size()).filter(before).count()
-        : endOfPrefix(order, 0, before);
+    return endOfPrefix(sort(), 0, row -> side.applyAsInt(row) < 0);
   }
 
   /** The index of the first row that fails a test which holds for a prefix. */
@@ -253,7 +244,7 @@ final class RankedRows {
    */
   IntStream nearest(@Nullable KeyRow pivot, int direction, int limit, IntPredicate visible) {
     IntUnaryOperator side = pivot == null ? row -> 1 : comparedWith(pivot, false);
-    int[] order = order(pivot == null ? 1 : PIVOT_PASSES);
+    int[] order = pivot != null || passes.incrementAndGet() > PASSES_PER_SORT ? sort() : sorted;
     if (order != null) {
       int first =
           direction > 0
@@ -264,12 +255,11 @@ final class RankedRows {
           .filter(visible)
           .limit(limit);
     }
-    Comparator<Integer> nearestFirst = (row, other) -> direction * compare(row, other);
-    PriorityQueue<Integer> heap = new PriorityQueue<>(nearestFirst.reversed());
+    Comparator<Integer> byRank = this::compare;
+    PriorityQueue<Integer> heap = new PriorityQueue<>(byRank.reversed());
     int farthest = -1;
     for (int row = 0; row < size(); row++) {
-      if ((farthest < 0 || direction * compare(row, farthest) < 0)
-          && direction * side.applyAsInt(row) > 0
+      if ((farthest < 0 || compare(row, farthest) < 0)
           && visible.test(row)) {
         heap.add(row);
         if (heap.size() > limit) {
@@ -278,6 +268,6 @@ final class RankedRows {
         farthest = heap.size() == limit ? heap.element() : -1;
       }
     }
-    return heap.stream().sorted(nearestFirst).mapToInt(Integer::intValue);
+    return heap.stream().sorted(byRank).mapToInt(Integer::intValue);
   }
 }

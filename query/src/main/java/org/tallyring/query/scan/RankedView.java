@@ -1,5 +1,7 @@
 package org.tallyring.query.scan;
 
+import com.google.common.collect.Lists;
+import org.tallyring.proto.internal.v1.ScanGroup;
 import com.google.protobuf.ByteString;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
@@ -13,8 +15,7 @@ import org.tallyring.proto.internal.v1.ScanResponse;
  */
 public final class RankedView {
 
-  /** The result without rows. Its only group is the root. */
-  final ScanResponse summary;
+  private final ScanResponse summary;
 
   final KeyRanking ranking;
 
@@ -29,14 +30,18 @@ public final class RankedView {
    * @param inRange whether a key belongs to the range of this view
    */
   public ScanResponse select(RowSelection selection, Predicate<ByteString> inRange) {
-    ScanResponse.Builder response = summary.toBuilder();
-    ranking.select(
-        selection,
-        selection.getProbesList().stream().map(Probe::getRow).toList(),
-        inRange,
-        response.getGroupsBuilder(0));
-    return response.build();
-  }
+    return summary.toBuilder().setGroups(0, rows(selection, inRange)).build();
+}
+
+/** The result without rows. Its only group is the root. */
+public ScanResponse summary() { return summary; }
+
+/** The group of {@link #select}. */
+public ScanGroup rows(RowSelection selection, Predicate<ByteString> inRange) {
+ScanGroup.Builder group = summary.getGroups(0).toBuilder();
+ranking.select(selection, Lists.transform(selection.getProbesList(), Probe::getRow), inRange, group);
+return group.build();
+}
 
   /** Whether a selection visits only a few rows besides those that it returns. */
   public boolean isIndexed() {

@@ -30,7 +30,7 @@ public final class ViewUpdate {
     this.keys = keys;
     rule = view.ranking.plan().getColumns(0).getRule();
     deltas = new SlotSums(keys.size());
-    unknown = view.summary.getUnknown();
+    unknown = view.summary().getUnknown();
   }
 
   private boolean hasValues() {
@@ -63,7 +63,7 @@ public final class ViewUpdate {
     for (int row = 0; row < rows.size(); row++) {
       deltas.add(rows.slots[row], sign * rows.values[row]);
     }
-    unknown += sign * buckets.summary.getUnknown();
+    unknown += sign * buckets.summary().getUnknown();
   }
 
   /** The new row of one key; empty if it is not ranked. */
@@ -83,7 +83,7 @@ public final class ViewUpdate {
     KeyRanking ranking = slots.length == 0 ? view.ranking : view.ranking.replace(before, after);
     Sum total = hasValues() ? chosen(after, ranking) : sum(before, after);
     ScanResponse.Builder summary =
-        view.summary.toBuilder()
+        view.summary().toBuilder()
             .setTotal(total)
             .setRevision(revision)
             .setUnknown(unknown)
@@ -120,7 +120,7 @@ public final class ViewUpdate {
 
   private Sum sum(RankedRows before, RankedRows after) {
     Aggregate total = new Aggregate();
-    total.add(view.summary.getTotal());
+    total.add(view.summary().getTotal());
     for (long count : before.values) {
       // The lowest count has no negation.
       total.add(~count);
@@ -131,7 +131,7 @@ public final class ViewUpdate {
   }
 
   private Sum chosen(RankedRows after, KeyRanking ranking) {
-    Sum old = view.summary.getTotal();
+    Sum old = view.summary().getTotal();
     Aggregate total = choose(after);
     if (rule == ValueRule.VALUE_RULE_LAST
         && after.size() > 0

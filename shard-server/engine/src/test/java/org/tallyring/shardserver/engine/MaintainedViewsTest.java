@@ -54,7 +54,7 @@ class MaintainedViewsTest {
       batch
           .row(
               metric.getName(),
-              "k" + random.nextInt(random.nextInt(4) == 0 ? 5 : keys),
+              key(random.nextInt(random.nextInt(4) == 0 ? 5 : keys)),
               random.nextInt(3) == 0 ? -1 : 1 + random.nextInt(2),
               time)
           .labels("country", country.get());
@@ -65,7 +65,10 @@ class MaintainedViewsTest {
     owner.apply(batch.entry());
   }
 
-  private String country() {
+  /** Keys of all lengths around the limit of inline keys, with long common prefixes. */
+private static String key(int number) { return "\u00e9".repeat(number % 14) + number; }
+
+private String country() {
     return random.nextBoolean() ? "DE" : "FR";
   }
 
@@ -140,7 +143,7 @@ class MaintainedViewsTest {
             RangeView.Refresh.SCAN, RangeView.Refresh.SCAN, RangeView.Refresh.FEW_CHANGES);
   }
 
-  /** A scan, a sort and a pass over tied keys all allocate for each key that they visit. */
+  /** A scan, a sort and a fold all allocate for each key that they visit. */
   @Test
   void tenTimesTheKeysAddLittleWorkToRefreshesAndRanks() {
     long few = allocatedByReads(10_000);
@@ -152,7 +155,7 @@ class MaintainedViewsTest {
     for (int from = 0; from < keys; from += 1_000) {
       Batches batch = Batches.batch().acceptedAt(now);
       IntStream.range(from, from + 1_000)
-          .forEach(key -> batch.row("clicks", "k" + key, 1, now).labels("country", "DE"));
+          .forEach(key -> batch.row("clicks", key(key), 1, now).labels("country", "DE"));
       owner.apply(batch.entry());
     }
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -173,12 +176,13 @@ class MaintainedViewsTest {
                   () -> {});
       view = reads.refresh(view).get();
       RowSelection.Builder rows = RowSelection.newBuilder().setK(10).setNeighbors(1);
-      Objects.requireNonNull(reads.row(view, ByteString.copyFromUtf8("k" + random.nextInt(keys))))
+      Objects.requireNonNull(reads.row(view, ByteString.copyFromUtf8(key(random.nextInt(keys)))))
           .get()
           .ifPresent(row -> rows.addProbesBuilder().setRow(row));
       assertThat(view.ranking().select(rows.build(), any -> true).getGroups(0).getRowsCount())
           .isEqualTo(10);
-      allocated += step < 0 ? 0 : threads.getCurrentThreadAllocatedBytes() - before;
+      assertThat(step < 0 || view.ranking().isIndexed()).isTrue();
+allocated += step < 0 ? 0 : threads.getCurrentThreadAllocatedBytes() - before;
     }
     return allocated;
   }

@@ -1,5 +1,10 @@
 package org.tallyring.shardserver.grpc.scan;
 
+import java.util.List;
+import java.util.function.Function;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.loop.Loop;
+import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.time.Duration;
@@ -233,10 +238,7 @@ final class ScanRun {
     if (view == null) {
       return evaluate(range, null, 1);
     }
-    return range
-        .read(
-            engine -> {
-              RangeVersion owner = version(range);
+    Function<RangeEngine, Optional<ScanResponse>> read = engine -> { RangeVersion owner = version(range);
               Views.Part part = reusable(range, view);
               ScanReads reads = engine.reads().scans();
               Supplier<Optional<KeyRow>> row =
@@ -255,9 +257,11 @@ final class ScanRun {
                               .addGroups(
                                   ScanGroup.newBuilder().addAllRows(found.get().stream().toList()))
                               .build());
-            })
-        .thenCompose(
-            found -> {
+            };
+// If the range's loop is idle, this thread reads the row, which is cheaper than waking it.
+List<CompletableFuture<@Nullable Optional<ScanResponse>>> started = new ArrayList<>();
+Loop.together(0, () -> started.add(range.read(read)));
+return started.get(0).thenCompose(found -> {
               if (found != null && found.isEmpty()) {
                 return evaluate(range, null, 1);
               }
@@ -371,11 +375,8 @@ final class ScanRun {
     if (request.getReading() != 0 && !request.getPinned()) {
       shard.views.pin(uid, request.getReading(), moment, shard.clock.millis());
     }
-    deliver(
-        moment.ranking().select(request.getRows(), inRange(moment.range().getRangeId())).toBuilder()
-            .addRanges(moment.range())
-            .setAsOfMillis(moment.asOfMillis())
-            .build());
+    ScanGroup rows = moment.ranking().rows(request.getRows(), inRange(moment.range().getRangeId()));
+synchronized (this) { merge.add(moment.ranking().summary(), List.of(moment.range()), moment.asOfMillis(), List.of(rows)); }
   }
 
   private synchronized void deliver(ScanResponse result) {

@@ -137,5 +137,11 @@ final class FrozenRange implements RangeCounts {
     public int compare(int slot, int other) {
       return store.compare(slot, other);
     }
+
+@Override
+public int compare(int slot, byte[] other) { return store.compare(slot, other); }
+
+@Override
+public long word(int slot, int index) { return store.wordOf(slot, index); }
   }
 }
