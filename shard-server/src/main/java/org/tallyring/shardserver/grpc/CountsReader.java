@@ -129,7 +129,7 @@ final class CountsReader {
         .read(
             keys.keySet(),
             new ShardFanOut.Read<>(
-                rangeReader(namespace, metric, interval, keys),
+                ids -> fanOut.localParts(ids, rangeReader(namespace, metric, interval, keys)),
                 RangeServiceGrpc.getQueryCountsMethod(),
                 ranges ->
                     QueryCountsRequest.newBuilder()

@@ -32,7 +32,7 @@ final class MetricStatsReader {
       NamespaceDefinition namespace, boolean localOnly) {
     ShardFanOut.Read<GetMetricStatsRequest, GetMetricStatsResponse> read =
         new ShardFanOut.Read<>(
-            (rangeId, engine) -> ofRange(engine, namespace),
+            ids -> fanOut.localParts(ids, (rangeId, engine) -> ofRange(engine, namespace)),
             AdminServiceGrpc.getGetMetricStatsMethod(),
             ranges ->
                 GetMetricStatsRequest.newBuilder()
@@ -42,7 +42,7 @@ final class MetricStatsReader {
             (part, served) ->
                 ShardFanOut.reported(part.getRangeIdsList(), part.getRangesIncluded(), served));
     List<Integer> all = fanOut.allRanges();
-    return (localOnly ? fanOut.local(all, read.local()) : fanOut.read(all, read))
+    return (localOnly ? read.here(all) : fanOut.read(all, read))
         .thenApply(
             found -> {
               GetMetricStatsResponse.Builder response = sum(namespace, found.responses());

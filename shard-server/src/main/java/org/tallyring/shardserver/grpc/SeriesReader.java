@@ -92,7 +92,7 @@ final class SeriesReader {
         .read(
             List.of(rangeOf(namespace, query.getKey())),
             new ShardFanOut.Read<>(
-                rangeReader(namespace, query, period),
+                ids -> fanOut.localParts(ids, rangeReader(namespace, query, period)),
                 RangeServiceGrpc.getQuerySeriesMethod(),
                 ranges -> query,
                 (response, served) -> response.getServed() ? served : List.of()))

@@ -58,16 +58,20 @@ final class ShardFanOut {
   /**
    * One kind of read.
    *
-   * @param local reads a local range, given its id
+   * @param local reads those of some ranges that this shard serves
    * @param method the RPC with which a peer reads its ranges
    * @param request builds the request to a peer for some ranges
    * @param ranges finds the ranges of a peer's response, given those that the peer should serve
    */
   record Read<Q, R>(
-      BiFunction<Integer, RangeEngine, R> local,
+      Function<List<Integer>, CompletableFuture<List<Part<R>>>> local,
       MethodDescriptor<Q, R> method,
       Function<List<Integer>, Q> request,
-      BiFunction<R, List<Integer>, List<Integer>> ranges) {}
+      BiFunction<R, List<Integer>, List<Integer>> ranges) {
+    CompletableFuture<Result<R>> here(List<Integer> rangeIds) {
+      return local.apply(rangeIds).thenApply(Result::new);
+    }
+  }
 
   private final RangeTable table;
   private final ShardRanges ranges;
@@ -108,7 +112,7 @@ final class ShardFanOut {
     return localParts(rangeIds, read).thenApply(Result::new);
   }
 
-  private <R> CompletableFuture<List<Part<R>>> localParts(
+  <R> CompletableFuture<List<Part<R>>> localParts(
       Collection<Integer> rangeIds, BiFunction<Integer, RangeEngine, R> read) {
     List<Part<R>> parts = new ArrayList<>();
     return RangeFanOut.<R, List<Part<R>>>fromEach(
@@ -120,14 +124,7 @@ final class ShardFanOut {
 
   /** Reads the ranges wherever they are served. Omits those that have no responding owner. */
   <Q, R> CompletableFuture<Result<R>> read(Collection<Integer> rangeIds, Read<Q, R> read) {
-    return new Run<>(
-            List.copyOf(rangeIds),
-            ids -> localParts(ids, read.local()),
-            (peer, ids, served) ->
-                callPeer(peer, read.method(), read.request().apply(ids), PEER_SECONDS)
-                    .thenApply(response -> part(response, read.ranges().apply(response, served))),
-            false)
-        .run();
+    return new Run<>(List.copyOf(rangeIds), read, false).run();
   }
 
   /**
@@ -138,25 +135,17 @@ final class ShardFanOut {
   ScanResponse scan(ScanRequest request, ScanEndpoint local) {
     List<Integer> wanted = request.getRangesCount() > 0 ? request.getRangesList() : allRanges();
     ScanMerge merge = new ScanMerge(request);
-    new Run<>(
-            wanted,
+    var read =
+        new Read<ScanRequest, ScanResponse>(
             ids ->
                 local
                     .run(request, () -> false)
                     .orTimeout(SCAN_SECONDS, TimeUnit.SECONDS)
-                    .thenApply(ShardFanOut::scanned),
-            (peer, ids, served) ->
-                callPeer(
-                        peer,
-                        ScanServiceGrpc.getScanMethod(),
-                        request.toBuilder().clearRanges().addAllRanges(ids).build(),
-                        SCAN_SECONDS)
-                    .thenApply(ShardFanOut::scanned),
-            true)
-        .run()
-        .join()
-        .responses()
-        .forEach(merge::add);
+                    .thenApply(response -> part(response, scanned(response))),
+            ScanServiceGrpc.getScanMethod(),
+            ids -> request.toBuilder().clearRanges().addAllRanges(ids).build(),
+            (response, served) -> scanned(response));
+    new Run<>(wanted, read, true).run().join().responses().forEach(merge::add);
     ScanResponse result = merge.result();
     if (result.getRangesCount() < wanted.size()) {
       throw incomplete(result.getRangesCount(), wanted.size());
@@ -164,26 +153,18 @@ final class ShardFanOut {
     return result;
   }
 
-  private static List<Part<ScanResponse>> scanned(ScanResponse response) {
+  private static List<Integer> scanned(ScanResponse response) {
     if (response.getNotKeptCount() > 0) {
       throw Errors.of(
           Code.OUT_OF_RANGE,
           ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
           "its buckets have expired. Raise the retention if this persists");
     }
-    return part(response, response.getRangesList().stream().map(RangeVersion::getRangeId).toList());
+    return response.getRangesList().stream().map(RangeVersion::getRangeId).toList();
   }
 
   private static <R> List<Part<R>> part(R response, List<Integer> ranges) {
     return ranges.isEmpty() ? List.of() : List.of(new Part<>(response, ranges));
-  }
-
-  private <Q, R> CompletableFuture<R> callPeer(
-      Member peer, MethodDescriptor<Q, R> method, Q request, long seconds) {
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(seconds, TimeUnit.SECONDS);
-    return Calls.toFuture(
-        ClientCalls.futureUnaryCall(
-            peers.channel(peer.getAddress()).newCall(method, options), request));
   }
 
   /**
@@ -202,29 +183,18 @@ final class ShardFanOut {
         INCOMPLETE_DELAY);
   }
 
-  private interface PeerRead<R> {
-    CompletableFuture<List<Part<R>>> start(
-        Member peer, List<Integer> missing, List<Integer> served);
-  }
+  private final class Run<Q, R> extends FanOut<R> {
+    private final Read<Q, R> read;
 
-  private final class Run<R> extends FanOut<R> {
-    private final Function<List<Integer>, CompletableFuture<List<Part<R>>>> local;
-    private final PeerRead<R> remote;
-
-    /** Whether every failure is the caller's, which makes its own retries. */
+    /** Set for the scan of a rule, whose monitor reports every failure and makes the retries. */
     private final boolean strict;
 
     /** Whether a current owner has failed. That ends the retries, which would fail too. */
     private volatile boolean peerFailed;
 
-    Run(
-        List<Integer> wanted,
-        Function<List<Integer>, CompletableFuture<List<Part<R>>>> local,
-        PeerRead<R> remote,
-        boolean strict) {
+    Run(List<Integer> wanted, Read<Q, R> read, boolean strict) {
       super(wanted, schedule);
-      this.local = local;
-      this.remote = remote;
+      this.read = read;
       this.strict = strict;
     }
 
@@ -236,18 +206,11 @@ final class ShardFanOut {
             .peerServing(id)
             .ifPresent(peer -> byPeer.computeIfAbsent(peer, absent -> new ArrayList<>()).add(id));
       }
-      CompletableFuture<List<Part<R>>> found = local.apply(missing);
+      CompletableFuture<List<Part<R>>> found = read.local().apply(missing);
       for (Map.Entry<Member, List<Integer>> entry : byPeer.entrySet()) {
-        Member peer = entry.getKey();
-        List<Integer> served = entry.getValue();
-        List<Integer> ids = served.stream().filter(missing::contains).toList();
+        List<Integer> ids = entry.getValue().stream().filter(missing::contains).toList();
         if (!ids.isEmpty()) {
-          found =
-              found.thenCombine(
-                  remote
-                      .start(peer, ids, served)
-                      .exceptionally(failure -> omit(peer, served, failure)),
-                  this::concat);
+          found = found.thenCombine(remote(entry.getKey(), ids, entry.getValue()), this::concat);
         }
       }
       return found;
@@ -256,6 +219,16 @@ final class ShardFanOut {
     @Override
     protected boolean mayRetry(Result<R> incomplete) {
       return !strict && !peerFailed;
+    }
+
+    private CompletableFuture<List<Part<R>>> remote(
+        Member peer, List<Integer> ids, List<Integer> served) {
+      long seconds = strict ? SCAN_SECONDS : PEER_SECONDS;
+      CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(seconds, TimeUnit.SECONDS);
+      var call = peers.channel(peer.getAddress()).newCall(read.method(), options);
+      return Calls.toFuture(ClientCalls.futureUnaryCall(call, read.request().apply(ids)))
+          .thenApply(response -> part(response, read.ranges().apply(response, served)))
+          .exceptionally(failure -> omit(peer, served, failure));
     }
 
     /** Propagates errors of the query itself. Any other failure omits the peer's ranges. */
@@ -267,7 +240,8 @@ final class ShardFanOut {
       }
       // The text of a timeout differs each time, which defeats the log's rate limit.
       Object text = code == Code.DEADLINE_EXCEEDED ? code : cause.toString();
-      log.warn("{} at {}: a lookup failed ({})", peer.getId(), peer.getAddress(), text);
+      String method = read.method().getBareMethodName();
+      log.warn("{} at {}: {} failed ({})", peer.getId(), peer.getAddress(), method, text);
       if (served.stream()
           .flatMap(id -> owners.peerServing(id).stream())
           .anyMatch(owner -> owner.getId().equals(peer.getId()))) {

@@ -43,10 +43,14 @@ final class SourcePositionsReader {
     long uid = namespace.getUid();
     ShardFanOut.Read<GetSourcePositionsRequest, GetSourcePositionsResponse> read =
         new ShardFanOut.Read<>(
-            (rangeId, engine) ->
-                GetSourcePositionsResponse.newBuilder()
-                    .addAllPositions(engine.reads().sourcePositions(uid, request.getSource()))
-                    .build(),
+            ids ->
+                fanOut.localParts(
+                    ids,
+                    (rangeId, engine) ->
+                        GetSourcePositionsResponse.newBuilder()
+                            .addAllPositions(
+                                engine.reads().sourcePositions(uid, request.getSource()))
+                            .build()),
             CounterServiceGrpc.getGetSourcePositionsMethod(),
             ranges ->
                 request.toBuilder().setNamespace(namespace.getName()).setLocalOnly(true).build(),
@@ -56,7 +60,7 @@ final class SourcePositionsReader {
                     ? ShardFanOut.reported(part.getRangeIdsList(), part.getRangesIncluded(), served)
                     : List.of());
     List<Integer> all = fanOut.allRanges();
-    return (request.getLocalOnly() ? fanOut.local(all, read.local()) : fanOut.read(all, read))
+    return (request.getLocalOnly() ? read.here(all) : fanOut.read(all, read))
         .thenApply(
             found -> {
               GetSourcePositionsResponse.Builder response =
