@@ -84,10 +84,11 @@ final class OpenWindowPlan {
     Map<Shape, QueryRow> built = roots.get(merged, added -> new ConcurrentHashMap<>());
     QueryRow root = built.get(shape);
     if (root == null) {
-      root = root(merged.ranking(), total, shape);
-      if (built.size() < MAX_SHAPES) {
-        built.put(shape, root);
-      }
+      // Concurrent readers must get the same object, which makes their results cheap to compare.
+      root =
+          built.size() < MAX_SHAPES
+              ? built.computeIfAbsent(shape, added -> root(merged.ranking(), total, shape))
+              : root(merged.ranking(), total, shape);
     }
     QueryResponse.Builder response = ResultTree.header(plan, label(time, open)).setTotal(root);
     total.ifPresent(response::setTotalCount);

@@ -42,4 +42,10 @@ public final class PathFlags implements FlagsProvider {
   public String routeCacheSpec() {
     return "off";
   }
+
+  /** Paths contain keys, so most counts would miss this cache and evict an entry. */
+  @Override
+  public String routeDecoratorCacheSpec() {
+    return "off";
+  }
 }

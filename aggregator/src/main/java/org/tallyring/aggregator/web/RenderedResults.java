@@ -46,12 +46,15 @@ final class RenderedResults {
   }
 
   /** The comparison is cheap for an open window, whose results share their rows. */
+  @SuppressWarnings("ReferenceEquality") // The next result shares the newer of two equal trees.
   Rendered shared(QueryRequest request, QueryResponse result, Reply reply) {
     Key key = new Key(request, reply.countsAsStrings());
     Rendered rendered = latest.getIfPresent(key);
     if (rendered == null || !rendered.result().equals(result)) {
       rendered = render(request, result, reply);
       latest.put(key, rendered);
+    } else if (rendered.result().getTotal() != result.getTotal()) {
+      latest.put(key, new Rendered(result, rendered.tag(), rendered.json(), rendered.event()));
     }
     return rendered;
   }

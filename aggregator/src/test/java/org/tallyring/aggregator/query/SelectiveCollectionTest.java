@@ -216,6 +216,21 @@ final class SelectiveCollectionTest {
   }
 
   @Test
+  void readersOfDifferentSizesShareTheirRows() {
+    poll(OPEN);
+    QueryRequest.Builder request = QueryRequest.newBuilder().setRankKeys(true);
+    request
+        .getWindowBuilder()
+        .setWindow(Window.WINDOW_HOUR)
+        .setTime(ProtoTimes.timestamp(OPEN.startMillis()));
+    QueryResponse first = queries.rerun(request.setK(3).build()).join();
+
+    assertThat(queries.rerun(request.setK(5).build()).join().getTotal().getRowsCount())
+        .isEqualTo(5);
+    assertThat(queries.rerun(request.setK(3).build()).join().getTotal()).isSameAs(first.getTotal());
+  }
+
+  @Test
   void aCountGoesToItsOwner() {
     String owner =
         cluster.topology().ownerAddress("default", ByteString.copyFromUtf8("key-0").toByteArray());

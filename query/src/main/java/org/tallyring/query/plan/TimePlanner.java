@@ -74,14 +74,15 @@ public final class TimePlanner {
           time);
     }
     long start = present.interval().startMillis();
-    return ComparedConditions.bind(
+    TimedScan bound =
+        ComparedConditions.bind(
             scan,
             comparison.before() == null
                 ? null
-                : scan(plan, comparison.earlier(time.nowMillis(), time.latenessMillis()), time))
-        .withNote(
-            cycle != null && allTime && start > time.extent().orElseThrow().startMillis(),
-            time.startsLater(start));
+                : scan(plan, comparison.earlier(time.nowMillis(), time.latenessMillis()), time));
+    return cycle != null && allTime
+        ? bound.withNote(start > time.extent().orElseThrow().startMillis(), time.startsLater(start))
+        : bound;
   }
 
   private static Comparison compare(QueryRequest request, Timeline time) {

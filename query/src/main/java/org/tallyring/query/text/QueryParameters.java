@@ -219,7 +219,8 @@ final class QueryParameters {
   }
 
   private Optional<String> text(String name) {
-    return all(name).stream().findFirst();
+    List<String> given = all(name);
+    return given.isEmpty() ? Optional.empty() : Optional.of(given.get(0));
   }
 
   private Optional<ByteString> bytes(String name) {
