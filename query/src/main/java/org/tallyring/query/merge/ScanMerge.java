@@ -1,6 +1,5 @@
 package org.tallyring.query.merge;
 
-import org.tallyring.proto.internal.v1.RangeVersion;
 import com.google.common.math.LongMath;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -13,6 +12,7 @@ import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.Interval;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.ProbePosition;
+import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanGroup;
 import org.tallyring.proto.internal.v1.ScanRequest;
@@ -51,16 +51,20 @@ public final class ScanMerge {
    */
   public void add(ScanResponse part) {
     part.getNotKeptList().forEach(merged::addNotKept);
-part.getRetainedList().forEach(merged::addRetained);
-if (part.getRangesCount() > 0) { add(part, part.getRangesList(), part.getAsOfMillis(), part.getGroupsList()); }
-}
+    part.getRetainedList().forEach(merged::addRetained);
+    if (part.getRangesCount() > 0) {
+      add(part, part.getRangesList(), part.getAsOfMillis(), part.getGroupsList());
+    }
+  }
 
-/** Adds a result whose ranges, time and groups are given separately, which saves copying it. */
-public void add(ScanResponse part, List<RangeVersion> ranges, long asOfMillis, List<ScanGroup> partGroups) {
+  /** Adds a result whose ranges, time and groups are given separately, which saves copying it. */
+  public void add(
+      ScanResponse part, List<RangeVersion> ranges, long asOfMillis, List<ScanGroup> partGroups) {
     merged
         .setAsOfMillis(
             merged.getRangesCount() == 0
-                ? asOfMillis : Math.min(merged.getAsOfMillis(), asOfMillis))
+                ? asOfMillis
+                : Math.min(merged.getAsOfMillis(), asOfMillis))
         .setVersion(
             merged.getRangesCount() == 0
                 ? part.getVersion()
@@ -75,7 +79,7 @@ public void add(ScanResponse part, List<RangeVersion> ranges, long asOfMillis, L
       merged.setPreviousStartMillis(part.getPreviousStartMillis());
     }
     ranges.forEach(merged::addRanges);
-total.add(part.getTotal());
+    total.add(part.getTotal());
     part.getExtentsList()
         .forEach(
             extent ->
@@ -138,10 +142,12 @@ total.add(part.getTotal());
     }
 
     private ProbePosition sum(ProbePosition one, ProbePosition other) {
-      ProbePosition.Builder sum = ProbePosition.newBuilder().setBefore(one.getBefore() + other.getBefore());
-if (selection.getNeighbors() == 0) { return sum.build(); }
-return sum
-          .addAllAbove(
+      ProbePosition.Builder sum =
+          ProbePosition.newBuilder().setBefore(one.getBefore() + other.getBefore());
+      if (selection.getNeighbors() == 0) {
+        return sum.build();
+      }
+      return sum.addAllAbove(
               first(
                   selection.getNeighbors(),
                   order.reversed(),

@@ -1,9 +1,7 @@
 package org.tallyring.query.scan;
 
-import org.tallyring.proto.internal.v1.ProbePosition;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntToLongFunction;
@@ -12,6 +10,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.ProbePosition;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanGroup;
 import org.tallyring.proto.internal.v1.ScanPlan;
@@ -125,11 +124,12 @@ final class KeyRanking {
     boolean equalTies = selection.getEqualTies();
     for (KeyRow probe : probes) {
       int own = inRange.test(probe.getKey()) ? ownRowsBefore(probe, equalTies) : 0;
-      ProbePosition.Builder position = ProbePosition.newBuilder().setBefore(countBefore(probe, equalTies) - own);
-neighbors(probe, -1, selection.getNeighbors()).forEach(position::addAbove);
-neighbors(probe, 1, selection.getNeighbors()).forEach(position::addBelow);
-group.addPositions(position);
-}
+      ProbePosition.Builder position =
+          ProbePosition.newBuilder().setBefore(countBefore(probe, equalTies) - own);
+      neighbors(probe, -1, selection.getNeighbors()).forEach(position::addAbove);
+      neighbors(probe, 1, selection.getNeighbors()).forEach(position::addBelow);
+      group.addPositions(position);
+    }
   }
 
   private int countBefore(KeyRow pivot, boolean onlyValue) {
@@ -142,8 +142,7 @@ group.addPositions(position);
   private int ownRowsBefore(KeyRow probe, boolean onlyValue) {
     RangeKeys keys = changed.keys;
     int slot = probe.hasSlot() ? probe.getSlot() : -1;
-    if (slot < 0
-        || (slot < keys.size() && keys.compare(slot, probe.getKey().toByteArray()) != 0)) {
+    if (slot < 0 || (slot < keys.size() && keys.compare(slot, probe.getKey().toByteArray()) != 0)) {
       if (countThrough(probe) > countBefore(probe, false)) {
         return 0;
       }

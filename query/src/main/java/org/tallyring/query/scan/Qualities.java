@@ -10,8 +10,10 @@ public final class Qualities {
 
   /** The bounds of counts of which each has one of two qualities. */
   public static CountQuality worse(CountQuality one, CountQuality other) {
-    if (one.equals(other)) { return one; }
-CountQuality.Builder worse =
+    if (one.equals(other)) {
+      return one;
+    }
+    CountQuality.Builder worse =
         one.toBuilder()
             .setMaxError(Math.max(one.getMaxError(), other.getMaxError()))
             .setStandardError(Math.max(one.getStandardError(), other.getStandardError()));

@@ -1,8 +1,8 @@
 package org.tallyring.query.scan;
 
-import java.util.Arrays;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
 
@@ -57,15 +57,17 @@ public interface RangeKeys {
   byte[] get(int slot);
 
   /** The 8 bytes of a key from {@code 8 * index} on, big-endian and padded with zeros. */
-default long word(int slot, int index) {
-byte[] key = get(slot);
-int start = Math.min(key.length, index * Long.BYTES);
-return Longs.fromByteArray(Arrays.copyOfRange(key, start, start + Long.BYTES));
-}
+  default long word(int slot, int index) {
+    byte[] key = get(slot);
+    int start = Math.min(key.length, index * Long.BYTES);
+    return Longs.fromByteArray(Arrays.copyOfRange(key, start, start + Long.BYTES));
+  }
 
-/** Compares a key with one that need not have a slot, as unsigned bytes. */
-default int compare(int slot, byte[] other) { return Arrays.compareUnsigned(get(slot), other); }
+  /** Compares a key with one that need not have a slot, as unsigned bytes. */
+  default int compare(int slot, byte[] other) {
+    return Arrays.compareUnsigned(get(slot), other);
+  }
 
-/** Compares two keys as unsigned bytes. */
+  /** Compares two keys as unsigned bytes. */
   int compare(int slot, int other);
 }

@@ -1,9 +1,8 @@
 package org.tallyring.query.scan;
 
-import java.util.Objects;
-import com.carrotsearch.hppc.sorting.IndirectSort;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
@@ -17,15 +16,16 @@ import org.tallyring.proto.internal.v1.ValueRule;
 /**
  * Immutable rows of a ranking, by ascending slot. Thread-safe.
  *
- * <p>The top rows take one pass. The rows are sorted for any other selection, and once passes have cost as much as sorting.
+ * <p>The top rows take one pass. The rows are sorted for any other selection, and once passes have
+ * cost as much as sorting.
  */
 final class RankedRows {
 
   /** Sorting costs about as much as this many passes. */
-private static final int PASSES_PER_SORT = 16;
+  private static final int PASSES_PER_SORT = 16;
 
-/** Inserting a row by binary search costs about as much as sorting this many. */
-private static final int ROWS_PER_INSERTION = 16;
+  /** Inserting a row by binary search costs about as much as sorting this many. */
+  private static final int ROWS_PER_INSERTION = 16;
 
   /** Sorting this many rows takes less than a millisecond. */
   private static final int FEW_ROWS = 2_048;
@@ -121,7 +121,8 @@ private static final int ROWS_PER_INSERTION = 16;
   }
 
   /**
-   * A copy without some slots and with other rows. It stays sorted if that is cheaper than sorting it again.
+   * A copy without some slots and with other rows. It stays sorted if that is cheaper than sorting
+   * it again.
    *
    * @param dropped ascending; includes each slot that is both here and in {@code inserted}
    */
@@ -186,15 +187,15 @@ private static final int ROWS_PER_INSERTION = 16;
   int[] sort() {
     int[] order = sorted;
     return order == null ? sortOnce() : order;
-}
+  }
 
-private synchronized int[] sortOnce() {
-int[] order = Objects.requireNonNullElseGet(sorted, () -> RowSort.of(this));
-sorted = order;
-return order;
-}
+  private synchronized int[] sortOnce() {
+    int[] order = Objects.requireNonNullElseGet(sorted, () -> RowSort.of(this));
+    sorted = order;
+    return order;
+  }
 
-int compare(int row, int other) {
+  int compare(int row, int other) {
     int byValue = RowOrder.compare(plan.getAscending(), values[row], values[other]);
     int byTime = byValue != 0 ? byValue : Long.compare(tieMillis(row), tieMillis(other));
     return byTime != 0 ? byTime : keys.compare(slots[row], slots[other]);
@@ -259,8 +260,7 @@ int compare(int row, int other) {
     PriorityQueue<Integer> heap = new PriorityQueue<>(byRank.reversed());
     int farthest = -1;
     for (int row = 0; row < size(); row++) {
-      if ((farthest < 0 || compare(row, farthest) < 0)
-          && visible.test(row)) {
+      if ((farthest < 0 || compare(row, farthest) < 0) && visible.test(row)) {
         heap.add(row);
         if (heap.size() > limit) {
           heap.remove();

@@ -1,12 +1,12 @@
 package org.tallyring.query.scan;
 
 import com.google.common.collect.Lists;
-import org.tallyring.proto.internal.v1.ScanGroup;
 import com.google.protobuf.ByteString;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import org.tallyring.proto.internal.v1.Probe;
 import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanGroup;
 import org.tallyring.proto.internal.v1.ScanResponse;
 
 /**
@@ -31,17 +31,20 @@ public final class RankedView {
    */
   public ScanResponse select(RowSelection selection, Predicate<ByteString> inRange) {
     return summary.toBuilder().setGroups(0, rows(selection, inRange)).build();
-}
+  }
 
-/** The result without rows. Its only group is the root. */
-public ScanResponse summary() { return summary; }
+  /** The result without rows. Its only group is the root. */
+  public ScanResponse summary() {
+    return summary;
+  }
 
-/** The group of {@link #select}. */
-public ScanGroup rows(RowSelection selection, Predicate<ByteString> inRange) {
-ScanGroup.Builder group = summary.getGroups(0).toBuilder();
-ranking.select(selection, Lists.transform(selection.getProbesList(), Probe::getRow), inRange, group);
-return group.build();
-}
+  /** The group of {@link #select}. */
+  public ScanGroup rows(RowSelection selection, Predicate<ByteString> inRange) {
+    ScanGroup.Builder group = summary.getGroups(0).toBuilder();
+    ranking.select(
+        selection, Lists.transform(selection.getProbesList(), Probe::getRow), inRange, group);
+    return group.build();
+  }
 
   /** Whether a selection visits only a few rows besides those that it returns. */
   public boolean isIndexed() {

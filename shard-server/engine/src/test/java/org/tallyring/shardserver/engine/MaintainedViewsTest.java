@@ -66,9 +66,11 @@ class MaintainedViewsTest {
   }
 
   /** Keys of all lengths around the limit of inline keys, with long common prefixes. */
-private static String key(int number) { return "\u00e9".repeat(number % 14) + number; }
+  private static String key(int number) {
+    return "\u00e9".repeat(number % 14) + number;
+  }
 
-private String country() {
+  private String country() {
     return random.nextBoolean() ? "DE" : "FR";
   }
 
@@ -182,7 +184,7 @@ private String country() {
       assertThat(view.ranking().select(rows.build(), any -> true).getGroups(0).getRowsCount())
           .isEqualTo(10);
       assertThat(step < 0 || view.ranking().isIndexed()).isTrue();
-allocated += step < 0 ? 0 : threads.getCurrentThreadAllocatedBytes() - before;
+      allocated += step < 0 ? 0 : threads.getCurrentThreadAllocatedBytes() - before;
     }
     return allocated;
   }

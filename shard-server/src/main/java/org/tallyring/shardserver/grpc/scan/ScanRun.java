@@ -1,14 +1,11 @@
 package org.tallyring.shardserver.grpc.scan;
 
-import java.util.List;
-import java.util.function.Function;
-import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.loop.Loop;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -18,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -43,9 +41,11 @@ import org.tallyring.query.scan.RangeCounts;
 import org.tallyring.query.scan.RangeScan;
 import org.tallyring.query.scan.Scan;
 import org.tallyring.query.scan.ScanLimits;
+import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.query.RangeView;
 import org.tallyring.shardserver.engine.query.ScanReads;
 import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.window.KeptBuckets;
@@ -238,30 +238,35 @@ final class ScanRun {
     if (view == null) {
       return evaluate(range, null, 1);
     }
-    Function<RangeEngine, Optional<ScanResponse>> read = engine -> { RangeVersion owner = version(range);
-              Views.Part part = reusable(range, view);
-              ScanReads reads = engine.reads().scans();
-              Supplier<Optional<KeyRow>> row =
-                  part == null || reads.lacking(uid, scan).isPresent()
-                      ? null
-                      : reads
-                          .view(uid, part.view().scan(), this::checkpoint)
-                          .row(part.view(), scan.plan().getKeys(0));
-              return Optional.ofNullable(row)
-                  .map(
-                      found ->
-                          ScanResponse.newBuilder()
-                              .setVersion(Scan.VERSION)
-                              .addRanges(owner)
-                              .setAsOfMillis(shard.clock.millis())
-                              .addGroups(
-                                  ScanGroup.newBuilder().addAllRows(found.get().stream().toList()))
-                              .build());
-            };
-// If the range's loop is idle, this thread reads the row, which is cheaper than waking it.
-List<CompletableFuture<@Nullable Optional<ScanResponse>>> started = new ArrayList<>();
-Loop.together(0, () -> started.add(range.read(read)));
-return started.get(0).thenCompose(found -> {
+    Function<RangeEngine, Optional<ScanResponse>> read =
+        engine -> {
+          RangeVersion owner = version(range);
+          Views.Part part = reusable(range, view);
+          ScanReads reads = engine.reads().scans();
+          Supplier<Optional<KeyRow>> row =
+              part == null || reads.lacking(uid, scan).isPresent()
+                  ? null
+                  : reads
+                      .view(uid, part.view().scan(), this::checkpoint)
+                      .row(part.view(), scan.plan().getKeys(0));
+          return Optional.ofNullable(row)
+              .map(
+                  found ->
+                      ScanResponse.newBuilder()
+                          .setVersion(Scan.VERSION)
+                          .addRanges(owner)
+                          .setAsOfMillis(shard.clock.millis())
+                          .addGroups(
+                              ScanGroup.newBuilder().addAllRows(found.get().stream().toList()))
+                          .build());
+        };
+    // If the range's loop is idle, this thread reads the row, which is cheaper than waking it.
+    List<CompletableFuture<@Nullable Optional<ScanResponse>>> started = new ArrayList<>();
+    Loop.together(0, () -> started.add(range.read(read)));
+    return started
+        .get(0)
+        .thenCompose(
+            found -> {
               if (found != null && found.isEmpty()) {
                 return evaluate(range, null, 1);
               }
@@ -376,7 +381,10 @@ return started.get(0).thenCompose(found -> {
       shard.views.pin(uid, request.getReading(), moment, shard.clock.millis());
     }
     ScanGroup rows = moment.ranking().rows(request.getRows(), inRange(moment.range().getRangeId()));
-synchronized (this) { merge.add(moment.ranking().summary(), List.of(moment.range()), moment.asOfMillis(), List.of(rows)); }
+    synchronized (this) {
+      merge.add(
+          moment.ranking().summary(), List.of(moment.range()), moment.asOfMillis(), List.of(rows));
+    }
   }
 
   private synchronized void deliver(ScanResponse result) {

@@ -202,26 +202,28 @@ public final class KeyStore {
   }
 
   /** As {@link #compare(int, int)}, with any bytes. */
-public int compare(int slot, byte[] other) {
-for (int index = 0; index < WORDS && length(slot) <= MAX_SHORT; index++) {
-int order = Long.compareUnsigned(wordOf(slot, index), word(other, 0, other.length, index));
-if (order != 0) { return order; }
-}
-return Arrays.compareUnsigned(get(slot), other);
-}
+  public int compare(int slot, byte[] other) {
+    for (int index = 0; index < WORDS && length(slot) <= MAX_SHORT; index++) {
+      int order = Long.compareUnsigned(wordOf(slot, index), word(other, 0, other.length, index));
+      if (order != 0) {
+        return order;
+      }
+    }
+    return Arrays.compareUnsigned(get(slot), other);
+  }
 
-/** The {@code index}-th 8 bytes of a slot's key, zero-padded. */
-public long wordOf(int slot, int index) {
-long[] page = pages[slot >>> PAGE_BITS];
-int at = (slot & PAGE_MASK) * WORDS;
-if (index == 0 || (index < WORDS && page[at + 2] != LONG_KEY)) {
-return index < WORDS - 1 ? page[at + index] : page[at + index] & ~0xFFL;
-}
-byte[] key = get(slot);
-return word(key, 0, key.length, index);
-}
+  /** The {@code index}-th 8 bytes of a slot's key, zero-padded. */
+  public long wordOf(int slot, int index) {
+    long[] page = pages[slot >>> PAGE_BITS];
+    int at = (slot & PAGE_MASK) * WORDS;
+    if (index == 0 || (index < WORDS && page[at + 2] != LONG_KEY)) {
+      return index < WORDS - 1 ? page[at + index] : page[at + index] & ~0xFFL;
+    }
+    byte[] key = get(slot);
+    return word(key, 0, key.length, index);
+  }
 
-/**
+  /**
    * The first 8 bytes of a key, zero-padded, as a number whose signed order is the unsigned order
    * of the bytes. Different prefixes decide the order of their keys; equal ones do not.
    */

@@ -138,10 +138,14 @@ final class FrozenRange implements RangeCounts {
       return store.compare(slot, other);
     }
 
-@Override
-public int compare(int slot, byte[] other) { return store.compare(slot, other); }
+    @Override
+    public int compare(int slot, byte[] other) {
+      return store.compare(slot, other);
+    }
 
-@Override
-public long word(int slot, int index) { return store.wordOf(slot, index); }
+    @Override
+    public long word(int slot, int index) {
+      return store.wordOf(slot, index);
+    }
   }
 }
