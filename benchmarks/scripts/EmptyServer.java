@@ -5,17 +5,19 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceImplBase;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
 
 /** The baseline of `benchmarks/run overhead`: Armeria handlers that do no work. */
+@SuppressWarnings("DefaultPackage") // It is launched as a source file.
 final class EmptyServer extends CounterServiceImplBase {
   public static void main(String[] args) {
     byte[] body = new byte[1 << 20];
     Server.builder()
-        .http(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[0])))
+        .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), Integer.parseInt(args[0])))
         .service(GrpcService.builder().addService(new EmptyServer()).build())
         .service(
             "/bytes",
