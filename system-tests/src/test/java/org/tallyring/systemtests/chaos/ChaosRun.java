@@ -47,6 +47,7 @@ public final class ChaosRun implements AutoCloseable {
   private final Stage stage;
   private final AlertCheck alerts;
   private final OutageCheck health;
+  private final RankingReads rankings;
   private final Map<Fault, FaultStats> faultStats = new EnumMap<>(Fault.class);
   private Duration quietPeriod = Duration.ZERO;
 
@@ -85,6 +86,7 @@ public final class ChaosRun implements AutoCloseable {
     stage.recover();
     alerts = new AlertCheck(cluster);
     health = new OutageCheck(cluster.aggregators(), load::now);
+    rankings = load.readRankings(seed);
     Figures.print(
         "before the first fault: worst write gap %d ms", load.gaps().takeWorst().millis());
   }
@@ -221,17 +223,19 @@ public final class ChaosRun implements AutoCloseable {
   }
 
   /**
-   * Pauses the load, then compares the counts with the sent increments and each range's state with
-   * a journal replay. Records and prints the differences.
+   * Pauses the load, then compares the counts and rankings with the sent increments and each
+   * range's state with a journal replay. Records and prints the differences.
    */
   public Verdict compare(String when) {
     load.settle();
+    Instant settledAt = Instant.now();
     long startNanos = load.now();
     Verdict verdict =
         Oracle.compare(journal, new ClusterCounts(load.client(), cluster.api(), namespace));
     verdict.differences().forEach(difference -> report(when + ": " + difference));
     Replays.differences(cluster.api()).forEach(difference -> report(when + ": " + difference));
     alerts.differences().forEach(difference -> report(when + ": " + difference));
+    rankings.awaitFresh(settledAt);
     lost = Math.max(lost, verdict.lost());
     doubled = Math.max(doubled, verdict.doubled());
     if (verdict.rejected() > 0) {
@@ -264,6 +268,7 @@ public final class ChaosRun implements AutoCloseable {
     cluster.startAll();
     Verdict after = compare("after the restart");
     differences.addAll(load.wrongReads());
+    differences.addAll(rankings.differences());
     faultStats.forEach(
         (fault, stats) ->
             Figures.print(
@@ -276,8 +281,11 @@ public final class ChaosRun implements AutoCloseable {
             .map(Fault::text)
             .toList());
     Figures.print(
-        "reads: %d succeeded, %d failed; %d direct reads from shards succeeded",
-        load.successfulReads(), load.failedReads(), load.successfulShardReads());
+        "reads: %d succeeded, %d failed; %d direct reads from shards and %d rankings succeeded",
+        load.successfulReads(),
+        load.failedReads(),
+        load.successfulShardReads(),
+        rankings.responses());
     List<WriteGaps.Gap> outages = load.gaps().outages();
     List<WriteGaps.Gap> unreported = health.unreported(outages);
     checkOutages();
@@ -290,6 +298,7 @@ public final class ChaosRun implements AutoCloseable {
 
   @Override
   public void close() {
+    rankings.close();
     health.close();
     alerts.close();
   }

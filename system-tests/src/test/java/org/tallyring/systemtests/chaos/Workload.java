@@ -62,6 +62,7 @@ public final class Workload implements AutoCloseable {
   private final long origin = System.nanoTime();
 
   private final ReadCheck readCheck;
+  private final RankingCheck rankingCheck;
   private final ShardReads shardReads;
 
   /** The number of acknowledged increments per range. */
@@ -109,6 +110,7 @@ public final class Workload implements AutoCloseable {
             .mapToInt(key -> table.rangeOf(hash.hash(key.getBytes(StandardCharsets.UTF_8))))
             .toArray();
     readCheck = new ReadCheck(rangeOfKey.length * traffic.metrics().size());
+    rankingCheck = new RankingCheck(traffic.metrics().get(0), System::currentTimeMillis);
     shardReads =
         new ShardReads(
             target.possibleShards(),
@@ -197,6 +199,7 @@ public final class Workload implements AutoCloseable {
 
   private void send(Sent sent, int cell) {
     readCheck.sending(cell, sent.delta());
+    rankingCheck.sending(sent);
     boolean byBoth = sent.id() % 10 == 0;
     Increment.Builder increment =
         Increment.builder(sent.metric(), sent.key())
@@ -244,6 +247,7 @@ public final class Workload implements AutoCloseable {
           counted = true;
           acknowledgedByRange.incrementAndGet(range);
           readCheck.acknowledged(cell, sent.delta());
+          rankingCheck.acknowledged(sent);
         }
         return;
       }
@@ -275,6 +279,11 @@ public final class Workload implements AutoCloseable {
     }
     successfulReads.incrementAndGet();
     readCheck.verify(metric + ", " + key, cell, atLeast, count);
+  }
+
+  /** Starts to read the rankings of the first metric. The caller closes the result. */
+  RankingReads readRankings(long seed) {
+    return new RankingReads(reader, rankingCheck, traffic.keys(), seed);
   }
 
   long acknowledged() {
