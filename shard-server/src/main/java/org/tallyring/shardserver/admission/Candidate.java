@@ -11,6 +11,7 @@ import org.tallyring.shardserver.clock.ShardClock.Reading;
 import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.quota.Quotas;
 
 /** A batch that is being checked, or is admitted and in flight. */
@@ -89,10 +90,11 @@ final class Candidate {
   }
 
   /** Requests those swaps, and makes the producer retry. */
-  Verdict awaitSwaps(Quotas quotas) {
+  Verdict awaitSwaps(Quotas quotas, DryRun dryRun) {
+    int keyBytes = dryRun.meanKeyLength(namespace.getUid(), columns);
     inEffect.getMetricsList().stream()
         .filter(this::swapsWhenFull)
-        .forEach(metric -> quotas.requestSwap(inEffect, metric.getName()));
+        .forEach(metric -> quotas.requestSwap(inEffect, metric.getName(), keyBytes));
     return respond(BatchResponses.swapping());
   }
 }

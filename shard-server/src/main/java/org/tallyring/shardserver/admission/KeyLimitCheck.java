@@ -71,7 +71,7 @@ final class KeyLimitCheck implements Check {
             || (double) quotas.of(uid).projectedKeys()
                 > (1 - SPARE_SHARE) * namespace.getLimits().getMaxKeys())) {
       reportKeys(namespace);
-      return batch.awaitSwaps(quotas);
+      return batch.awaitSwaps(quotas, engine.dryRun());
     }
     if (room >= newKeys.size()) {
       arrivals.add(new Arrival(batch, uid, newKeys));

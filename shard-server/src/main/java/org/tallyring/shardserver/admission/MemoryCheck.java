@@ -79,7 +79,7 @@ final class MemoryCheck implements Check {
       }
     }
     if (batch.swapsWhenFull() && isAlmostFull(batch)) {
-      return batch.awaitSwaps(quotas);
+      return batch.awaitSwaps(quotas, dryRun);
     }
     Restriction ofQuota = quotaRestriction(batch, MemoryCheck::growsOnlyForQuotas);
     Restriction restriction = Comparators.max(ofQuota, memory.restriction(uid));

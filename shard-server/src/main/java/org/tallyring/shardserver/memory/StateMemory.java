@@ -227,12 +227,20 @@ public final class StateMemory {
   }
 
   /**
-   * Whether a namespace's new keys are rejected, or would be the first once the warning comes true.
+   * Whether a namespace's new keys are rejected, or would be the first once the warning comes true,
+   * which evicting other namespaces could not prevent.
    */
   public boolean isFilling(long namespaceUid) {
-    return usedBytes >= limitBytes / 100 * WARNING_PERCENT
-        && (2 * namespaces.bytes(namespaceUid) >= namespaces.largest().bytes()
-            || restriction(namespaceUid) != Restriction.NONE);
+    long warningBytes = limitBytes / 100 * WARNING_PERCENT;
+    return usedBytes >= warningBytes
+        && (restriction(namespaceUid) != Restriction.NONE
+            || (2 * namespaces.bytes(namespaceUid) >= namespaces.largest().bytes()
+                && usedWithout(namespaces.evictableExcept(namespaceUid)) >= warningBytes));
+  }
+
+  /** The headroom shrinks with the states. */
+  private synchronized double usedWithout(long stateBytes) {
+    return usedBytes * (1 - (double) stateBytes / Math.max(1, sum.bytes()));
   }
 
   /** The writes of a namespace for which the process has no memory. */

@@ -158,10 +158,7 @@ public final class StateReservation {
     accounts.put(uid, after);
     accounts.remove(uid, NamespaceSize.NONE);
     if (!after.equals(before)) {
-      memory.namespaces.add(
-          uid,
-          after.name().isEmpty() ? before.name() : after.name(),
-          after.bytes() - before.bytes());
+      memory.namespaces.replace(uid, before, after);
     }
     if (before.quotaBytes() + after.quotaBytes() > 0) {
       charged.of(uid).holdMemory(engine, after.quotaBytes());
@@ -184,7 +181,7 @@ public final class StateReservation {
   public synchronized void end() {
     ended = true;
     if (quotas != null) {
-      accounts.forEach((uid, size) -> memory.namespaces.add(uid, size.name(), -size.bytes()));
+      accounts.forEach((uid, size) -> memory.namespaces.replace(uid, size, NamespaceSize.NONE));
     }
     accounts.clear();
     memory.release(this);

@@ -17,10 +17,13 @@ public final class FullMetricSwaps {
   private static final int MIN_MAP_SIZE = 8;
   private static final int MAX_MAP_SIZE = 4_096;
 
-  /**
-   * The heap per unit of map size: up to ten buckets that are not final, with keys of 100 bytes.
-   */
-  private static final int BYTES_PER_SLOT = 1_200;
+  /** The keys per unit of map size: up to ten buckets are not final, and a map is 75% full. */
+  private static final double KEYS_PER_SLOT = 7.5;
+
+  /** Later keys may be longer than those so far. */
+  private static final int MIN_KEY_BYTES = 100;
+
+  private static final int KEY_OVERHEAD_BYTES = 60;
 
   // The shares of max_memory and of the shard's budget that the sketches may take.
   private static final double NAMESPACE_SHARE = 0.4;
@@ -38,7 +41,7 @@ public final class FullMetricSwaps {
   }
 
   /** Does not block. After a failure, the retry of the waiting batch requests the swap again. */
-  public void request(NamespaceDefinition namespace, String metric) {
+  public void request(NamespaceDefinition namespace, String metric, int keyBytes) {
     String name = namespace.getName() + "/" + metric;
     if (inProgress.add(name)) {
       // A later revision may have higher limits.
@@ -49,7 +52,7 @@ public final class FullMetricSwaps {
                   stored ->
                       stored.getUid() == namespace.getUid()
                               && stored.getRevision() == namespace.getRevision()
-                          ? swapped(stored, metric)
+                          ? swapped(stored, metric, keyBytes)
                           : stored)
               .whenComplete(
                   (stored, failure) -> {
@@ -61,7 +64,7 @@ public final class FullMetricSwaps {
     }
   }
 
-  private NamespaceDefinition swapped(NamespaceDefinition stored, String metric) {
+  private NamespaceDefinition swapped(NamespaceDefinition stored, String metric, int keyBytes) {
     double bytes =
         Math.min(
             SHARD_SHARE * shardBytes,
@@ -70,9 +73,10 @@ public final class FullMetricSwaps {
                 : Double.MAX_VALUE);
     long metrics =
         stored.getMetricsList().stream().filter(each -> each.getWhenFullValue() != 0).count();
+    double slotBytes = KEYS_PER_SLOT * (Math.max(keyBytes, MIN_KEY_BYTES) + KEY_OVERHEAD_BYTES);
     int slots =
         Ints.constrainToRange(
-            (int) (bytes / metrics / ranges / BYTES_PER_SLOT), MIN_MAP_SIZE, MAX_MAP_SIZE);
+            (int) (bytes / metrics / ranges / slotBytes), MIN_MAP_SIZE, MAX_MAP_SIZE);
     NamespaceDefinition.Builder changed = stored.toBuilder();
     changed
         .getMetricsBuilder(NamespaceEditor.metricIndex(stored, metric))

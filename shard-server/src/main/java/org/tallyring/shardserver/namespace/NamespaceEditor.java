@@ -270,10 +270,12 @@ public final class NamespaceEditor {
             return stored;
           }
           MetricChecks.checkSwap(stored.getMetrics(index), metric);
+          // The option tells a later swap that exact buckets remain.
+          boolean resized = stored.getMetrics(index).hasHeavyHitters() && metric.hasHeavyHitters();
           MetricDefinition swapped =
               AmountChecks.carryOver(stored.getMetrics(index), metric).toBuilder()
                   .setSampled(stored.getMetrics(index).getSampled())
-                  .clearWhenFull()
+                  .setWhenFullValue(resized ? stored.getMetrics(index).getWhenFullValue() : 0)
                   .clearLabels()
                   .addAllLabels(stored.getMetrics(index).getLabelsList())
                   .build();

@@ -12,6 +12,7 @@ import org.tallyring.shardserver.journal.StoredJournal;
  * @param applied the last entry applied or replayed in this term; {@link Position#START} if the
  *     state is still that of the newest snapshot
  * @param keys the number of keys
+ * @param heapBytes the size of the live state
  * @param maxChunkBytes the maximum size of a snapshot chunk
  * @param state the captured state
  */
@@ -19,6 +20,7 @@ record CapturedRange(
     long epoch,
     Position applied,
     long keys,
+    long heapBytes,
     int maxChunkBytes,
     CapturedSnapshot state,
     Set<Long> historyFiles) {

@@ -63,6 +63,11 @@ final class HeadGauge {
     }
   }
 
+  /** Makes the next update measure. */
+  void invalidate() {
+    appliedBytes = MEASURE_EVERY_BYTES;
+  }
+
   /** Resets the size after the head is frozen. */
   void frozen() {
     frozenAtMillis = measuredAtMillis;

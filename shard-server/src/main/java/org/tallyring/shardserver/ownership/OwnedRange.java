@@ -200,7 +200,8 @@ public final class OwnedRange implements EventSource {
             result.complete(null);
             return;
           }
-          if (control.hasNamespaceRestored() && term.holdsRestoreBack(open)) {
+          if ((control.hasNamespaceRestored() || control.hasKeysDeleted())
+              && term.holdsBulkWorkBack(open)) {
             // Earlier releases retry a piece only after UNAVAILABLE.
             result.completeExceptionally(
                 Errors.retryable(

@@ -371,9 +371,9 @@ final class OwnershipTerm {
     return holds;
   }
 
-  /** Whether a restore must wait for a flush. On the loop. */
-  boolean holdsRestoreBack(ServedRange open) {
-    return snapshots.holdsRestoreBack(open);
+  /** Whether a restore or a deletion of keys must wait for a flush. On the loop. */
+  boolean holdsBulkWorkBack(ServedRange open) {
+    return snapshots.holdsBulkWorkBack(open);
   }
 
   /** Continues expiry, erasures and flushes, and deletes obsolete ledgers. From any thread. */

@@ -152,6 +152,8 @@ final class RangeReplay {
       throw new ReplayException(
           "range %d: the journal ends at %s (expected: %s)".formatted(rangeId, at, target));
     }
+    // The memory budget has room for a second copy of what the owner has loaded.
+    engine.limitLoaded(captured.heapBytes());
     for (StoredEntry entry : read) {
       try {
         JournalEntry parsed = JournalEntry.parseFrom(entry.bytes());

@@ -106,6 +106,7 @@ final class ServedRange {
         journal.epoch(),
         applied,
         engine.stats().keys(),
+        engine.stats().size().bytes(),
         maxChunkBytes,
         engine.history().view(maxChunkBytes).cut(),
         engine.history().files());

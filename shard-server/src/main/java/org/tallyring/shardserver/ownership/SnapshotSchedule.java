@@ -28,9 +28,9 @@ import org.tallyring.topology.window.Elapsed;
  * most twice the state. The entry trigger fires at most every 15 s, to leave CPU to producers and
  * readers; recovery then replays up to 15 s of additional entries, bounded by the byte trigger.
  *
- * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one. A
- * deletion triggers none: {@link ErasureSchedule} requests two for all deletions of several
- * minutes.
+ * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one.
+ * Otherwise a deletion triggers none: {@link ErasureSchedule} requests two for all deletions of
+ * several minutes.
  *
  * <p>Finally, a snapshot is due after many duplicates of flushed event ids. They do not grow the
  * head, but a replay on another shard would read a block from a bookie for each. The same goes for
@@ -139,6 +139,10 @@ final class SnapshotSchedule {
     count(range.applied());
     appliedSinceCapture = true;
     erasure.applied(range, entry, clock.millis());
+    if (entry.hasKeysDeleted()) {
+      // It adds a whole namespace to the head, in a few bytes.
+      head.invalidate();
+    }
     head.update(range.engine(), entry.getSerializedSize(), snapshotBytes, clock.millis());
     takeIfDue(range);
   }
@@ -151,7 +155,7 @@ final class SnapshotSchedule {
         appliedSinceCapture
             && replayWork(range.engine()) - capturedWork
                 >= Math.max(snapshotBytes, MIN_REPLAY_READ_BYTES);
-    // After an upgrade, a full heap may admit no write that would cause a snapshot.
+    // After an upgrade or a deletion, a full heap may admit no write that would cause a snapshot.
     rewriteIsDue =
         reservation.memory().isUnderPressure()
             && !range.applied().equals(Position.START)
@@ -168,10 +172,11 @@ final class SnapshotSchedule {
   }
 
   /**
-   * Whether a restore must wait for a flush, which this starts. It waits earlier than writes do, so
-   * that it neither doubles the heads of all ranges nor causes backpressure for other namespaces.
+   * Whether a restore or a deletion of keys must wait for a flush, which this starts. It waits
+   * earlier than writes do, so that it neither doubles the heads of all ranges nor causes
+   * backpressure for other namespaces.
    */
-  boolean holdsRestoreBack(ServedRange range) {
+  boolean holdsBulkWorkBack(ServedRange range) {
     if (head.needsFlush()) {
       takeIfDue(range);
     }

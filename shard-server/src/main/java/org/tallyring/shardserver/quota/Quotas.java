@@ -7,7 +7,6 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.internal.v1.TellUseRequest;
@@ -18,13 +17,18 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 /** The quota of each namespace on this shard. Thread-safe. */
 public final class Quotas {
 
+  /** Swaps a metric whose keys have a mean length. */
+  public interface SwapListener {
+    void swap(NamespaceDefinition namespace, String metric, int keyBytes);
+  }
+
   private record Report(long uid, long number, NamespaceUse use) {}
 
   private final LongSupplier nanoTime;
   private final Map<Long, Quota> quotas = new ConcurrentHashMap<>();
   private final Set<Long> changed = ConcurrentHashMap.newKeySet();
   private final long process;
-  private volatile BiConsumer<NamespaceDefinition, String> swaps = (namespace, metric) -> {};
+  private volatile SwapListener swaps = (namespace, metric, keyBytes) -> {};
 
   /** The latest report of each namespace, by uid and by number. Guarded by this. */
   private final Map<Long, Report> reports = new HashMap<>();
@@ -40,13 +44,13 @@ public final class Quotas {
   }
 
   /** Sets the receiver of {@link #requestSwap}. It must not block. */
-  public void onSwapRequest(BiConsumer<NamespaceDefinition, String> listener) {
+  public void onSwapRequest(SwapListener listener) {
     swaps = listener;
   }
 
   /** Requests the {@code when_full} swap of a metric. */
-  public void requestSwap(NamespaceDefinition namespace, String metric) {
-    swaps.accept(namespace, metric);
+  public void requestSwap(NamespaceDefinition namespace, String metric, int keyBytes) {
+    swaps.swap(namespace, metric, keyBytes);
   }
 
   public long process() {

@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.quota.Quota;
 import org.tallyring.shardserver.quota.Quotas;
 
@@ -36,7 +37,7 @@ final class QuotaPollerTest {
 
   private final class Shard {
     final Quotas quotas = new Quotas(() -> now, ++processes);
-    final Member member;
+    Member member;
     final QuotaPoller poller;
     CompletableFuture<Void> requestGate = new CompletableFuture<>();
     boolean losesResponses;
@@ -203,5 +204,23 @@ final class QuotaPollerTest {
             .sum();
     assertThat(shards.values())
         .allSatisfy(each -> assertThat(each.quotas.of(namespace).memory()).isEqualTo(total));
+  }
+
+  @Test
+  void maxKeysHoldsAcrossShardsThatHoldTheirFormat() {
+    limit(1);
+    for (String id : List.of("a", "b", "c")) {
+      start(id).of(1).holdKeys("range", 3);
+      shard(id).member =
+          shard(id).member.toBuilder()
+              .setStorageFormat(StorageFormat.OLDEST_WRITTEN)
+              .setHoldsFormat(true)
+              .build();
+    }
+    poll();
+
+    assertThat(shards.values())
+        .extracting(shard -> shard.quotas.of(1).takeKeys(LIMITS, "range", 3, 1))
+        .containsOnly(1L);
   }
 }

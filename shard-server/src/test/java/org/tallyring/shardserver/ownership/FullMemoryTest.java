@@ -23,6 +23,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.WhenFull;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -546,5 +547,21 @@ final class FullMemoryTest {
     memory.notWanted("shard-1", RangeHarness.RANGE);
     assertThat(memory.warning()).isEmpty();
     assertThat(harness.newRange().term().reserve(HEAP / 4)).isTrue();
+  }
+
+  @Test
+  void whenFullSwapsOnlyIfEvictionsCannotMakeRoom() {
+    NamespaceDefinition.Builder tenant = shop();
+    tenant.getMetricsBuilder(0).setWhenFull(WhenFull.WHEN_FULL_HEAVY_HITTERS);
+    for (int uid = 1; uid <= 30; uid++) {
+      assertThat(send(tenant.setUid(uid).setName("t" + uid), keys("k", 8_000)))
+          .as("tenant %d", uid)
+          .isEqualTo("APPLIED");
+      maintainAfter(Duration.ofSeconds(1));
+    }
+    assertThat(memory.usedBytes()).isGreaterThan(memory.limitBytes() / 100 * 80);
+
+    fill();
+    assertThat(send(tenant, keys("new", 1))).contains("heavy_hitters");
   }
 }

@@ -302,4 +302,28 @@ final class RangeFlushTest {
 
     assertThat(harness.takeAnswers()).containsExactly("1:APPLIED", "2:APPLIED");
   }
+
+  @Test
+  void aDeletionWaitsForTheFlush() {
+    OwnedRange range = harness.open();
+    assertThat(harness.snapshotThrottle.take()).as("another range's").isTrue();
+    sendEvents(range, 1, 1);
+    JournalEntry.Builder deletion = JournalEntry.newBuilder();
+    deletion
+        .getKeysDeletedBuilder()
+        .setNamespaceUid(RangeHarness.UID)
+        .addKeys(ByteString.copyFromUtf8("lamp"));
+
+    CompletableFuture<@Nullable Long> early =
+        range.append(deletion.build(), RangeEngine::deletions);
+    harness.settle();
+    harness.snapshotThrottle.pass();
+    harness.settle();
+    CompletableFuture<@Nullable Long> retry =
+        range.append(deletion.build(), RangeEngine::deletions);
+    harness.settle();
+
+    assertThat(early).isCompletedExceptionally();
+    assertThat(retry).isCompletedWithValue(1L);
+  }
 }

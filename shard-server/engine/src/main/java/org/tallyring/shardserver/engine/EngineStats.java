@@ -163,7 +163,7 @@ public final class EngineStats {
     HeldNamespace namespace = state.namespaces.find(uid);
     long requests = requestBytes(uid);
     if (namespace == null) {
-      return new NamespaceSize("", StateSize.NONE, requests, requests);
+      return new NamespaceSize("", StateSize.NONE, requests, requests, 0);
     }
     StateSize counts = state.namespaces.size(namespace);
     NamespaceDefinition definition = namespace.definition();
@@ -171,7 +171,8 @@ public final class EngineStats {
         definition != null && definition.getLimits().hasMaxMemory()
             ? state.namespaces.quotaBytes(namespace) + requests
             : 0;
-    return new NamespaceSize(namespace.name(), counts, requests, quotaBytes);
+    return new NamespaceSize(
+        namespace.name(), counts, requests, quotaBytes, state.namespaces.evictableBytes(namespace));
   }
 
   private long requestBytes(long uid) {

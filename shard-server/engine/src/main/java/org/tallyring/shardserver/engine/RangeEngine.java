@@ -175,8 +175,7 @@ public final class RangeEngine {
               state.restores.apply(
                   entry.getNamespaceRestored(),
                   state.history,
-                  (namespace, pieces) ->
-                      NamespaceMerge.merge(namespace, pieces, state.ttlStartMillis()));
+                  (namespace, pieces) -> NamespaceMerge.merge(namespace, pieces, state));
           state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
         }
       }
@@ -442,6 +441,11 @@ public final class RangeEngine {
   /** Frees heap without changing any result; see {@code RangeNamespaces.evict}. */
   public void evict(long spareBytes, long freeBytes, long nowMillis) {
     state.namespaces.evict(spareBytes, freeBytes, nowMillis);
+  }
+
+  /** For an engine outside the memory budget; see {@code RangeNamespaces.limitLoaded}. */
+  public void limitLoaded(long bytes) {
+    state.namespaces.limitLoaded(bytes);
   }
 
   /** Evicts namespaces even if they are few and in use. */

@@ -41,6 +41,9 @@ public enum Feature {
   EXTENDED_HITS(6),
   /** The reference to a snapshot locates its event id filters. */
   FILTER_REGIONS(6),
+  /** A swap from heavy hitters leaves exact buckets and, to another size, closed ones alone. */
+  LAZY_SKETCH_SWAPS(7),
+
   /** Nothing expires by unconfirmed time, and journal time can return. */
   CONFIRMED_TIME(7);
 

@@ -384,4 +384,69 @@ final class EvictedNamespacesTest {
         .findFirst()
         .orElseThrow();
   }
+
+  @Test
+  void aDeletionRequestsTheFlushThatLetsItsTenantBeEvicted() {
+    define();
+    Batches batch = tenant(1).row("m", key(1), 1, now);
+    IntStream.range(0, 5_000).forEach(i -> batch.row("m", "k" + i, 1, now).labels("country", "DE"));
+    apply(batch.entry());
+    store();
+
+    apply(deletion(1, "k4"));
+    assertThat(range.engine.history().awaitsRewrite()).isTrue();
+    assertThat(range.engine.history().headBytes())
+        .isGreaterThan(range.engine.stats().size(1).bytes() / 2);
+    store();
+
+    assertThat(range.engine.stats().size(1).bytes()).isLessThan(4_000);
+    assertEqualsReplay();
+  }
+
+  @Test
+  void aVerifyingReplayEvictsLargerTenants() {
+    define();
+    for (int uid = 1; uid <= TENANTS; uid++) {
+      Batches batch = tenant(uid);
+      IntStream.range(0, 1_000).forEach(i -> batch.row("m", "k".repeat(1_000) + i, 1, now));
+      apply(batch.entry());
+      store();
+    }
+    range.restart();
+    range.engine.limitLoaded(0);
+
+    IntStream.rangeClosed(1, TENANTS).forEach(uid -> count(uid, ALL));
+
+    assertThat(range.engine.stats().size().bytes()).isLessThan(11 << 20);
+  }
+
+  @Test
+  void pagesGetLabelsAndAnotherResolutionAsBucketsOnTheHeapDo() {
+    define();
+    NamespaceDefinition.Builder changed = definition(1).setRevision(2);
+    changed.addMetricsBuilder().setName("sum");
+    changed.addMetricsBuilder().setName("last").getLastBuilder();
+    changed.addMetricsBuilder().setName("visitors").getDistinctBuilder();
+    apply(Batches.definition(changed));
+    Batches batch = tenant(1);
+    for (int i = 0; i < 1_000; i++) {
+      String key = "k" + random.nextInt(5);
+      long time = now - random.nextLong(20 * HOUR);
+      batch.row("m", key, 1, time).labels("country", "c" + i % 3).row("sum", key, 2, time);
+      batch.row("last", key, i + 1, time).asValue().row("visitors", key, "u" + i, 1, time);
+    }
+    apply(batch.entry());
+    store();
+
+    changed.getMetricsBuilder(0).getFixedWindowBuilder().setBucketMillis(HOUR / 12);
+    changed.getMetricsBuilderList().subList(3, 6).forEach(metric -> metric.addLabels("device"));
+    apply(Batches.definition(changed.setRevision(3)));
+    apply(deletion(1, "k4"));
+
+    RangeEngine alone = new RangeEngine(FlushingEngine.RANGE);
+    journal.subList(TENANTS, journal.size()).forEach(alone::apply);
+    assertThat(Objects.requireNonNull(range.engine.snapshots().captureNamespace(1, 4_096)).write())
+        .containsExactlyElementsOf(
+            Objects.requireNonNull(alone.snapshots().captureNamespace(1, 4_096)).write());
+  }
 }

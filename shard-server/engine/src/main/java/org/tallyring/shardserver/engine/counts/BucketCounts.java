@@ -184,6 +184,20 @@ public final class BucketCounts {
     }
   }
 
+  /** Takes over the counts and the error of a temporary bucket. No cursor may point to this one. */
+  public void takeCountsOf(BucketCounts other) {
+    exact.clear();
+    exact.fold(other.exact);
+    summary = other.summary;
+    inherited = other.inherited;
+  }
+
+  /** Frees the heap of a bucket that its metric no longer holds. */
+  void release() {
+    exact.clear();
+    summary = null;
+  }
+
   /** Drops all counts. No cursor may point to the bucket. */
   public void clear() {
     exact.clear();
@@ -300,7 +314,7 @@ public final class BucketCounts {
   }
 
   /** Whether the bucket belongs into {@link BucketPages} once it is closed. */
-  boolean isSmall() {
+  public boolean isSmall() {
     return exact.layers().isEmpty()
         && (summary == null ? exact.freezableBytes() : summary.bytes()) <= MAX_SMALL_BYTES
         && size() <= MAX_SMALL_ENTRIES;

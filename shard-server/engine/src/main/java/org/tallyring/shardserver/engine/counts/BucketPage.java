@@ -61,6 +61,20 @@ final class BucketPage {
     }
   }
 
+  /** The contents of a bucket, at their position in the source; null if there is none. */
+  @Nullable ByteBuffer find(byte[] source, long startMillis) {
+    ByteBuffer in = ByteBuffer.wrap(source, offset, length);
+    for (long start = first; start <= startMillis && startMillis <= last; start += getGap(in)) {
+      long unusedEntries = Varints.get(in);
+      int end = (int) Varints.get(in) + in.position();
+      if (start == startMillis) {
+        return in.limit(end);
+      }
+      in.position(end);
+    }
+    return null;
+  }
+
   /** Visits the contents and the start of each bucket. */
   void forEach(byte[] source, ObjLongConsumer<ByteBuffer> visitor) {
     ByteBuffer in = ByteBuffer.wrap(source, offset, length);

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Suppliers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -11,11 +12,13 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.deduplication.Varints;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.BlobTable;
+import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -23,9 +26,9 @@ import org.tallyring.topology.window.WindowLevel;
  * inline: they are stored with their namespace. Older ones are in one blob, the <em>archive</em>,
  * which is fetched only when one of them is needed.
  *
- * <p>{@link MetricBuckets} takes buckets out of their pages before any access, so no result depends
- * on paging. Pages overlap neither each other nor a bucket on the heap, and refer to no file. A
- * page can start with expired buckets.
+ * <p>{@link MetricBuckets} takes buckets out of their pages before an access, or visits temporary
+ * copies, so no result depends on paging. Pages overlap neither each other nor a bucket on the
+ * heap, and refer to no file. A page can start with expired buckets.
  */
 @SuppressWarnings("EnumOrdinal") // Ordinals only index the heap, and are never stored.
 public final class BucketPages {
@@ -34,11 +37,11 @@ public final class BucketPages {
   public interface Owner {
     History history();
 
-    /** Serializes a bucket without layers. */
-    void write(BucketCounts bucket, PageBuffer contents);
+    /** A codec for the metric's present state, whose buckets have the slots of its heads. */
+    PageCodec codec();
 
-    /** Fills an empty bucket with a result of {@link #write}. */
-    void read(ByteBuffer contents, BucketCounts bucket);
+    /** A codec that adds no label set to the metric, and that one other thread may use. */
+    PageCodec detachedCodec();
 
     /** Reports that a read has taken heap. */
     void resized();
@@ -55,6 +58,10 @@ public final class BucketPages {
   private static final int MIN_ARCHIVED_BYTES = 384;
 
   private static final int ARCHIVE_DIVISOR = 8;
+
+  /** A search that skips more splits the page, so that the next one starts there. */
+  private static final int MAX_SKIPPED_BYTES = 1_024;
+
   private static final int OBJECT_BYTES = 416;
   private static final int PAGE_BYTES = 128;
 
@@ -86,6 +93,7 @@ public final class BucketPages {
   /** Moves the small buckets of a level that end by a cutoff into pages; false if there is none. */
   boolean pageOut(WindowLevel level, long cutoff) {
     int before = count;
+    PageCodec codec = owner.codec();
     BucketPage.Builder builder = new BucketPage.Builder();
     Consumer<BucketPage> add = page -> add(level, page);
     PageBuffer contents = new PageBuffer();
@@ -106,11 +114,11 @@ public final class BucketPages {
       previous = bucket.startMillis();
       if (isSmall) {
         contents.clear();
-        owner.write(bucket, contents);
+        codec.write(bucket, contents);
         builder.add(bucket.startMillis(), bucket.size(), contents);
         closed.remove();
         // Lets the compression queue drop it.
-        bucket.exact().clear();
+        bucket.release();
       }
     }
     builder.end(add);
@@ -126,19 +134,66 @@ public final class BucketPages {
     }
     split(level, start);
     split(level, end);
-    long edge = buckets.edge(level);
+    PageCodec codec = owner.codec();
     for (BucketPage page : List.copyOf(of(level).subMap(start, end).values())) {
-      page.forEach(
-          source(page),
-          (contents, startMillis) -> {
-            if (startMillis >= edge) {
-              owner.read(contents, buckets.recreate(level, startMillis));
-            }
-          });
+      new FrozenPage(buckets, level, page, this::fetchArchive).forEach(codec, buckets::putBack);
       remove(level, page);
     }
     dropUnusedArchive();
     owner.resized();
+  }
+
+  /** A copy of a bucket; null if no page has it. Fast for buckets in time order. */
+  @Nullable BucketCounts peek(Interval wanted) {
+    WindowLevel level = wanted.level();
+    long start = wanted.startMillis();
+    Map.Entry<Long, BucketPage> found = of(level).floorEntry(start);
+    if (found == null || start < buckets.edge(level)) {
+      return null;
+    }
+    ByteBuffer contents = found.getValue().find(source(found.getValue()), start);
+    if (contents == null) {
+      return null;
+    }
+    if (contents.position() - found.getValue().offset > MAX_SKIPPED_BYTES) {
+      split(level, start);
+    }
+    BucketCounts copy = new BucketCounts(wanted);
+    owner.detachedCodec().read(contents, copy);
+    return copy;
+  }
+
+  /** All pages, by level and start. Reads nothing. */
+  List<FrozenPage> frozen() {
+    byte[] bytes = fetched;
+    Blob stored = archive;
+    Supplier<byte[]> source =
+        Suppliers.memoize(() -> bytes != null ? bytes : Objects.requireNonNull(stored).readAll());
+    List<FrozenPage> all = new ArrayList<>();
+    for (WindowLevel level : LEVELS) {
+      of(level).values().forEach(page -> all.add(new FrozenPage(buckets, level, page, source)));
+    }
+    return all;
+  }
+
+  /**
+   * Replaces a page with an inline one of its changed buckets. Even an unchanged page leaves the
+   * archive, whose unused parts may have counts of deleted keys.
+   */
+  void rewrite(FrozenPage old, PageCodec codec, Consumer<BucketCounts> change) {
+    BucketPage.Builder builder = new BucketPage.Builder();
+    PageBuffer contents = new PageBuffer();
+    old.forEach(
+        codec,
+        bucket -> {
+          change.accept(bucket);
+          contents.clear();
+          codec.write(bucket, contents);
+          builder.add(bucket.startMillis(), bucket.size(), contents);
+        });
+    remove(old.level, old.page);
+    builder.end(page -> add(old.level, page));
+    dropUnusedArchive();
   }
 
   /** The latest start before a time, which may have expired; {@link Long#MIN_VALUE} for none. */
@@ -286,7 +341,7 @@ public final class BucketPages {
     return archivedBytes;
   }
 
-  long heapBytes() {
+  public long heapBytes() {
     return OBJECT_BYTES
         + (long) PAGE_BYTES * count
         + inlineBytes

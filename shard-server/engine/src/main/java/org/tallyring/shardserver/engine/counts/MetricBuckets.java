@@ -11,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -30,6 +31,9 @@ import org.tallyring.topology.window.WindowLevel;
  * BucketPages}. A method that returns buckets takes them out first, which can read a blob.
  */
 public final class MetricBuckets {
+
+  /** Work on many buckets pages them after this many, while they are still cheap to collect. */
+  public static final int BUCKETS_PER_PAGING = 256;
 
   private final RetentionCutoffs retention;
   private BucketWidth width;
@@ -95,6 +99,12 @@ public final class MetricBuckets {
     return of(level).get(startMillis);
   }
 
+  /** As {@link #find}, but returns a temporary copy of a bucket that is in a page. */
+  public @Nullable BucketCounts peek(Interval bucket) {
+    BucketCounts onHeap = of(bucket.level()).get(bucket.startMillis());
+    return onHeap != null || pages == null ? onHeap : pages.peek(bucket);
+  }
+
   /**
    * Returns a bucket, creating it if absent. A new or compressed bucket is queued for compression,
    * because the caller is about to write to it.
@@ -122,11 +132,10 @@ public final class MetricBuckets {
     return bucket;
   }
 
-  /** Adds the empty bucket that a page is about to fill. */
-  BucketCounts recreate(WindowLevel level, long startMillis) {
-    BucketCounts bucket = create(level, startMillis);
+  /** Adds a bucket that has left its page. */
+  void putBack(BucketCounts bucket) {
+    of(bucket.level()).put(bucket.startMillis(), bucket);
     uncompressed.requeue(bucket);
-    return bucket;
   }
 
   /** Must precede {@link #pageOut} and {@link #restorePages}. */
@@ -186,13 +195,6 @@ public final class MetricBuckets {
 
   private boolean hasPageRoom() {
     return pages == null || !pages.isFull();
-  }
-
-  /** Moves all buckets to the heap. */
-  public void pageIn() {
-    for (WindowLevel level : WindowLevel.values()) {
-      pageIn(level, Long.MIN_VALUE, Long.MAX_VALUE);
-    }
   }
 
   /** Moves the buckets that {@link #frozen} needs to the heap. */
@@ -281,23 +283,49 @@ public final class MetricBuckets {
     if (newWidth.millis() == width.millis()) {
       return;
     }
-    pageIn();
-    List<BucketCounts> old = List.copyOf(of(WindowLevel.MINUTE).values());
+    BucketList old =
+        new BucketList(
+            List.copyOf(of(WindowLevel.MINUTE).values()),
+            fetched().pages().stream().filter(page -> page.level == WindowLevel.MINUTE).toList());
     boolean foldable = width.divides(newWidth);
     long from = foldable ? edge(WindowLevel.MINUTE) : nextMillis;
-    of(WindowLevel.MINUTE).clear();
+    dropBefore(WindowLevel.MINUTE, Long.MAX_VALUE);
     width = newWidth.in(width.calendar());
     finestFromMillis =
         from == RetentionCutoffs.NONE ? from : width.endAtOrAfter(WindowLevel.MINUTE, from);
     if (foldable) {
-      for (BucketCounts bucket : old) {
-        BucketCounts into =
-            forWriting(WindowLevel.MINUTE, width.start(WindowLevel.MINUTE, bucket.startMillis()));
-        if (into != null) {
-          into.fold(bucket);
-        }
-      }
+      fill(old, this, (bucket, into) -> into.fold(bucket));
     }
+  }
+
+  /** Passes each bucket of another metric, with the one here that it belongs into. */
+  public void fillFrom(MetricBuckets source, BiConsumer<BucketCounts, BucketCounts> add) {
+    fill(source.fetched(), source, add);
+  }
+
+  /** Buckets that come from pages return to pages, even beyond their size limit. */
+  private void fill(
+      BucketList list, MetricBuckets source, BiConsumer<BucketCounts, BucketCounts> add) {
+    Consumer<BucketCounts> addOne =
+        bucket -> {
+          BucketCounts into =
+              forWriting(bucket.level(), width.start(bucket.level(), bucket.startMillis()));
+          if (into != null) {
+            add.accept(bucket, into);
+          }
+        };
+    int[] added = {0};
+    Consumer<BucketCounts> pageIfDue =
+        bucket -> {
+          if (++added[0] % BUCKETS_PER_PAGING == 0) {
+            pagesForWriting().pageOut(bucket.level(), bucket.endMillis());
+            uncompressed.removeCompressed();
+          }
+        };
+    list.forEach(
+        addOne,
+        page ->
+            page.forEach(Objects.requireNonNull(source.owner).codec(), addOne.andThen(pageIfDue)));
   }
 
   /**
@@ -412,23 +440,66 @@ public final class MetricBuckets {
   /**
    * Removes the counts of some slots from all heads. The caller must drop its cursor.
    *
+   * @param keySlots the same slots, or the keys whose label sets they are
    * @param deletions ends with the deletion that layers must hide from now on
    */
-  public void remove(BitSet slots, Deletions deletions) {
+  public void remove(BitSet slots, BitSet keySlots, Deletions deletions) {
     int[] listed = slots.stream().toArray();
-    for (BucketCounts bucket : sorted()) {
-      boolean wasCompressed = bucket.isCompressed();
-      bucket.remove(slots, listed, deletions);
-      if (wasCompressed && !bucket.isCompressed()) {
-        uncompressed.requeue(bucket);
-      }
+    PageCodec codec = detachedCodec();
+    Consumer<BucketCounts> bySlot = bucket -> bucket.remove(slots, listed, deletions);
+    Consumer<BucketCounts> bySet =
+        bucket -> {
+          BitSet sets = codec.setsOf(keySlots);
+          bucket.remove(sets, sets.stream().toArray(), deletions);
+        };
+    update(bySlot, codec, codec.sets() == null ? bySlot : bySet);
+  }
+
+  /** Changes all buckets, by level and start. The change must add no layer. */
+  public void update(Consumer<BucketCounts> change) {
+    update(change, detachedCodec(), change);
+  }
+
+  private void update(
+      Consumer<BucketCounts> onHeap, PageCodec codec, Consumer<BucketCounts> paged) {
+    fetched()
+        .forEach(
+            bucket -> {
+              boolean wasCompressed = bucket.isCompressed();
+              onHeap.accept(bucket);
+              if (wasCompressed && !bucket.isCompressed()) {
+                uncompressed.requeue(bucket);
+              }
+            },
+            page -> pagesForWriting().rewrite(page, codec, paged));
+  }
+
+  /** Reads all buckets, by level and start. The visitor must not retain them. */
+  public void forEach(Consumer<BucketCounts> visitor) {
+    fetched().forEach(visitor, page -> page.forEach(detachedCodec(), visitor));
+  }
+
+  /** See {@link BucketPages.Owner#detachedCodec}. */
+  public PageCodec detachedCodec() {
+    return Objects.requireNonNull(owner).detachedCodec();
+  }
+
+  /** All buckets. Reads nothing. */
+  public BucketList list() {
+    return new BucketList(unpaged(), pages == null ? List.of() : pages.frozen());
+  }
+
+  private BucketList fetched() {
+    if (pages != null && pages.archive() != null) {
+      pages.fetchArchive();
     }
+    return list();
   }
 
   /** Drops all buckets, and removes them from the compression queue. */
   public void discard() {
     pages = null;
-    uncompressed.remove(Set.copyOf(sorted()));
+    uncompressed.remove(Set.copyOf(unpaged()));
     byLevel.forEach(NavigableMap::clear);
   }
 
@@ -458,13 +529,7 @@ public final class MetricBuckets {
     return layers().stream().flatMap(layer -> Stream.ofNullable(layer.reference()));
   }
 
-  /** All buckets, by level and start. */
-  public List<BucketCounts> sorted() {
-    pageIn();
-    return unpaged();
-  }
-
-  /** As {@link #sorted}, without the buckets in pages. */
+  /** The buckets outside pages, by level and start. */
   public List<BucketCounts> unpaged() {
     List<BucketCounts> all = new ArrayList<>();
     byLevel.forEach(ofLevel -> all.addAll(ofLevel.values()));

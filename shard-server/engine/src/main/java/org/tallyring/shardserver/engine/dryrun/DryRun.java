@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.BatchRejected;
@@ -19,6 +20,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
+import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.KeyActivity;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
@@ -28,6 +30,8 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
  * batches in flight. Confined to the range's writer.
  */
 public final class DryRun {
+
+  private static final int SAMPLED_KEYS = 1_000;
 
   private final EngineState state;
 
@@ -157,6 +161,21 @@ public final class DryRun {
         columns,
         false,
         state.history.isEnabled());
+  }
+
+  /** The mean length of a batch's keys, or of a sample of the namespace's if that is higher. */
+  public int meanKeyLength(long namespaceUid, BatchColumns columns) {
+    double mean = IntStream.range(0, columns.rows()).map(columns::keyLength).average().orElse(0);
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    if (namespace == null) {
+      return (int) mean;
+    }
+    KeyTable keys = namespace.keys();
+    IntStream newest = IntStream.range(Math.max(0, keys.size() - SAMPLED_KEYS), keys.size());
+    return (int)
+        Math.max(
+            mean,
+            newest.filter(keys::isLive).map(slot -> keys.key(slot).length).average().orElse(0));
   }
 
   /** Like {@link #rowsOfNewKeys}, but also returns the rows that would add a label set. */

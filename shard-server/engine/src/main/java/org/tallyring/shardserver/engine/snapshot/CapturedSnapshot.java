@@ -30,6 +30,10 @@ public final class CapturedSnapshot {
     void later(Consumer<Consumer<SnapshotPiece>> writer) {
       writers.add(writer);
     }
+
+    void forEachPiece(Consumer<SnapshotPiece> pieces) {
+      writers.forEach(writer -> writer.accept(pieces));
+    }
   }
 
   private final Parts parts;
@@ -71,6 +75,6 @@ public final class CapturedSnapshot {
   }
 
   void forEachPiece(Consumer<SnapshotPiece> pieces) {
-    parts.writers.forEach(writer -> writer.accept(pieces));
+    parts.forEachPiece(pieces);
   }
 }

@@ -13,7 +13,6 @@ import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
-import org.tallyring.shardserver.engine.state.EvictionCost;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceFiles;
 import org.tallyring.shardserver.engine.state.RangeNamespaces;
@@ -63,10 +62,11 @@ final class NamespaceFlush {
   }
 
   /**
-   * Purges without an erasure if that is free, or if only files of an older format keep the
-   * namespace from being evicted.
+   * Purges without an erasure if that is free, or if only deleted keys or files of an older format
+   * keep the namespace from being evicted.
    *
-   * @param maxBytes limits the heap of such a namespace, which the rewrite needs once more
+   * @param maxBytes limits the heap of a namespace with older files, which the rewrite needs once
+   *     more
    * @return how much of that limit it takes
    */
   long purgeEarly(long maxBytes) {
@@ -75,9 +75,9 @@ final class NamespaceFlush {
     }
     if (namespace.files().layers().stream().allMatch(layer -> layer.reference() == null)) {
       layers.purge();
-    } else if (purgedBefore == NamespaceFiles.NEVER_PURGED && namespace.history().isPaging()) {
-      long bytes = namespace.size().bytes();
-      if (bytes <= Math.min(maxBytes, EvictionCost.MAX_BYTES)) {
+    } else if (namespace.files().awaitsPurge()) {
+      long bytes = purgedBefore == NamespaceFiles.NEVER_PURGED ? namespace.size().bytes() : 0;
+      if (bytes <= maxBytes) {
         layers.purge();
         return bytes;
       }

@@ -11,11 +11,13 @@ import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.topology.window.BucketWidth;
@@ -45,9 +47,18 @@ public final class NamespaceMerge {
   }
 
   /** Adds encoded pieces to a namespace and returns the sum of their absolute counts. */
-  public static long merge(NamespaceCounts namespace, ByteString pieces, long ttlStartMillis) {
-    NamespaceMerge merge = new NamespaceMerge(namespace, ttlStartMillis);
-    SnapshotPieces.read(pieces, merge::add);
+  public static long merge(NamespaceCounts namespace, ByteString pieces, EngineState state) {
+    NamespaceMerge merge = new NamespaceMerge(namespace, state.ttlStartMillis());
+    int[] added = {0};
+    SnapshotPieces.read(
+        pieces,
+        piece -> {
+          merge.add(piece);
+          if (++added[0] % MetricBuckets.BUCKETS_PER_PAGING == 0) {
+            state.head.archive(namespace);
+          }
+        });
+    state.head.archive(namespace);
     return merge.absoluteSum();
   }
 

@@ -22,7 +22,10 @@ import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.internal.v1.SnapshotSources;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.BucketPages;
+import org.tallyring.shardserver.engine.counts.FrozenPage;
+import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.counts.PageCodec;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
@@ -199,7 +202,7 @@ public final class SnapshotWriter {
             SnapshotWriter writer =
                 new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, wholeRange);
             writer.writeNamespace(copy.get(), null);
-            new CapturedSnapshot(writer.parts, maxChunkBytes).forEachPiece(pieces);
+            writer.parts.forEachPiece(pieces);
           });
     }
   }
@@ -219,9 +222,6 @@ public final class SnapshotWriter {
   /** Without a flush, it writes the contents of files and pages instead of references. */
   private void writeNamespace(
       NamespaceCounts namespace, SnapshotNamespace.Builder header, @Nullable NamespaceFlush flush) {
-    if (flush == null) {
-      namespace.buckets().forEach(MetricBuckets::pageIn);
-    }
     header
         .setUid(namespace.uid())
         .setName(namespace.name())
@@ -261,26 +261,63 @@ public final class SnapshotWriter {
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
       MetricCounts metric = namespace.metrics().get(i);
-      StrategyWriter strategy = new StrategyWriter(i, maxContentBytes, parts);
-      strategy.writeMetric(metric);
+      new StrategyWriter(i, maxContentBytes, parts).writeMetric(metric);
       if (flush != null) {
         flush.addDeletedNames(i, namespace.deletedKeys().namesOf(metric.name()), maxContentBytes);
       }
-      metric.buckets().unpaged().forEach(bucket -> strategy.writeBucket(bucket, flush));
+      int index = i;
+      writeBuckets(
+          metric.buckets(),
+          null,
+          flush,
+          (bucket, sets, out) ->
+              new StrategyWriter(index, maxContentBytes, out).writeBucket(bucket, flush));
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
       LabelledCounts labelled = namespace.labelled(namespace.metrics().get(i).name());
       if (labelled != null) {
         writeLabelled(i, labelled, namespace.history().isEnabled(), header.hasRestore(), flush);
-        writePages(i, true, labelled.counts().buckets().pages());
+        writePages(i, true, flush == null ? null : labelled.counts().buckets().pages());
       }
-      writePages(i, false, namespace.metrics().get(i).buckets().pages());
+      writePages(i, false, flush == null ? null : namespace.metrics().get(i).buckets().pages());
     }
     if (wholeRange
         && namespace.history().has(Feature.BLOBS)
         && namespace.definition().getRulesCount() > 0) {
       writeEvents(EventPieces.cutFired(namespace, maxContentBytes));
     }
+  }
+
+  private interface BucketWriter {
+    void write(BucketCounts bucket, @Nullable LabelSetStore sets, CapturedSnapshot.Parts out);
+  }
+
+  /** Without a flush, includes the buckets in pages, which are decoded as they are written. */
+  private void writeBuckets(
+      MetricBuckets buckets,
+      @Nullable LabelSetStore sets,
+      @Nullable NamespaceFlush flush,
+      BucketWriter writer) {
+    Consumer<BucketCounts> onHeap = bucket -> writer.write(bucket, sets, parts);
+    if (flush != null) {
+      buckets.unpaged().forEach(onHeap);
+      return;
+    }
+    PageCodec codec = buckets.detachedCodec();
+    buckets
+        .list()
+        .forEach(onHeap, page -> parts.later(pieces -> writePage(page, codec, writer, pieces)));
+  }
+
+  private static void writePage(
+      FrozenPage page, PageCodec codec, BucketWriter writer, Consumer<SnapshotPiece> pieces) {
+    page.forEach(
+        codec,
+        bucket -> {
+          CapturedSnapshot.Parts out = new CapturedSnapshot.Parts();
+          writer.write(bucket, codec.sets(), out);
+          out.forEachPiece(pieces);
+        });
   }
 
   private void writePages(int metricIndex, boolean labelled, @Nullable BucketPages pages) {
@@ -315,15 +352,18 @@ public final class SnapshotWriter {
     if (bySet) {
       parts.later(pieces -> LabelPieces.writeSets(metricIndex, sets, maxContentBytes, pieces));
     }
-    for (BucketCounts bucket : labelled.counts().buckets().unpaged()) {
-      BucketPieces counts =
-          new BucketPieces(
-              metricIndex, bucket, bySet ? null : sets.store(), flush, maxContentBytes);
-      parts.later(
-          bySet
-              ? pieces -> counts.writeBySlot(SnapshotPiece.Builder::setLabelledBucket, pieces)
-              : pieces -> counts.writeCells(sets.combinations(), pieces));
-    }
+    writeBuckets(
+        labelled.counts().buckets(),
+        bySet ? null : sets.store(),
+        flush,
+        (bucket, store, out) -> {
+          BucketPieces counts =
+              new BucketPieces(metricIndex, bucket, store, flush, maxContentBytes);
+          out.later(
+              store == null
+                  ? pieces -> counts.writeBySlot(SnapshotPiece.Builder::setLabelledBucket, pieces)
+                  : pieces -> counts.writeCells(sets.combinations(), pieces));
+        });
   }
 
   private void writeSources(List<SnapshotSourcePosition> positions) {

@@ -246,16 +246,25 @@ public final class StateComparison {
     compare(
         "beyond_retention", namespaceName, name, metric.beyondRetention(), other.beyondRetention());
     compare("pruned", namespaceName, name, metric.prunedBesideLog(), other.prunedBesideLog());
-    for (BucketCounts bucket : metric.buckets().sorted()) {
-      BucketCounts otherBucket = other.buckets().find(bucket.level(), bucket.startMillis());
-      compare(namespace, name, bucket, otherNamespace, otherBucket);
-    }
-    for (BucketCounts bucket : other.buckets().sorted()) {
-      if (metric.buckets().find(bucket.level(), bucket.startMillis()) == null) {
-        BucketCounts absent = new BucketCounts(bucket.interval());
-        compare(namespace, name, absent, otherNamespace, bucket);
-      }
-    }
+    metric
+        .buckets()
+        .forEach(
+            bucket ->
+                compare(
+                    namespace,
+                    name,
+                    bucket,
+                    otherNamespace,
+                    other.buckets().peek(bucket.interval())));
+    other
+        .buckets()
+        .forEach(
+            bucket -> {
+              if (metric.buckets().peek(bucket.interval()) == null) {
+                compare(
+                    namespace, name, new BucketCounts(bucket.interval()), otherNamespace, bucket);
+              }
+            });
   }
 
   private void compare(

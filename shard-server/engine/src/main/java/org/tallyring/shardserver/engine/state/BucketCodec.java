@@ -2,18 +2,24 @@ package org.tallyring.shardserver.engine.state;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.BucketPages;
 import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.counts.PageBuffer;
+import org.tallyring.shardserver.engine.counts.PageCodec;
 import org.tallyring.shardserver.engine.counts.Summary;
 import org.tallyring.shardserver.engine.deduplication.Varints;
+import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.SketchCell;
+import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.engine.strategy.ValueStrategy;
 import org.tallyring.shardserver.history.HistoryException;
 
 /**
@@ -22,25 +28,55 @@ import org.tallyring.shardserver.history.HistoryException;
  *
  * <p>A bucket starts with its revision and two flags, and its inherited error if it has one. Its
  * cells follow in any order, each with a key slot and, by label, a combination. A summary by key is
- * a {@link BucketState} instead. The cells depend on the metric's strategy, so a swap must empty
- * the pages first.
+ * a {@link BucketState} instead. Values and sketches by label depend on the metric's strategy, and
+ * no swap retains them.
  */
-final class BucketCodec implements BucketPages.Owner, Strategy.Restore {
+final class BucketCodec implements PageCodec, Strategy.Restore {
 
   private static final int SUMMARY = 1;
   private static final int INEXACT = 2;
   private static final int FLAG_BITS = 2;
 
-  private final NamespaceCounts namespace;
-  private final MetricCounts metric;
+  /** Connects a metric with its pages. The sets are null if its slots are key slots. */
+  record Owner(NamespaceCounts namespace, MetricCounts metric, @Nullable LabelSets sets)
+      implements BucketPages.Owner {
+    @Override
+    public PageCodec codec() {
+      return new BucketCodec(this, null);
+    }
 
-  /** Null if the slots of heads are key slots. */
+    @Override
+    public PageCodec detachedCodec() {
+      return new BucketCodec(this, sets == null ? null : new LabelSetStore());
+    }
+
+    @Override
+    public History history() {
+      return namespace.history();
+    }
+
+    @Override
+    public void resized() {
+      namespace.resized();
+    }
+  }
+
+  private final String name;
+  private final Strategy strategy;
+  private final int keyCount;
   private final @Nullable LabelSets sets;
 
-  BucketCodec(NamespaceCounts namespace, MetricCounts metric, @Nullable LabelSets sets) {
-    this.namespace = namespace;
-    this.metric = metric;
-    this.sets = sets;
+  /** If present, it replaces {@link #sets}, and holds those of one bucket at a time. */
+  private final @Nullable LabelSetStore ownSets;
+
+  private int ownSetCount;
+
+  private BucketCodec(Owner owner, @Nullable LabelSetStore ownSets) {
+    this.name = owner.metric.name();
+    this.strategy = owner.metric.strategy();
+    this.keyCount = owner.namespace.keys().size();
+    this.sets = owner.sets;
+    this.ownSets = ownSets;
   }
 
   @Override
@@ -68,7 +104,7 @@ final class BucketCodec implements BucketPages.Owner, Strategy.Restore {
             SketchCell cell = encoded.get();
             putSlot(slot, out).put(cell.count()).putDelimited(cell.bytes());
           });
-    } else if (metric.keepsValues()) {
+    } else if (strategy instanceof ValueStrategy) {
       bucket
           .exact()
           .visitHeadValues(
@@ -85,6 +121,7 @@ final class BucketCodec implements BucketPages.Owner, Strategy.Restore {
 
   @Override
   public void read(ByteBuffer in, BucketCounts bucket) {
+    ownSetCount = 0;
     long header = Varints.get(in);
     bucket.restoreRevision(header >>> FLAG_BITS);
     if ((header & INEXACT) != 0) {
@@ -100,10 +137,10 @@ final class BucketCodec implements BucketPages.Owner, Strategy.Restore {
     while (in.hasRemaining()) {
       int slot = getSlot(in);
       long count = PageBuffer.getSigned(in);
-      if (metric.keepsValues()) {
+      if (strategy instanceof ValueStrategy values) {
         bucket
             .exact()
-            .values(metric.valueRule())
+            .values(values.rule())
             .offer(slot, count, bucket.startMillis() + PageBuffer.getSigned(in), Varints.get(in));
       } else {
         bucket.addOne(slot, count);
@@ -113,7 +150,7 @@ final class BucketCodec implements BucketPages.Owner, Strategy.Restore {
 
   private void readSummary(ByteBuffer in, BucketCounts bucket) {
     if (sets != null) {
-      Summary cells = Objects.requireNonNull(metric.cellStrategy()).cells(bucket);
+      Summary cells = ((CellStrategy) strategy).cells(bucket);
       while (in.hasRemaining()) {
         cells.put(getSlot(in), new SketchCell(Varints.get(in), PageBuffer.getDelimited(in)));
       }
@@ -123,37 +160,48 @@ final class BucketCodec implements BucketPages.Owner, Strategy.Restore {
       BucketState state = BucketState.parseFrom(PageBuffer.getDelimited(in));
       Strategy.of(state).restore(state, bucket, this);
     } catch (InvalidProtocolBufferException e) {
-      throw new HistoryException("a page of metric " + metric.name() + " is corrupt", e);
+      throw new HistoryException("a page of metric " + name + " is corrupt", e);
     }
   }
 
   private PageBuffer putSlot(int slot, PageBuffer out) {
+    if (ownSets != null) {
+      return out.put(ownSets.keySlot(slot)).put(ownSets.combination(slot));
+    }
     return sets == null ? out.put(slot) : out.put(sets.keySlot(slot)).put(sets.combination(slot));
   }
 
   private int getSlot(ByteBuffer in) {
     int keySlot = checkedSlot((int) Varints.get(in));
+    if (ownSets != null) {
+      ownSets.append(ownSetCount, keySlot, (int) Varints.get(in), KeyTable.NO_SLOT);
+      return ownSetCount++;
+    }
     return sets == null ? keySlot : sets.add(keySlot, (int) Varints.get(in));
   }
 
   @Override
-  public History history() {
-    return namespace.history();
+  public @Nullable LabelSetStore sets() {
+    return ownSets;
   }
 
   @Override
-  public void resized() {
-    namespace.resized();
+  public BitSet setsOf(BitSet keySlots) {
+    BitSet found = new BitSet();
+    for (int set = 0; ownSets != null && set < ownSetCount; set++) {
+      found.set(set, keySlots.get(ownSets.keySlot(set)));
+    }
+    return found;
   }
 
   @Override
   public Strategy strategy() {
-    return metric.strategy();
+    return strategy;
   }
 
   @Override
   public int checkedSlot(int slot) {
-    return Objects.checkIndex(slot, namespace.keys().size());
+    return Objects.checkIndex(slot, keyCount);
   }
 
   /** The range's overflow bound already covers the counts in pages. */

@@ -26,10 +26,10 @@ public final class Head {
   private static final int MIN_RUN_IDS = 256;
   private static final long MIN_LAYER_BYTES = 32 << 10;
 
-  /** A backfill pages its buckets after this many, while they are still cheap to collect. */
-  private static final int BUCKETS_PER_PAGING = 256;
-
-  /** The heap of those buckets. A few journal bytes create each, so their replay is slow. */
+  /**
+   * The heap of the buckets that are paged at once. A few journal bytes create each, so their
+   * replay is slow.
+   */
   private static final long BYTES_PER_PAGING = 64 << 10;
 
   private final EngineState state;
@@ -95,14 +95,14 @@ public final class Head {
 
   /** Pages the buckets of a namespace that has just been written, if it has many new ones. */
   public void pageOutIfDue(NamespaceCounts namespace) {
-    if (state.history.isPaging() && namespace.takeAddedBuckets(BUCKETS_PER_PAGING)) {
+    if (state.history.isPaging() && namespace.takeAddedBuckets(MetricBuckets.BUCKETS_PER_PAGING)) {
       pageOut(namespace);
       state.namespaces.addEvicted(BYTES_PER_PAGING);
     }
   }
 
   /** Moves small closed buckets into pages, and pages into archives. Reads no file. */
-  void archive(NamespaceCounts namespace) {
+  public void archive(NamespaceCounts namespace) {
     if (state.history.isPaging()) {
       pageOut(namespace);
       namespace.files().pages().forEach(BucketPages::compact);
@@ -192,6 +192,10 @@ public final class Head {
   void freezeCompressed(NamespaceCounts namespace) {
     if (EvictionCost.isPackableInFormat5(namespace)) {
       return;
+    }
+    if (state.history.isPaging()) {
+      // Or the small buckets that queries have read would become layers.
+      pageOut(namespace);
     }
     for (MetricCounts metric : namespace.metrics()) {
       ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);

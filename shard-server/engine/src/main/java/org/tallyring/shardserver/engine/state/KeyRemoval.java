@@ -85,17 +85,17 @@ public final class KeyRemoval {
       return;
     }
     deletions++;
+    boolean wasSettled = namespace.files().isSettled();
     long batch = nextBatch.getAsLong();
     long latenessMillis = Namespaces.latenessMillis(namespace.definition());
     state.events.removeThresholdEvents(
         namespace.name(), affected, key -> !key.isEmpty() && keys.matches().test(key));
     for (MetricCounts metric : metrics) {
-      metric.buckets().sorted().forEach(bucket -> bucket.removeKeys(keys.matches()));
       if (!metric.strategy().usesSlots() && state.history.has(Feature.STORED_SKETCHES)) {
         DeletedKeys deleted = namespace.deletedKeys();
         deleted.addNames(metric.name(), keys.names().get().setNumber(deleted.count() + 1).build());
       }
-      metric.revise(batch, keys.beforeMillis(), state.time.millis(), latenessMillis, state.events);
+      metric.revise(batch, keys, state.time.millis(), latenessMillis, state.events);
     }
     if (slots.isEmpty() && !byNameOnly) {
       return;
@@ -108,13 +108,17 @@ public final class KeyRemoval {
     }
     for (MetricCounts metric : metrics) {
       Deletions hidden = namespace.deletedKeys().of(metric.name());
-      metric.remove(slots, hidden);
+      metric.remove(slots, slots, hidden);
       LabelledCounts labelled = namespace.labelled(metric.name());
       if (labelled != null) {
         labelled.remove(slots, hidden);
       }
     }
     namespace.thresholds().forget(affected, slots);
+    if (wasSettled && namespace.files().awaitsPurge()) {
+      // Only a flush lets it leave the heap, so it counts towards the next one.
+      state.head.addFrozen(namespace.size().bytes());
+    }
   }
 
   private void free(NamespaceCounts namespace, BitSet slots) {

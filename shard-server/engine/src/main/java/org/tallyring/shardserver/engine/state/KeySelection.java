@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.state;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
@@ -12,7 +13,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.DeletedNames;
 import org.tallyring.proto.internal.v1.KeysDeleted;
-import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
@@ -62,11 +62,16 @@ public record KeySelection(
     Set<ByteString> frequent = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
     for (MetricCounts metric : namespace.metrics()) {
       if (metric.strategy() instanceof HeavyHittersStrategy hitters) {
-        List<BucketCounts> buckets =
-            metric.buckets().sorted().stream().filter(bucket -> bucket.summary() != null).toList();
-        buckets.forEach(bucket -> hitters.head(bucket).forEachKey(matches, frequent::add));
-        List<Layer> layers =
-            buckets.stream().flatMap(bucket -> bucket.exact().layers().stream()).toList();
+        List<Layer> layers = new ArrayList<>();
+        metric
+            .buckets()
+            .forEach(
+                bucket -> {
+                  if (bucket.summary() != null) {
+                    hitters.head(bucket).forEachKey(matches, frequent::add);
+                    layers.addAll(bucket.exact().layers());
+                  }
+                });
         if (withHistory && !layers.isEmpty()) {
           frequent.addAll(
               namespace

@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +16,7 @@ import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.counts.ValueCells;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.Deletions;
@@ -128,11 +128,9 @@ public final class LabelledCounts {
 
   /** Removes the counts of some keys. */
   void remove(BitSet keySlots, Deletions deletions) {
-    // First, because pages can add sets.
-    counts.buckets().pageIn();
     BitSet setSlots = new BitSet();
     keySlots.stream().flatMap(sets::setsOf).forEach(setSlots::set);
-    counts.remove(setSlots, deletions);
+    counts.remove(setSlots, keySlots, deletions);
   }
 
   /**
@@ -157,17 +155,28 @@ public final class LabelledCounts {
     // The first combination has the number 0, as do the cells in the metric's own layers.
     int combination = sets.restoreCombination(noValues);
     counts.buckets().restoreFinestFrom(plain.buckets().finestFromMillis());
-    for (BucketCounts from : plain.buckets().sorted()) {
-      BucketCounts to =
-          Objects.requireNonNull(counts.buckets().forWriting(from.level(), from.startMillis()));
-      if (plain.strategy() instanceof CellStrategy strategy) {
-        CellStrategy.Cells source = strategy.cells(from);
-        CellStrategy.Cells target = strategy.cells(to);
-        source.forEachCell((cell, slot) -> target.put(sets.add(slot, combination), cell.get()));
-        to.shareLayersOf(from);
-      } else {
-        to.shareCountsOf(from, history);
-      }
+    counts.buckets().fillFrom(plain.buckets(), (from, to) -> adopt(from, to, combination));
+  }
+
+  private void adopt(BucketCounts from, BucketCounts to, int combination) {
+    if (counts.strategy() instanceof CellStrategy strategy) {
+      CellStrategy.Cells target = strategy.cells(to);
+      strategy
+          .cells(from)
+          .forEachCell((cell, slot) -> target.put(sets.add(slot, combination), cell.get()));
+      to.shareLayersOf(from);
+    } else if (!history.isPaging() || !from.isSmall()) {
+      // This makes a layer, which keeps a bucket out of the pages.
+      to.shareCountsOf(from, history);
+    } else if (counts.keepsValues()) {
+      ValueCells values = to.exact().values(counts.valueRule());
+      from.exact()
+          .visitHeadValues(
+              null,
+              (slot, value, time, order) ->
+                  values.offer(sets.add(slot, combination), value, time, order));
+    } else {
+      from.counts().forEachRising((slot, count) -> to.addOne(sets.add(slot, combination), count));
     }
   }
 

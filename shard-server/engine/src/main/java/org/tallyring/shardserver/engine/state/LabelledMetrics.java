@@ -58,7 +58,7 @@ final class LabelledMetrics {
   void swap(String metric, Strategy to, long watermarkMillis) {
     LabelledCounts counts = byName.get(metric);
     if (counts != null) {
-      counts.counts().swap(to, watermarkMillis, /* keepsSpans= */ false, discardedEvents);
+      counts.counts().swap(to, watermarkMillis, /* whenFull= */ false, discardedEvents);
     }
   }
 

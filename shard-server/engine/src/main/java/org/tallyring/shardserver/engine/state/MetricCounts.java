@@ -33,6 +33,7 @@ import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.engine.strategy.StrategySwap;
 import org.tallyring.shardserver.engine.strategy.StrategySwap.CountedSince;
 import org.tallyring.shardserver.engine.strategy.ValueStrategy;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -305,8 +306,8 @@ public final class MetricCounts {
   }
 
   /** See {@link MetricBuckets#remove}. */
-  void remove(BitSet slots, Deletions deletions) {
-    buckets.remove(slots, deletions);
+  void remove(BitSet slots, BitSet keySlots, Deletions deletions) {
+    buckets.remove(slots, keySlots, deletions);
     openWindows.keysDeleted(slots);
     cursor.drop();
     if (log != null) {
@@ -315,17 +316,20 @@ public final class MetricCounts {
   }
 
   /**
-   * Marks the buckets that start before a time as changed, as a late batch does. Finding those that
-   * held a deleted key would require reading files.
+   * Removes keys from the summaries that store them by name, and marks all buckets that may have
+   * held them as changed, as a late batch does. Finding those that did would require reading files.
    *
    * @param batch an unused batch number
    */
-  void revise(long batch, long beforeMillis, long nowMillis, long latenessMillis, EventLog events) {
-    for (BucketCounts bucket : buckets.sorted()) {
-      if (bucket.level() == WindowLevel.ALL || bucket.startMillis() < beforeMillis) {
-        revise(bucket, batch, nowMillis, latenessMillis, events);
-      }
-    }
+  void revise(
+      long batch, KeySelection deleted, long nowMillis, long latenessMillis, EventLog events) {
+    buckets.update(
+        bucket -> {
+          bucket.removeKeys(deleted.matches());
+          if (bucket.level() == WindowLevel.ALL || bucket.startMillis() < deleted.beforeMillis()) {
+            revise(bucket, batch, nowMillis, latenessMillis, events);
+          }
+        });
     invalidateResults();
   }
 
@@ -571,14 +575,13 @@ public final class MetricCounts {
    * Switches to another strategy, converting the counts with {@link StrategySwap}.
    *
    * @param watermarkMillis the highest event time seen; the new strategy counts everything later
-   * @param keepsSpans whether a new sliding window starts with the counts that span quotas read
+   * @param whenFull whether the metric had that option, so that it may have exact buckets
    */
-  void swap(Strategy to, long watermarkMillis, boolean keepsSpans, EventLog events) {
+  void swap(Strategy to, long watermarkMillis, boolean whenFull, EventLog events) {
     Strategy from = strategy;
     if (to.equals(from)) {
       return;
     }
-    buckets.pageIn();
     HitLog oldLog = log;
     HitLog oldSlidingLog = log();
     setStrategy(to);
@@ -589,9 +592,20 @@ public final class MetricCounts {
     pruned += oldLog == null ? 0 : oldLog.pruned();
     StrategySwap swap = new StrategySwap(from, to, buckets, keys);
     long freshMillis = watermarkMillis == Long.MIN_VALUE ? Long.MIN_VALUE : watermarkMillis + 1;
+    if (from instanceof HeavyHittersStrategy
+        && history.has(Feature.LAZY_SKETCH_SWAPS)
+        && (to.convertsAllBucketsOf(from) || (whenFull && to.convertsLazily()))) {
+      swap.convertOpenSketches(freshMillis);
+      hasGaps |= to.usesSlots();
+      return;
+    }
     if (log != null && !slides && oldLog != null) {
       oldLog.forEachHit(log::add);
-    } else if (log != null && slides && keepsSpans && quotaSpanMillis > 0) {
+    } else if (log != null
+        && slides
+        && from.isExact()
+        && history.has(Feature.STRICT_QUOTAS)
+        && quotaSpanMillis > 0) {
       swap.addBucketsAsHits(log, quotaSpanMillis, watermarkMillis);
     }
     since = swap.convert(oldSlidingLog, log(), since, freshMillis);

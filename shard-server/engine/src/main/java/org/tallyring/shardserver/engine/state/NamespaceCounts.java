@@ -177,6 +177,7 @@ public final class NamespaceCounts {
       sources.limitSharedTo(metricNames(definition == null ? candidate : definition));
     }
     dropDeletedMetrics(candidate);
+    NamespaceDefinition previous = definition();
     definition = candidate;
     calendar = Namespaces.calendar(candidate);
     int today = KeyActivity.dayOf(Math.max(watermarkMillis, ttlStartMillis));
@@ -197,7 +198,11 @@ public final class NamespaceCounts {
           && definitionOf(metric.name()).getWhenFull() == WhenFull.WHEN_FULL_HEAVY_HITTERS) {
         metric.swapWhenFull(hitters, events);
       }
-      metric.swap(strategy, watermarkMillis, history.has(Feature.STRICT_QUOTAS), events);
+      boolean whenFull =
+          Namespaces.metric(previous, metric.name())
+              .filter(old -> old.getWhenFullValue() != 0)
+              .isPresent();
+      metric.swap(strategy, watermarkMillis, whenFull, events);
       if (labelled != null) {
         labelled.swap(metric.name(), strategy, watermarkMillis);
       }
@@ -447,7 +452,7 @@ public final class NamespaceCounts {
     if (counts == null) {
       Strategy strategy = strategyOf(metric);
       counts = new MetricCounts(name, metric, keys, newBuckets(strategy), strategy, history);
-      counts.buckets().setPageOwner(new BucketCodec(this, counts, null));
+      counts.buckets().setPageOwner(new BucketCodec.Owner(this, counts, null));
       metricsByName.put(metric, counts);
       metrics.add(counts);
       if (!definitionOf(metric).getLabelsList().isEmpty()) {
@@ -468,7 +473,10 @@ public final class NamespaceCounts {
             metric,
             newBuckets(metric.strategy()),
             history);
-    added.counts().buckets().setPageOwner(new BucketCodec(this, added.counts(), added.sets()));
+    added
+        .counts()
+        .buckets()
+        .setPageOwner(new BucketCodec.Owner(this, added.counts(), added.sets()));
     return added;
   }
 

@@ -124,6 +124,15 @@ public final class NamespaceFiles {
         && !hidesNames();
   }
 
+  /** Whether the namespace could be evicted, once a flush has purged the files of its layers. */
+  public boolean awaitsPurge() {
+    return namespace.history().isPaging()
+        && purgedDeletions != namespace.deletedKeys().count()
+        && !isSettled()
+        && namespace.size().bytes() - pages().stream().mapToLong(BucketPages::heapBytes).sum()
+            <= EvictionCost.MAX_BYTES;
+  }
+
   private boolean hidesNames() {
     for (MetricCounts metric : namespace.metrics()) {
       if (!namespace.deletedKeys().namesOf(metric.name()).isEmpty()) {

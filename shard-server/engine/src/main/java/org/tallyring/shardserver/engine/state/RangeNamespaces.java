@@ -348,6 +348,19 @@ public final class RangeNamespaces {
     return held.quotaBytes;
   }
 
+  /** The heap of a namespace that its eviction and a flush would free. */
+  public long evictableBytes(HeldNamespace held) {
+    long loadedBytes = size(held).bytes() - held.measuredOwnBytes;
+    if (!state.history.isPaging()
+        || (held.cost == EvictionCost.PROHIBITIVE && loadedBytes > EvictionCost.MAX_BYTES)) {
+      return 0;
+    }
+    return loadedBytes
+        + (held.entry == null || held.entry.record().location() != null
+            ? 0
+            : held.entry.record().length());
+  }
+
   private void measure(NavigableSet<HeldNamespace> stale) {
     for (HeldNamespace held = stale.pollFirst(); held != null; held = stale.pollFirst()) {
       visits++;
@@ -409,15 +422,13 @@ public final class RangeNamespaces {
     watchers.forEach(changed -> changed.add(uid));
   }
 
-  /** Whether a checkpoint would let a namespace with files of an older format be evicted. */
+  /** Whether a checkpoint would let a namespace with deleted keys or older files be evicted. */
   public boolean awaitsRewrite() {
+    total();
     return state.history.isPaging()
         && Iterables.any(
             loaded(EvictionCost.PROHIBITIVE),
-            held ->
-                held.measured.size().bytes() <= EvictionCost.MAX_BYTES
-                    && Objects.requireNonNull(held.counts).files().purgedDeletions()
-                        == NamespaceFiles.NEVER_PURGED);
+            held -> Objects.requireNonNull(held.counts).files().awaitsPurge());
   }
 
   /** Keeps a namespace loaded, once it is, until {@link #unpin}. */
@@ -457,6 +468,17 @@ public final class RangeNamespaces {
     cheapLimitBytes = Math.max(MIN_LIMIT_BYTES, cheapBytes + spareBytes);
     limitBytes = total.size().bytes() + freeBytes;
     trim(maxIdle);
+  }
+
+  /**
+   * Limits the loaded namespaces of high cost. Other state does not count, because without flushes
+   * it only grows, and each write would soon evict the previous one's namespace.
+   */
+  public void limitLoaded(long bytes) {
+    long all = total().size().bytes();
+    long high =
+        loaded(EvictionCost.HIGH).stream().mapToLong(held -> held.measured.size().bytes()).sum();
+    limitBytes = all - high + Math.max(bytes, MAX_EVICTED_BYTES);
   }
 
   /** Evicts namespaces regardless of their number and of the limits. */

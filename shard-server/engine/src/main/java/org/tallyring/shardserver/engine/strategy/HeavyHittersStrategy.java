@@ -134,7 +134,9 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     if (buckets.size() == 1 && buckets.get(0).exact().layers().isEmpty()) {
       return head(buckets.get(0));
     }
-    FrequentKeys merged = new FrequentKeys(mapSize);
+    // A closed bucket can have an earlier size, and its counts must not depend on a flush.
+    FrequentKeys merged =
+        new FrequentKeys(buckets.size() == 1 ? head(buckets.get(0)).mapSize() : mapSize);
     for (BucketCounts bucket : buckets) {
       merged.merge(head(bucket), stored(bucket, subject, needed));
     }

@@ -1,11 +1,11 @@
 package org.tallyring.shardserver.engine.strategy;
 
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -71,9 +71,8 @@ public final class StrategySwap {
       return since;
     }
     if (to.convertsAllBucketsOf(from)) {
-      List<BucketCounts> oldBuckets = buckets.sorted();
-      buckets.clear(to.bucketWidth());
-      oldBuckets.forEach(this::convertBucket);
+      buckets.restoreFinestFrom(RetentionCutoffs.NONE);
+      buckets.update(this::convertInPlace);
       return since;
     }
     BucketCounts oldTotal = buckets.find(WindowLevel.ALL, 0);
@@ -87,18 +86,50 @@ public final class StrategySwap {
   }
 
   /**
-   * Adds the base buckets of a recent span as hits at their ends. Must precede {@link #convert}.
+   * Swaps from heavy hitters, and keeps all exact buckets. Only open sketches are converted,
+   * because all of them may not fit in the heap. A closed one keeps its size. If the new strategy
+   * has no sketches, it is emptied, and its error bound covers that.
+   */
+  public void convertOpenSketches(long freshMillis) {
+    BucketCounts total = buckets.find(WindowLevel.ALL, 0);
+    FrequentKeys allTime = total == null ? null : HeavyHittersStrategy.sketchIn(total);
+    // Deltas are positive, so no count exceeds the highest of all time.
+    CountQuality emptied =
+        total == null || allTime == null
+            ? CountQuality.EXACT
+            : total
+                .quality()
+                .plus(
+                    CountQuality.withMaxError(
+                        allTime.best(1).stream().mapToLong(FrequentKeys.Entry::count).sum()));
+    buckets.update(
+        bucket -> {
+          if (bucket.summary() == null) {
+            return;
+          }
+          if (bucket.level() == WindowLevel.ALL || bucket.interval().endMillis() >= freshMillis) {
+            convertInPlace(bucket);
+          } else if (to.usesSlots()) {
+            bucket.takeCountsOf(new BucketCounts(bucket.interval()));
+            bucket.inherit(emptied);
+          }
+        });
+    buckets.changeWidth(to.bucketWidth(), freshMillis);
+  }
+
+  /**
+   * Adds the exact base buckets of a recent span as hits at their ends. Must precede {@link
+   * #convert}.
    */
   public void addBucketsAsHits(HitLog log, long spanMillis, long watermarkMillis) {
     long start = watermarkMillis - Math.min(spanMillis, log.horizonMillis()) - HitLog.SLACK_MILLIS;
-    for (BucketCounts bucket : buckets.sorted()) {
-      if (from.isExact()
-          && bucket.level() == WindowLevel.MINUTE
-          && bucket.interval().endMillis() > start) {
-        long time = Math.min(bucket.interval().endMillis() - 1, watermarkMillis);
-        bucket.counts().forEachRising((slot, count) -> log.add(slot, time, count));
-      }
-    }
+    buckets.forEach(
+        bucket -> {
+          if (bucket.level() == WindowLevel.MINUTE && bucket.interval().endMillis() > start) {
+            long time = Math.min(bucket.interval().endMillis() - 1, watermarkMillis);
+            bucket.counts().forEachRising((slot, count) -> log.add(slot, time, count));
+          }
+        });
   }
 
   private long convertHits(
@@ -121,6 +152,12 @@ public final class StrategySwap {
         bucket.addOne(slot, delta);
       }
     }
+  }
+
+  private void convertInPlace(BucketCounts bucket) {
+    BucketCounts converted = new BucketCounts(bucket.interval());
+    to.convert(bucket, converted, keys);
+    bucket.takeCountsOf(converted);
   }
 
   private void convertBucket(BucketCounts old) {
