@@ -5,12 +5,9 @@ import io.grpc.Status.Code;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
@@ -18,9 +15,7 @@ import org.tallyring.proto.internal.v1.InlineNamespace;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
-import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
@@ -28,7 +23,6 @@ import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
-import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.OwnerCalls;
@@ -154,10 +148,7 @@ public final class SnapshotRestoration {
     return content;
   }
 
-  /**
-   * Builds the target definition. An existing namespace keeps its own, which must match the
-   * snapshot's strategies, labels, time zone and scales.
-   */
+  /** Builds the target definition. An existing namespace keeps its own, if that is compatible. */
   private NamespaceDefinition wanted(
       NamespaceDefinition ofSnapshot, String name, Versioned<NamespaceDefinition> stored) {
     long uid = random.nextLong(Long.MAX_VALUE) + 1;
@@ -173,39 +164,7 @@ public final class SnapshotRestoration {
           .build();
     }
     NamespaceDefinition present = stored.value();
-    if (!strategies(present).equals(strategies(ofSnapshot))) {
-      throw Errors.of(
-          Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
-          "namespace "
-              + name
-              + " has the metrics "
-              + strategies(present)
-              + ", but the snapshot has "
-              + strategies(ofSnapshot)
-              + ". Restore into a new namespace");
-    }
-    if (!labels(present).equals(labels(ofSnapshot))
-        || !present.getTimeZone().getName().equals(ofSnapshot.getTimeZone().getName())) {
-      throw Errors.of(
-          Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
-          "namespace "
-              + name
-              + " differs from the snapshot in its labels or time"
-              + " zone. Restore into a new namespace");
-    }
-    for (MetricDefinition metric : ofSnapshot.getMetricsList()) {
-      int scale = Namespaces.scale(present, metric.getName());
-      if (scale != metric.getScale()) {
-        throw Errors.of(
-            Code.FAILED_PRECONDITION,
-            ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
-            "metric %s has scale %d in namespace %s and scale %d in the snapshot. Restore into a new namespace"
-                .formatted(metric.getName(), scale, name, metric.getScale()));
-      }
-    }
-    return present.toBuilder()
+    return SnapshotCompatibility.reconcile(present, ofSnapshot)
         .setUid(uid)
         .setRevision(present.getRevision() + 1)
         .setReplacesUid(present.getUid())
@@ -224,19 +183,6 @@ public final class SnapshotRestoration {
       uids.remove(1);
     }
     return uids;
-  }
-
-  private static Map<String, Strategy> strategies(NamespaceDefinition namespace) {
-    Map<String, Strategy> strategies = new HashMap<>();
-    for (MetricDefinition metric : namespace.getMetricsList()) {
-      strategies.put(metric.getName(), Strategy.of(metric));
-    }
-    return strategies;
-  }
-
-  private static Map<String, List<String>> labels(NamespaceDefinition namespace) {
-    return namespace.getMetricsList().stream()
-        .collect(Collectors.toMap(MetricDefinition::getName, MetricDefinition::getLabelsList));
   }
 
   private long stage(
