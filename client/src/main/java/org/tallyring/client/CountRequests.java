@@ -1,5 +1,6 @@
 package org.tallyring.client;
 
+import com.google.protobuf.ByteString;
 import java.time.Instant;
 import java.util.List;
 import org.tallyring.proto.time.ProtoTimes;
@@ -40,6 +41,23 @@ record CountRequests(String namespace) {
         ReadRequest.calling(
             CounterServiceGrpc::newStub, CounterServiceStub::getCounts, request.build()),
         Counts::of);
+  }
+
+  /** The all-time count of a valid increment's key, which may be binary. */
+  ReadRequest<GetCountsResponse, Long> countOf(Increment increment) {
+    GetCountsRequest request =
+        GetCountsRequest.newBuilder()
+            .setNamespace(namespace)
+            .setMetric(increment.metric())
+            .addKeys(ByteString.copyFrom(increment.sharedKey()))
+            .setWindow(WindowSelection.allTime().toSelector())
+            .setRequireComplete(true)
+            .build();
+    return new ReadRequest<>(
+        "count",
+        request.getKeys(0),
+        ReadRequest.calling(CounterServiceGrpc::newStub, CounterServiceStub::getCounts, request),
+        response -> response.getCounts(0).getCount());
   }
 
   /** A series with an explicit step. */

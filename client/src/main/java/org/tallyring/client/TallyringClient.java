@@ -108,7 +108,8 @@ public final class TallyringClient implements AutoCloseable {
 
   /**
    * As {@link #recordAsync}, and returns the key's all-time count right after the increment. A
-   * retry returns the same count, also after a failover.
+   * retry returns the same count, also after a failover. An amount that rounds to 0 only reads the
+   * count.
    *
    * @throws TallyringException also if the increment has several amounts (BAD_PARAMETER)
    */
@@ -119,7 +120,13 @@ public final class TallyringClient implements AutoCloseable {
             ? "amounts: several (expected: one, to return a count)"
             : null);
     CountedOutcome outcome = recorder.recordAndCount(validator.checked(increment));
-    return outcome.thenApply(result -> new RecordedCount(result, outcome.count()));
+    return outcome.thenCompose(
+        result ->
+            outcome.hasCount()
+                ? CompletableFuture.completedFuture(new RecordedCount(result, outcome.count()))
+                : reader
+                    .sendAsync(requests.countOf(increment), reader.deadline())
+                    .thenApply(count -> new RecordedCount(result, count)));
   }
 
   /**

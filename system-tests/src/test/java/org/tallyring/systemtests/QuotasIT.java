@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.math.BigDecimal;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -15,6 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.client.Increment;
+import org.tallyring.client.TallyringClient;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
@@ -106,6 +110,27 @@ final class QuotasIT {
     JsonNode result = post("", "{'key':'cheap','metric':'cost','delta':0.001," + LIMITS + "}");
     assertThat(result.path("applied")).hasToString("1");
     assertThat(result.at("/quotas/0/remaining").asDouble()).isEqualTo(2);
+  }
+
+  @Test
+  void aCostThatRoundsToZeroReturnsTheCount() {
+    post("", "{'key':'tiny','metric':'cost','delta':1.5}");
+    BigDecimal cost = new BigDecimal("0.001");
+
+    assertThat(
+            post("returning=count", "{'key':'tiny','metric':'cost','delta':0.001}")
+                .at("/counts/0")
+                .asDouble())
+        .isEqualTo(1.5);
+    try (TallyringClient client =
+        TallyringClient.builder().servers(cluster.address()).namespace("quotas").build()) {
+      assertThat(
+              List.of(
+                  Increment.builder("cost", "tiny").delta(cost),
+                  Increment.forKey("tiny").amount("cost", cost)))
+          .extracting(each -> client.recordAndCount(each.build()).join().count())
+          .containsOnly(150L);
+    }
   }
 
   @Test

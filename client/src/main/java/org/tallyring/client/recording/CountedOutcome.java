@@ -16,6 +16,7 @@ public final class CountedOutcome extends CompletableFuture<RecordResult> {
 
   // Written before the future completes, which publishes them.
   private long count;
+  private boolean hasCount;
   private long resetMillis;
   private boolean rejected;
   private long retryAfterMillis;
@@ -33,6 +34,7 @@ public final class CountedOutcome extends CompletableFuture<RecordResult> {
 
   void set(RowResults results, int row, boolean isRejected, @Nullable RowQuota quota) {
     count = results.getCounts(row);
+    hasCount = true;
     resetMillis = row < results.getResetTimesMillisCount() ? results.getResetTimesMillis(row) : 0;
     rejected = isRejected;
     if (quota != null) {
@@ -50,6 +52,11 @@ public final class CountedOutcome extends CompletableFuture<RecordResult> {
   /** How long until a rejected row would pass; -1 if never, and 0 if the shard did not say. */
   public long retryAfterMillis() {
     return retryAfterMillis;
+  }
+
+  /** False if the row was not sent, because it adds nothing. */
+  public boolean hasCount() {
+    return hasCount;
   }
 
   /** The key's count after the row, in minor units. */

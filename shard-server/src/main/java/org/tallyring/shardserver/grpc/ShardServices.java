@@ -149,7 +149,8 @@ public final class ShardServices implements AutoCloseable {
 
     String clusterId = watch.view().config().getId();
     RowRecorder rows =
-        new RowRecorder(clusterId, table, router, namespaces, clock, routing.scheduler);
+        new RowRecorder(
+            clusterId, table, router, counts::counts, namespaces, clock, routing.scheduler);
     var direct = new DirectCalls(calls, executor);
     directMethods =
         DirectMethods.NONE

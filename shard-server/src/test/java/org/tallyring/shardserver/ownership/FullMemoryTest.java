@@ -558,6 +558,7 @@ final class FullMemoryTest {
           .as("tenant %d", uid)
           .isEqualTo("APPLIED");
       maintainAfter(Duration.ofSeconds(1));
+      assertThat(send(tenant, keys("more", 1))).as("tenant %d", uid).isEqualTo("APPLIED");
     }
     assertThat(memory.usedBytes()).isGreaterThan(memory.limitBytes() / 100 * 80);
 

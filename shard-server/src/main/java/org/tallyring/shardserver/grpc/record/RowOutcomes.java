@@ -53,7 +53,7 @@ final class RowOutcomes {
   /** Empty unless the request has quotas or returns counts. */
   private final List<RowCount> counts;
 
-  /** The {@code empty} increments add nothing, so they are never left out. */
+  /** The {@code empty} increments add nothing, so they are not left out with others. */
   RowOutcomes(RecordRequest request, Set<Integer> empty) {
     this.empty = empty;
     int rows = request.getIncrementsCount();
@@ -76,6 +76,23 @@ final class RowOutcomes {
   void setCount(int row, RowCount count) {
     if (!counts.isEmpty()) {
       counts.set(row, count);
+    }
+  }
+
+  /** Whether an increment has counted, and no range has returned its count. */
+  boolean lacksCount(int row) {
+    return (outcomes[row] == RowOutcome.ROW_OUTCOME_APPLIED
+            || outcomes[row] == RowOutcome.ROW_OUTCOME_DUPLICATE)
+        && !counts.get(row).hasCount();
+  }
+
+  /** Makes the client retry increments that added nothing, because their counts are missing. */
+  void leaveOut(List<Integer> rows, Status cause) {
+    fail(cause);
+    for (int row : rows) {
+      outcomes[row] = RowOutcome.ROW_OUTCOME_LEFT_OUT;
+      reasons[row] = Errors.reasonOf(cause);
+      messages.put(row, cause.getMessage());
     }
   }
 

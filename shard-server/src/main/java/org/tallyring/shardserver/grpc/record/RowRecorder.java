@@ -14,9 +14,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
@@ -67,6 +70,7 @@ public final class RowRecorder {
   private final String clusterId;
   private final RangeTable table;
   private final BatchRouter router;
+  private final UnchangedCounts unchanged;
   private final NamespaceDirectory namespaces;
   private final InstantSource clock;
   private final ScheduledExecutorService scheduler;
@@ -75,12 +79,14 @@ public final class RowRecorder {
       String clusterId,
       RangeTable table,
       BatchRouter router,
+      Function<GetCountsRequest, CompletableFuture<GetCountsResponse>> counts,
       NamespaceDirectory namespaces,
       InstantSource clock,
       ScheduledExecutorService scheduler) {
     this.clusterId = clusterId;
     this.table = table;
     this.router = router;
+    this.unchanged = new UnchangedCounts(counts);
     this.namespaces = namespaces;
     this.clock = clock;
     this.scheduler = scheduler;
@@ -133,6 +139,7 @@ public final class RowRecorder {
       call.conversion().empty().forEach(index -> call.outcomes().count(index, false));
     }
     return (request.getPartial() ? sendRounds(0, call) : sendIfValid(call))
+        .thenCompose(sent -> unchanged.addTo(call))
         .thenApply(
             done -> call.outcomes().response(request.getOutcomesByRow() || request.getPartial()));
   }
