@@ -337,18 +337,22 @@ class EventsModelTest {
       if (isFiring && span.endMillis() < firedEnd) {
         return;
       }
-      if (incidents) {
-        // The first retained span that contains the hit and reaches the limit. Only a hit raises a
-        // sum.
-        long earliest = keptFrom + span.endMillis() - span.startMillis() - span.width().millis();
+      if (incidents && delta > 0) {
+        // The first retained span that contains the hit and reaches the limit. A sum changes only
+        // where a hit enters or leaves.
+        long length = span.endMillis() - span.startMillis();
+        long earliest = keptFrom + length - span.width().millis();
         span =
             Stream.concat(
                     Stream.of(earliest),
-                    hits.getOrDefault(counted, List.of()).stream().map(Hit::timeMillis))
+                    hits.getOrDefault(counted, List.of()).stream()
+                        .flatMap(hit -> Stream.of(hit.timeMillis, hit.timeMillis + length)))
                 .filter(
                     end ->
                         end >= Math.max(time, earliest)
-                            && end <= watermarks.getOrDefault(counted.uid, time))
+                            && span(rule, end).endMillis()
+                                <= span(rule, watermarks.getOrDefault(counted.uid, time))
+                                    .endMillis())
                 .sorted()
                 .map(end -> span(rule, end))
                 .filter(
@@ -427,14 +431,7 @@ class EventsModelTest {
     final List<List<ThresholdRule>> rules =
         new ArrayList<>(Arrays.asList(List.of(), List.of(), List.of()));
 
-    /**
-     * The search for later spans is exact only without negative deltas. So namespace 1 then has
-     * none, and namespace 2 has no spans.
-     */
-    final boolean incidents;
-
-    History(long seed, int format) {
-      incidents = Feature.INCIDENTS.isIn(format);
+    History(long seed) {
       random = new Random(seed);
       bucket = new BucketWidth(BUCKETS[random.nextInt(BUCKETS.length)]);
     }
@@ -489,7 +486,7 @@ class EventsModelTest {
               .setName(name)
               .setMetric(METRICS[random.nextInt(2)])
               .setLimit(limit);
-      boolean isSpan = random.nextInt(2) == 0 && !(incidents && uid == 2);
+      boolean isSpan = random.nextInt(2) == 0;
       boolean isSliding = rule.getMetric().equals(SLIDING);
       if (isSpan && isSliding) {
         rule.setSpanMillis(1 + random.nextLong(random.nextBoolean() ? 2_000 : HORIZON));
@@ -523,7 +520,7 @@ class EventsModelTest {
               case 1 -> random.nextLong(2 * HOUR);
               default -> random.nextInt(999);
             };
-        long delta = incidents && uid == 1 ? random.nextInt(3) : random.nextInt(9) - 4L;
+        long delta = random.nextInt(9) - 4L;
         batch.row(
             METRICS[random.nextInt(2)],
             "k" + random.nextInt(4),
@@ -552,8 +549,8 @@ class EventsModelTest {
   }
 
   private static void check(long seed, int format) {
-    History history = new History(seed, format);
-    Oracle oracle = new Oracle(history.bucket, history.incidents);
+    History history = new History(seed);
+    Oracle oracle = new Oracle(history.bucket, Feature.INCIDENTS.isIn(format));
     RangeEngine straight = new RangeEngine(RANGE, HistoryFiles.NONE, format);
     RangeEngine restored = new RangeEngine(RANGE, HistoryFiles.NONE, format);
     for (int i = 0; i < 120; i++) {

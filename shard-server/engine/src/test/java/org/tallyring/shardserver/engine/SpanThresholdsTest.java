@@ -6,9 +6,12 @@ import static org.tallyring.shardserver.engine.Batches.UID;
 import static org.tallyring.shardserver.engine.Batches.batch;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.v1.Distinct;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
@@ -20,6 +23,7 @@ import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.history.HistoryFiles;
 
 /** Threshold rules on spans, and on sliding-window and distinct metrics. */
 class SpanThresholdsTest {
@@ -178,5 +182,19 @@ class SpanThresholdsTest {
       engine.apply(batch().row("m", "a", user, 1, NOON).entry());
     }
     assertThat(fired()).containsExactly(3L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 7, 1", "true, 7, 1", "false, 6, 0"})
+  void aLateIncrementCompletesASpanNextToADecrement(boolean sliding, int format, int events) {
+    engine = new RangeEngine(0, HistoryFiles.NONE, format);
+    define(sliding ? SLIDING : TEN_SECONDS, span(30 * SECOND, 3));
+    hit(-5, NOON);
+    hit(2, NOON + 35 * SECOND);
+    assertThat(fired()).isEmpty();
+
+    hit(1, NOON + 15 * SECOND);
+
+    assertThat(fired()).isEqualTo(Collections.nCopies(events, 3L));
   }
 }

@@ -71,6 +71,7 @@ final class StrategyReader implements Strategy.Restore {
     if (state.getHasGaps()) {
       metric.noteGaps();
     }
+    metric.noteDecrementsUntil(state.getDecrementsUntilMillis());
     metric.noteQuotaSpan(state.getQuotaSpanMillis());
     namespace.restoreLabelCutoff(metric);
   }

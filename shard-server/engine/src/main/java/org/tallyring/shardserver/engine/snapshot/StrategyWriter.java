@@ -48,6 +48,7 @@ final class StrategyWriter {
                     MetricState.newBuilder()
                         .setHits(metric.hits())
                         .setHasGaps(metric.hasGaps())
+                        .setDecrementsUntilMillis(metric.decrementsUntilMillis())
                         .setQuotaSpanMillis(metric.quotaSpanMillis())
                         .setPruned(metric.prunedBesideLog())
                         .setTotalSinceMillis(metric.since().totalMillis())

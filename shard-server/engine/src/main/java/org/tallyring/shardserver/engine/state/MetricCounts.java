@@ -96,6 +96,8 @@ public final class MetricCounts {
   /** See {@link #quotaSpanMillis}. */
   private long quotaSpanMillis;
 
+  private long decrementsUntilMillis;
+
   /** The metric whose counts by label this object holds; otherwise {@code this}. */
   private MetricCounts primary = this;
 
@@ -207,6 +209,23 @@ public final class MetricCounts {
     if (changes != null) {
       changes.close();
       changes = null;
+    }
+  }
+
+  /** An event time after all negative deltas, so that span rules need not search later buckets. */
+  public long decrementsUntilMillis() {
+    return decrementsUntilMillis;
+  }
+
+  public void noteDecrementsUntil(long millis) {
+    decrementsUntilMillis = Math.max(decrementsUntilMillis, millis);
+  }
+
+  private void noteDecrements(RowBlock rows, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (rows.deltas[i] < 0 && history.has(Feature.CONFIRMED_TIME)) {
+        noteDecrementsUntil(rows.timesMillis[i] + 1);
+      }
     }
   }
 
@@ -477,6 +496,7 @@ public final class MetricCounts {
     boolean complete = true;
     long increments = rows.increments(from, to);
     hits += increments;
+    noteDecrements(rows, from, to);
     if (changes != null && !changes.append(rows, from, to)) {
       dropViews();
     }

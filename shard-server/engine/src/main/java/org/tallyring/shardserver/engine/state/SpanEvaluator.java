@@ -7,8 +7,11 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.key.FreezableTree;
+import org.tallyring.shardserver.engine.strategy.HitLog;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -83,13 +86,21 @@ public final class SpanEvaluator extends RuleEvaluator {
   }
 
   /**
-   * The first of some consecutive spans that has a count. Their union rules out most with one read.
+   * The first of some consecutive spans that has a count. Their union rules out most with one read:
+   * a span exceeds it by at most the negative counts that lie outside the span.
    */
   private @Nullable Interval firstReaching(
       MetricCounts metric, int keySlot, long wanted, Interval first, Interval last) {
     Interval union =
         new Interval(first.level(), first.width(), first.startMillis(), last.endMillis());
-    if (!metric.reads().keeps(union) || count(metric, union, keySlot) < wanted) {
+    if (!metric.reads().keeps(union)) {
+      return null;
+    }
+    long excess =
+        LongMath.saturatedAdd(
+            decrements(metric, keySlot, first.startMillis(), last.startMillis()),
+            decrements(metric, keySlot, first.endMillis(), last.endMillis()));
+    if (LongMath.saturatedAdd(count(metric, union, keySlot), excess) < wanted) {
       return null;
     }
     if (first.equals(last)) {
@@ -101,6 +112,23 @@ public final class SpanEvaluator extends RuleEvaluator {
     return found != null
         ? found
         : firstReaching(metric, keySlot, wanted, spanOf(metric, middle.endMillis()), last);
+  }
+
+  /** The absolute sum of a key's negative hits or buckets in a period. */
+  private long decrements(MetricCounts metric, int keySlot, long startMillis, long endMillis) {
+    long end = Math.min(endMillis, metric.decrementsUntilMillis());
+    if (startMillis >= end || !namespace().history().has(Feature.CONFIRMED_TIME)) {
+      return 0;
+    }
+    HitLog log = metric.log();
+    if (log != null) {
+      return log.decrements(keySlot, startMillis, end);
+    }
+    long sum = 0;
+    for (BucketCounts bucket : metric.buckets().between(WindowLevel.MINUTE, startMillis, end)) {
+      sum = LongMath.saturatedSubtract(sum, Math.min(0, count(metric, bucket.interval(), keySlot)));
+    }
+    return sum;
   }
 
   private Interval spanOf(MetricCounts metric, long timeMillis) {

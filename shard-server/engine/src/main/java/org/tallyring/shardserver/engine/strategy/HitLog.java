@@ -194,6 +194,12 @@ public final class HitLog {
     return run == null ? 0 : run.usage(startMillis, endMillis);
   }
 
+  /** The absolute sum of a slot's negative hits in {@code [startMillis, endMillis)}. */
+  public long decrements(int slot, long startMillis, long endMillis) {
+    HitRun run = runs.get(slot);
+    return run == null ? 0 : run.decrements(startMillis, endMillis);
+  }
+
   /** Visits each slot's non-zero sum over {@code [startMillis, endMillis)}, in slot order. */
   void forEachSum(long startMillis, long endMillis, SumConsumer consumer) {
     runs.forEach(

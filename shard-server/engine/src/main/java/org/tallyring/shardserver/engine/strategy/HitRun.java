@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.strategy;
 
+import com.google.common.math.LongMath;
 import java.util.Arrays;
 
 /**
@@ -160,6 +161,20 @@ final class HitRun {
       }
     }
     return usage;
+  }
+
+  /** See {@link HitLog#decrements}. */
+  long decrements(long startMillis, long endMillis) {
+    long sum = 0;
+    int last = hadDecrement ? blockOf(endMillis) : -1;
+    for (int index = blockOf(startMillis); index <= last; index++) {
+      Block block = blocks[index];
+      int end = firstFrom(index, endMillis);
+      for (int i = firstFrom(index, startMillis); i < end; i++) {
+        sum = LongMath.saturatedSubtract(sum, Math.min(0, block.sums[i] - block.sumBefore(i)));
+      }
+    }
+    return sum;
   }
 
   private long sumBefore(long timeMillis) {
