@@ -105,6 +105,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getRepairHistoryMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getReadCountedMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getHoldJournalMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getListHoldsMethod(), CHANGE_CLUSTER);
     // ResponseFilter removes the ids.
     put(AdminServiceGrpc.getListIncrementsMethod(), RequiredPermission.of(Role.READ));
 

@@ -79,6 +79,7 @@ final class RpcPermissionsTest {
       AdminService/HoldUpgrade: admin:* peer
       AdminService/ImportSnapshot: admin:* peer
       AdminService/ListBookies: read:* admin:* peer
+      AdminService/ListHolds: admin:* peer
       AdminService/ListIncrements: read:shop admin:shop read:* admin:* peer
       AdminService/ListNamespaces: everybody who is known
       AdminService/ListRanges: read:* admin:* peer

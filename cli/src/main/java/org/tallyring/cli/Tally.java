@@ -32,6 +32,7 @@ import org.tallyring.cli.cluster.ShardsCommand;
 import org.tallyring.cli.cluster.StatusCommand;
 import org.tallyring.cli.cluster.UpgradeCommand;
 import org.tallyring.cli.cluster.UsageCommand;
+import org.tallyring.cli.export.ArchivesCommand;
 import org.tallyring.cli.export.ExportCommand;
 import org.tallyring.cli.ingest.KafkaCommand;
 import org.tallyring.cli.ingest.RecordCommand;
@@ -235,6 +236,7 @@ public final class Tally {
     commands.put("cohorts", () -> new CohortsCommand(console).commandLine());
     commands.put("funnel", () -> new FunnelCommand(console).commandLine());
     commands.put("export", () -> new ExportCommand(console));
+    commands.put("archives", () -> ArchivesCommand.commandLine(console));
     commands.put("namespace", () -> NamespaceCommand.commandLine(console));
     commands.put("metric", () -> MetricCommand.commandLine(console));
     commands.put("key", () -> KeyCommand.commandLine(console));

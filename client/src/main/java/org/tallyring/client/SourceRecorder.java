@@ -54,6 +54,7 @@ public final class SourceRecorder implements AutoCloseable {
   private final long countsId;
   private final long revision;
   private final Map<String, SourceSection> parts = new ConcurrentHashMap<>();
+  private final Map<String, SourceSection> withAssignedTimes = new ConcurrentHashMap<>();
   private final boolean assignedTimes;
   private volatile int ranges;
   private volatile boolean readsOrdinals;
@@ -255,6 +256,21 @@ public final class SourceRecorder implements AutoCloseable {
     record(part, position, ordinal, validator.checked(increment));
   }
 
+  /**
+   * As {@link #record(String, long, Increment)}, for an increment whose producer set no event time.
+   * It counts at its assigned time, and a retry with its event id and no time is a duplicate.
+   */
+  public void recordWithAssignedTime(String part, long position, Increment increment) {
+    requireRunning();
+    Row row = validator.checked(increment);
+    SourceSection section = sectionAt(part, position);
+    recorder.recordFrom(
+        withAssignedTimes.computeIfAbsent(part, absent -> section.withAssignedTimes()),
+        position,
+        0,
+        row);
+  }
+
   /** Replaces the section of a part, which determines how its rows are sent. */
   void replace(String part, SourceSection section) {
     parts.put(part, section);
@@ -280,6 +296,10 @@ public final class SourceRecorder implements AutoCloseable {
           ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
           "several increments at one position need storage format 4. Upgrade every shard, then retry");
     }
+    recorder.recordFrom(sectionAt(part, position), position, ordinal, row);
+  }
+
+  private SourceSection sectionAt(String part, long position) {
     if (position < 0) {
       Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -290,7 +310,7 @@ public final class SourceRecorder implements AutoCloseable {
       checkName("part", part);
       section = parts.computeIfAbsent(part, absent -> section(absent, List.of()));
     }
-    recorder.recordFrom(section, position, ordinal, row);
+    return section;
   }
 
   /**

@@ -57,7 +57,7 @@ final class RangeDownload {
 
   void accept(BackUpRangeResponse response) throws IOException {
     switch (response.getContentCase()) {
-      case KEYS -> range.setKeys(response.getKeys());
+      case KEYS -> range.setKeys(response.getKeys()).setUpTo(response.getUpTo());
       case STATE -> appendState(response.getState());
       case FILE -> {
         endPart();

@@ -278,6 +278,7 @@ public final class RestoreCommand extends AdminCommand {
         .clearRevision()
         .clearReplacesUid()
         .clearFormerUids()
+        .clearRestoredFrom()
         .build();
   }
 }

@@ -25,6 +25,8 @@ import org.tallyring.proto.internal.v1.InlineNamespace;
 import org.tallyring.proto.internal.v1.PortableBlock;
 import org.tallyring.proto.internal.v1.PortableChunk;
 import org.tallyring.proto.internal.v1.PortableHeader;
+import org.tallyring.proto.namespace.Lineage;
+import org.tallyring.proto.v1.JournalCut;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.history.Feature;
@@ -115,6 +117,7 @@ final class StoredBackup {
     InlineNamespace.Builder content =
         InlineNamespace.newBuilder()
             .setDefinition(namespace.getDefinition())
+            .setCut(cutOf(namespace))
             .setKeys(BackupRepository.keysOf(namespace));
     try {
       ByteBuffer small = smallStates(namespace);
@@ -137,6 +140,12 @@ final class StoredBackup {
             .setName(snapshotName(namespace) + "-inline")
             .setContent(content.build().toByteString())
             .build());
+  }
+
+  private JournalCut cutOf(BackedUpNamespace namespace) {
+    return Lineage.cut(
+        manifest.getClusterId(),
+        Lists.transform(namespace.getRangesList(), BackedUpRange::getUpTo));
   }
 
   private ByteBuffer smallStates(BackedUpNamespace namespace) throws IOException {
@@ -200,6 +209,7 @@ final class StoredBackup {
             .setFormat(1)
             .setName(name)
             .setNamespace(namespace.getDefinition())
+            .setCut(cutOf(namespace))
             .setCreatedAtMillis(manifest.getStartedAtMillis());
     namespace.getRangesList().forEach(range -> header.addPartKeys(range.getKeys()));
     return PortableBlock.newBuilder().setHeader(header).build();

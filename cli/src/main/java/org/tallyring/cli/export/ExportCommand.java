@@ -1,7 +1,6 @@
 package org.tallyring.cli.export;
 
 import java.nio.file.Path;
-import java.time.DateTimeException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -15,6 +14,7 @@ import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.option.TimeOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.connection.ConnectorException;
@@ -30,7 +30,6 @@ import org.tallyring.export.Scope;
 import org.tallyring.export.Target;
 import org.tallyring.export.archive.ArchiveExport;
 import org.tallyring.proto.criterion.FilterText;
-import org.tallyring.proto.time.TimeText;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.storage.ObjectStore;
 import org.tallyring.topology.window.WindowLevel;
@@ -77,8 +76,6 @@ public final class ExportCommand implements Callable<Integer> {
           "--password-file");
   private static final String FILTER_RULE =
       "a label filter such as country=DE, country!=DE or country in (DE,FR)";
-  private static final String TIME_RULE =
-      "a time in the years 1 to 9999, in UTC, such as 2012-07-04 or 2012-07-04T07:15:00Z";
 
   /** The time that the current window gets to finish at shutdown. */
   private static final long SHUTDOWN_GRACE_MILLIS = 10_000;
@@ -303,8 +300,9 @@ public final class ExportCommand implements Callable<Integer> {
     }
     metrics.forEach(metric -> NameChecks.checked("--metric", metric));
     by.forEach(label -> NameChecks.checked("--by", label));
-    long startMillis = start == null ? WindowLevel.MIN_TIME_MILLIS : time("--start", start);
-    long endMillis = end == null ? WindowLevel.MAX_TIME_MILLIS : time("--end", end);
+    long startMillis =
+        start == null ? WindowLevel.MIN_TIME_MILLIS : TimeOption.millis("--start", start);
+    long endMillis = end == null ? WindowLevel.MAX_TIME_MILLIS : TimeOption.millis("--end", end);
     if (startMillis >= endMillis) {
       throw CliException.usage("--end", end == null ? "now" : end, "a time after --start");
     }
@@ -332,14 +330,6 @@ public final class ExportCommand implements Callable<Integer> {
       }
     }
     return filters;
-  }
-
-  private static long time(String option, String text) {
-    try {
-      return TimeText.parse(text).toEpochMilli();
-    } catch (DateTimeException e) {
-      throw CliException.usage(option, text, TIME_RULE);
-    }
   }
 
   private Target.Opener opener(Format format, Scope scope) {

@@ -82,6 +82,7 @@ public final class ReplayCommand implements Callable<Integer> {
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private NamespaceOption namespace = new NamespaceOption();
   @Mixin private ReplayOptions options = new ReplayOptions();
+  @Mixin private ArchiveReplayOptions archive = new ArchiveReplayOptions();
   @Mixin private OutputOption output = new OutputOption();
   @Mixin private Confirmation confirmation = new Confirmation();
   @Mixin private EndpointOption endpoint = new EndpointOption();
@@ -171,6 +172,7 @@ public final class ReplayCommand implements Callable<Integer> {
       return replayArchive(target, rejections);
     }
     endpoint.requireAbsent();
+    archive.requireAbsent();
     ReplayPlan plan = options.plan();
     List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
     if (undo) {
@@ -217,7 +219,7 @@ public final class ReplayCommand implements Callable<Integer> {
     try (ObjectStore store = endpoint.store("FILE", files.get(0), console).get();
         TaskProgress progress =
             TaskProgress.of("replaying", "rows", console.terminal().err(), System.err)) {
-      totals = new ArchiveReplay(store, target, rejections, progress::at).run();
+      totals = new ArchiveReplay(store, target, archive.settings(), rejections, progress::at).run();
     } catch (IOException e) {
       throw CliException.failed(
           "cannot read "

@@ -74,6 +74,12 @@ public final class SourceSection {
     }
   }
 
+  /** The same part for rows whose times are not compared. Only the shards skip its duplicates. */
+  public SourceSection withAssignedTimes() {
+    return new SourceSection(
+        identity.toBuilder().setAssignedTimes(true).build(), highest.length, List.of());
+  }
+
   SourcePart identity() {
     return identity;
   }

@@ -13,6 +13,7 @@ import org.tallyring.proto.v1.CountedBatch;
 import org.tallyring.proto.v1.CountedChange;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.topology.name.LabelRules;
 
 /**
@@ -21,6 +22,8 @@ import org.tallyring.topology.name.LabelRules;
  * @param metricVersion how often a metric of this name had been deleted before
  * @param kind {@link #DELTA}, {@link #VALUE} or {@link #UNDO}
  * @param amount in minor units, including the repeats and the sample weight
+ * @param timed whether the producer set the event time, which a duplicate must then repeat
+ * @param source the log that it was read from with positions; empty for none
  */
 public record CountedRow(
     ByteString key,
@@ -34,7 +37,9 @@ public record CountedRow(
     long eventTimeMillis,
     Map<String, String> labels,
     ByteString user,
-    ByteString eventId) {
+    ByteString eventId,
+    boolean timed,
+    String source) {
 
   public static final String DELTA = "delta";
   public static final String VALUE = "value";
@@ -87,9 +92,11 @@ public record CountedRow(
       int version = cell(counted.getMetricVersionsList(), metric, 0);
       long delta = cell(batch.getDeltasList(), row, 1L);
       boolean hasQuota = cell(batch.getQuotaIndexesList(), row, 0) != 0;
-      boolean undoes =
-          batch.getSourcePartsCount() > 0
-              && batch.getSourceParts(cell(batch.getSourceIndexesList(), row, 0)).getUndo();
+      SourcePart part =
+          cell(
+              batch.getSourcePartsList(),
+              cell(batch.getSourceIndexesList(), row, 0),
+              SourcePart.getDefaultInstance());
       long base =
           batch.hasBaseTimeMillis()
               ? batch.getBaseTimeMillis()
@@ -101,14 +108,16 @@ public record CountedRow(
               batch.getMetrics(metric),
               version / SCALES,
               version % SCALES,
-              undoes ? UNDO : delta == 0 && !hasQuota ? VALUE : DELTA,
+              part.getUndo() ? UNDO : delta == 0 && !hasQuota ? VALUE : DELTA,
               delta == 0 ? batch.getValues(row) : delta * Math.max(1, repeats),
               Math.max(1, repeats),
               cell(batch.getSampleWeightsList(), row, 1.0),
               base + cell(batch.getTimeOffsetsMillisList(), row, 0L),
               labels.get(cell(batch.getLabelSetIndexesList(), row, 0)),
               user,
-              id));
+              id,
+              batch.hasBaseTimeMillis() && !part.getAssignedTimes(),
+              part.getSource()));
     }
     return rows;
   }

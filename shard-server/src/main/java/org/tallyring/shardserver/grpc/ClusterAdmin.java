@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ListRangesResponse;
@@ -12,6 +13,7 @@ import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.audit.JournalLogs;
 import org.tallyring.shardserver.grpc.audit.RangeVerifications;
 import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.status.StatusReports;
@@ -86,5 +88,10 @@ public final class ClusterAdmin {
     admin.guarded(AdminServiceGrpc.getListIncrementsMethod(), counted::list);
     admin.guarded(AdminServiceGrpc.getReadCountedMethod(), counted::read);
     admin.guarded(AdminServiceGrpc.getHoldJournalMethod(), counted::hold);
+    admin.unary(
+        AdminServiceGrpc.getListHoldsMethod(),
+        request ->
+            CompletableFuture.completedFuture(
+                JournalHolds.list(watch.view().ranges(), routing.clock().millis())));
   }
 }

@@ -56,6 +56,7 @@ public final class NamespaceEditor {
             .setRevision(1)
             .clearReplacesUid()
             .clearFormerUids()
+            .clearRestoredFrom()
             .clearDeletedMetrics()
             .clearWebhooks()
             .addAllWebhooks(WebhookVersions.created(wanted.getWebhooksList()));
@@ -199,6 +200,7 @@ public final class NamespaceEditor {
         .clearRevision()
         .clearReplacesUid()
         .clearFormerUids()
+        .clearRestoredFrom()
         .clearDeletedMetrics()
         .clearWebhooks()
         .addAllWebhooks(WebhookVersions.userFields(definition.getWebhooksList()))

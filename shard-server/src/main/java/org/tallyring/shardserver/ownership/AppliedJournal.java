@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.ownership;
 
 import java.util.List;
+import java.util.Map;
+import org.tallyring.proto.internal.v1.JournalSegment;
 import org.tallyring.proto.internal.v1.SkippedRows;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredJournal;
@@ -17,9 +19,18 @@ public record AppliedJournal(StoredJournal stored, End end) {
    *
    * @param applied see {@link CapturedRange}
    * @param outcomes those that no entry up to there carries
-   * @param deletions increases with each deletion of keys in this epoch
+   * @param deletions by namespace uid, a number that increases with each deletion of keys in this
+   *     epoch
    */
-  public record End(Position applied, List<SkippedRows> outcomes, long epoch, long deletions) {}
+  public record End(
+      Position applied, List<SkippedRows> outcomes, long epoch, Map<Long, Long> deletions) {}
+
+  /** When a segment began; 0 if that is unknown. */
+  public long begunMillis(long segment) {
+    List<JournalSegment> segments = stored.record().getSegmentsList();
+    long index = segments.isEmpty() ? -1 : segment - segments.get(0).getNumber();
+    return index < 0 || index >= segments.size() ? 0 : segments.get((int) index).getBegunAtMillis();
+  }
 
   /** The last applied entry. */
   public Position upTo() {

@@ -3,8 +3,10 @@ package org.tallyring.shardserver.ownership;
 import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.Outcomes;
@@ -27,12 +29,14 @@ final class PendingOutcomes {
   /** Those of them that no entry in flight carries either. */
   private final Set<SkippedRows> unsent = new LinkedHashSet<>();
 
-  private long keyDeletions;
+  private final Map<Long, Long> keyDeletions = new HashMap<>();
 
   /** Notes the entry that the engine has applied last. */
   void applied(Position position, JournalEntry entry, RangeEngine engine) {
     if (entry.hasKeysDeleted()) {
-      keyDeletions++;
+      keyDeletions.merge(entry.getKeysDeleted().getNamespaceUid(), 1L, Long::sum);
+    } else if (entry.hasNamespaceDeleted()) {
+      keyDeletions.keySet().removeIf(engine::isDeleted);
     }
     for (SkippedRows carried : entry.getOutcomes().getSkippedList()) {
       pending.remove(carried);
@@ -69,8 +73,10 @@ final class PendingOutcomes {
     return List.copyOf(pending);
   }
 
-  /** The number of applied entries that deleted keys. Expiry is not among them. */
-  long keyDeletions() {
-    return keyDeletions;
+  /**
+   * By namespace uid, the number of applied entries that deleted keys. Expiry is not among them.
+   */
+  Map<Long, Long> keyDeletions() {
+    return Map.copyOf(keyDeletions);
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
+import com.google.common.collect.Comparators;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -8,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
@@ -125,6 +127,36 @@ public final class RangeAudit {
                 applied == null
                     ? CompletableFuture.completedFuture(null)
                     : journals.stored(range.rangeId()).thenApply(stored -> upTo(applied, stored)));
+  }
+
+  /**
+   * The last entry that a captured namespace includes, or the first header of an empty journal.
+   * Null if the capture must be retried.
+   */
+  public CompletableFuture<@Nullable Position> reached(
+      OwnedRange range, CapturedNamespace captured) {
+    if (!captured.upTo().equals(Position.START)) {
+      return CompletableFuture.completedFuture(captured.upTo());
+    }
+    // The state was that of the newest snapshot, which only a later entry can replace.
+    return journals
+        .stored(range.rangeId())
+        .thenCompose(
+            stored -> {
+              try (stored) {
+                Position newest =
+                    Comparators.max(
+                        CapturedRange.reached(Position.START, stored), new Position(1, 0));
+                return range.applied().thenApply(end -> ifStillIdle(end, captured.epoch(), newest));
+              }
+            });
+  }
+
+  private static @Nullable Position ifStillIdle(
+      AppliedJournal.@Nullable End end, long epoch, Position position) {
+    return end != null && end.epoch() == epoch && end.applied().equals(Position.START)
+        ? position
+        : null;
   }
 
   private static @Nullable AppliedJournal upTo(AppliedJournal.End applied, StoredJournal stored) {

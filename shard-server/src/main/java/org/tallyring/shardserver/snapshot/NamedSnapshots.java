@@ -22,11 +22,13 @@ import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.JournalCut;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.SnapshotStore;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.topology.name.NameRules;
@@ -206,7 +208,7 @@ public final class NamedSnapshots {
   }
 
   /** Completes a claimed snapshot, and deletes the ledgers of attempts that were retried. */
-  NamedSnapshot complete(NamedSnapshot claimed, List<NamedSnapshotPart> parts) {
+  NamedSnapshot complete(NamedSnapshot claimed, List<NamedSnapshotPart> parts, JournalCut cut) {
     Set<Long> used = ledgersOf(parts).collect(Collectors.toSet());
     NamedSnapshot done =
         update(
@@ -214,6 +216,9 @@ public final class NamedSnapshots {
             snapshot -> {
               List<Long> unused = new ArrayList<>(snapshot.getPendingLedgerIdsList());
               unused.removeAll(used);
+              if (storesLineage()) {
+                snapshot.setCut(cut);
+              }
               return snapshot
                   .setComplete(true)
                   .addAllParts(parts)
@@ -222,6 +227,14 @@ public final class NamedSnapshots {
             });
     deleteLedgers(done.toBuilder().clearParts().build());
     return done;
+  }
+
+  boolean storesLineage() {
+    return Feature.LINEAGE.isIn(watch.view().format());
+  }
+
+  String clusterId() {
+    return watch.view().config().getId();
   }
 
   /** Changes an incomplete snapshot, in which owners list their ledgers concurrently. */

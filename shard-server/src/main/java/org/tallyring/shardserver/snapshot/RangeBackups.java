@@ -131,7 +131,11 @@ public final class RangeBackups {
         if (cut == null) {
           throw RangeOwners.unavailable(range.rangeId());
         }
-        call.send(BackUpRangeResponse.newBuilder().setKeys(cut.keys()).build());
+        call.send(
+            BackUpRangeResponse.newBuilder()
+                .setKeys(cut.keys())
+                .setUpTo(RangeSnapshots.reached(ranges, range, cut))
+                .build());
         CapturedSnapshot state = cut.state();
         if (state != null) {
           state.write(

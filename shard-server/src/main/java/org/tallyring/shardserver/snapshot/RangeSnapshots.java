@@ -5,7 +5,6 @@ import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotResponse;
@@ -21,8 +20,10 @@ import org.tallyring.proto.internal.v1.SettleNamespaceResponse;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.internal.v1.StageNamespaceResponse;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.CapturedNamespace;
@@ -58,13 +59,14 @@ public final class RangeSnapshots {
    */
   public synchronized CompletableFuture<CutNamespaceResponse> cut(CutNamespaceRequest request) {
     Context call = Context.current();
-    CompletableFuture<NamedSnapshotPart> stored =
+    CompletableFuture<CutNamespaceResponse> stored =
         lastCut.handle((before, failure) -> request).thenCompose(turn -> capture(turn, call));
     lastCut = stored;
-    return stored.thenApply(part -> CutNamespaceResponse.newBuilder().setPart(part).build());
+    return stored;
   }
 
-  private CompletableFuture<NamedSnapshotPart> capture(CutNamespaceRequest request, Context call) {
+  private CompletableFuture<CutNamespaceResponse> capture(
+      CutNamespaceRequest request, Context call) {
     OwnedRange range = owned(request.getRangeId());
     RangeJournal.Pin pin = range.pin();
     if (pin == null) {
@@ -75,16 +77,37 @@ public final class RangeSnapshots {
             request.getNamespace(),
             engine ->
                 engine.snapshots().captureNamespace(request.getNamespace().getUid(), CHUNK_BYTES))
-        .thenApplyAsync(cut -> store(request, cut, call), ranges.scanner())
+        .thenApplyAsync(
+            cut -> {
+              if (cut == null) {
+                throw RangeOwners.unavailable(request.getRangeId());
+              }
+              return CutNamespaceResponse.newBuilder()
+                  .setUpTo(reached(ranges, range, cut))
+                  .setPart(store(request, cut, call))
+                  .build();
+            },
+            ranges.scanner())
         .whenComplete((part, failure) -> pin.close());
   }
 
-  private NamedSnapshotPart store(
-      CutNamespaceRequest request, @Nullable CapturedNamespace cut, Context call) {
-    int rangeId = request.getRangeId();
-    if (cut == null) {
-      throw RangeOwners.unavailable(rangeId);
+  /** The last journal entry that a capture includes. Blocks. */
+  static JournalPosition reached(ShardRanges ranges, OwnedRange range, CapturedNamespace cut) {
+    Position position;
+    try {
+      position = ranges.audit().reached(range, cut).join();
+    } catch (CompletionException e) {
+      throw unreadable(range.rangeId(), e);
     }
+    if (position == null) {
+      throw RangeOwners.unavailable(range.rangeId());
+    }
+    return position.cursor(0).getEntry();
+  }
+
+  private NamedSnapshotPart store(
+      CutNamespaceRequest request, CapturedNamespace cut, Context call) {
+    int rangeId = request.getRangeId();
     if (cut.revision() > request.getNamespace().getRevision()) {
       throw NamedSnapshots.conflict("namespace " + request.getNamespace().getName());
     }

@@ -11,12 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
 import org.tallyring.proto.internal.v1.CutNamespaceRequest;
+import org.tallyring.proto.internal.v1.CutNamespaceResponse;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.SnapshotCompleted;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
+import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
@@ -65,6 +68,7 @@ public final class SnapshotCreation {
                 .setRangeCount(table.rangeCount())
                 .build());
     List<NamedSnapshotPart> parts = Collections.synchronizedList(new ArrayList<>());
+    JournalPosition[] positions = new JournalPosition[table.rangeCount()];
     try {
       owners.forEach(
           table.rangeCount(),
@@ -76,7 +80,10 @@ public final class SnapshotCreation {
                     .setSnapshotName(claimed.getName())
                     .setSnapshotId(claimed.getId())
                     .build();
-            parts.add(owners.callWithoutDeadline(range, stub -> stub.cutNamespace(cut)).getPart());
+            CutNamespaceResponse stored =
+                owners.callWithoutDeadline(range, stub -> stub.cutNamespace(cut));
+            positions[range] = stored.getUpTo();
+            parts.add(stored.getPart());
             progress.accept(progress(parts.size()).build());
           });
       // A range that has dropped the namespace meanwhile returns an empty part.
@@ -86,7 +93,9 @@ public final class SnapshotCreation {
       }
       List<NamedSnapshotPart> ordered = new ArrayList<>(parts);
       ordered.sort((a, b) -> Integer.compare(a.getRangeId(), b.getRangeId()));
-      NamedSnapshot done = snapshots.complete(claimed, ordered);
+      NamedSnapshot done =
+          snapshots.complete(
+              claimed, ordered, Lineage.cut(snapshots.clusterId(), List.of(positions)));
       announce(NamedSnapshots.info(done));
       progress.accept(progress(ordered.size()).setSnapshot(NamedSnapshots.info(done)).build());
     } catch (RuntimeException e) {

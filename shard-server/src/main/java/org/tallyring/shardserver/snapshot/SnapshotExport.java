@@ -29,6 +29,7 @@ final class SnapshotExport {
             .setFormat(FORMAT)
             .setName(NamedSnapshots.nameOf(snapshot))
             .setNamespace(snapshot.getNamespace())
+            .setCut(snapshot.getCut())
             .setCreatedAtMillis(snapshot.getCreatedAtMillis());
     snapshot.getPartsList().forEach(part -> header.addPartKeys(part.getKeys()));
     int total = snapshot.getPartsCount();

@@ -73,7 +73,8 @@ final class SnapshotImport {
     if (request.getLast()) {
       storeUpTo(header.getPartKeysCount());
       response.setSnapshot(
-          NamedSnapshots.info(snapshots.complete(Objects.requireNonNull(claimed), parts)));
+          NamedSnapshots.info(
+              snapshots.complete(Objects.requireNonNull(claimed), parts, header.getCut())));
       done = true;
     }
     return response.build();

@@ -18,6 +18,7 @@ import org.tallyring.proto.internal.v1.InlineNamespace;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -86,6 +87,7 @@ public final class SnapshotRestoration {
             : NamedSnapshot.newBuilder()
                 .setName(request.getName())
                 .setNamespace(inline.getDefinition())
+                .setCut(inline.getCut())
                 .build();
     String name =
         request.getNamespace().isEmpty()
@@ -96,7 +98,8 @@ public final class SnapshotRestoration {
       throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
     }
     Versioned<NamespaceDefinition> stored = Calls.mapStoreFailure(namespaces.read(name)).join();
-    NamespaceDefinition wanted = wanted(snapshot.getNamespace(), name, stored);
+    NamespaceDefinition wanted =
+        withOrigin(wanted(snapshot.getNamespace(), name, stored), snapshot);
     long keys;
     try {
       SnapshotStaging staging =
@@ -127,6 +130,14 @@ public final class SnapshotRestoration {
             .setNamespace(name)
             .setKeys(keys)
             .build());
+  }
+
+  private NamespaceDefinition withOrigin(NamespaceDefinition wanted, NamedSnapshot snapshot) {
+    return snapshots.storesLineage()
+        ? wanted.toBuilder()
+            .setRestoredFrom(Lineage.origin(snapshot.getNamespace(), snapshot.getCut()))
+            .build()
+        : wanted.toBuilder().clearRestoredFrom().build();
   }
 
   /** The keys of an inline namespace are not redistributed, so each must stay in its range. */

@@ -173,6 +173,23 @@ final class CountedReadsTest {
   }
 
   @Test
+  void aCursorFromAnotherCopyOfTheDataIsAGap() {
+    JournalCursor start = hold(JournalCursor.getDefaultInstance(), 60_000).getFirst();
+    record(List.of(1L));
+    JournalCursor read =
+        admin.readCounted(ReadCountedRequest.newBuilder().setFrom(start).build()).getNext();
+    recordThroughMoves(() -> {});
+    JournalCursor lostEntry =
+        read.toBuilder().setEntry(read.getEntry().toBuilder().setEntry(1_000)).build();
+    JournalCursor lostSegment =
+        read.toBuilder().setSegmentBegunMillis(read.getSegmentBegunMillis() - 1).build();
+
+    assertThat(hold(read, 60_000).getGap()).isFalse();
+    assertThat(hold(lostEntry, 60_000).getGap()).isTrue();
+    assertThat(hold(lostSegment, 60_000).getGap()).isTrue();
+  }
+
+  @Test
   void rejectsAHoldWithAnInvalidNamespace() {
     HoldJournalRequest request =
         HoldJournalRequest.newBuilder().setArchive("lake").setNamespace("x".repeat(1_000)).build();

@@ -11,9 +11,12 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.internal.v1.ArchiveCommit;
+import org.tallyring.proto.internal.v1.RowSummary;
 import org.tallyring.storage.ObjectStore;
 
 /**
@@ -63,6 +66,44 @@ public final class Archive {
         .mapToLong(name -> Long.parseLong(name.replaceAll("[^0-9]", "")))
         .max()
         .orElse(0);
+  }
+
+  /**
+   * The first commit that meets a condition which all later ones meet too, or else the last one.
+   * Searches from the end, so that the age of the archive costs nothing.
+   */
+  long search(long last, Predicate<ArchiveCommit> condition) throws IOException {
+    long low = 1;
+    long high = last;
+    while (low < high) {
+      long probe = Math.max((low + high) / 2, high - Math.max(1, last - high));
+      if (condition.test(read(probe))) {
+        high = probe;
+      } else {
+        low = probe + 1;
+      }
+    }
+    return high;
+  }
+
+  /** Reads the rows of a file, which may not be published yet, and returns their number. */
+  long readRows(ArchiveHistory.DataFile file, Consumer<ArchivedRow> consumer) throws IOException {
+    return ArchivedRow.read(
+        store.localCopy(
+            file.isLast() && lacks(file) && store.list(PENDING).containsKey(file.pendingName())
+                ? file.pendingName()
+                : file.name()),
+        consumer);
+  }
+
+  boolean lacks(ArchiveHistory.DataFile file) throws IOException {
+    return !store
+        .list(file.name().substring(0, file.name().lastIndexOf('/') + 1))
+        .containsKey(file.name());
+  }
+
+  String describe(String name) {
+    return store.describe(name);
   }
 
   private static String name(long number) {
@@ -132,6 +173,7 @@ public final class Archive {
   void commit(ArchiveCommit.Builder state, @Nullable EventFileWriter file) throws IOException {
     long number = state.getNumber() + 1;
     state.setNumber(number).clearFile().clearPendingFile().clearRows();
+    state.setSummary(file == null ? RowSummary.getDefaultInstance() : file.summary());
     if (file == null) {
       create(state);
     } else {

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.UncheckedExecutionException;
 import io.grpc.stub.AbstractBlockingStub;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
@@ -14,12 +15,17 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetMetricStatsRequest;
+import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ReadCountedRequest;
 import org.tallyring.proto.v1.ReadCountedResponse;
+import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
@@ -65,6 +71,25 @@ record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer
             TopologyServiceGrpc.newBlockingStub(connection.channel()),
             stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
         .getTopology();
+  }
+
+  List<SourcePosition> positions(String namespace, String source) {
+    GetSourcePositionsRequest request =
+        GetSourcePositionsRequest.newBuilder().setNamespace(namespace).setSource(source).build();
+    return call(
+            CounterServiceGrpc.newBlockingStub(connection.channel()),
+            stub -> stub.getSourcePositions(request))
+        .getPositionsList();
+  }
+
+  boolean mayHaveCounts(String namespace) {
+    GetMetricStatsResponse stats =
+        call(
+            admin ->
+                admin.getMetricStats(
+                    GetMetricStatsRequest.newBuilder().setNamespace(namespace).build()));
+    return stats.getRangesIncluded() < stats.getRangesTotal()
+        || stats.getMetricsList().stream().anyMatch(metric -> metric.getHits() > 0);
   }
 
   /** A definition without its webhooks, whose URLs can hold secrets, and their rules. */

@@ -1,134 +1,108 @@
 package org.tallyring.export.archive;
 
-import com.google.common.collect.ArrayListMultimap;
-import com.google.common.collect.Iterables;
-import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Lists;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import org.tallyring.proto.internal.v1.ArchiveCommit;
 import org.tallyring.proto.internal.v1.ArchivedChange;
+import org.tallyring.proto.internal.v1.RowSummary;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/**
- * What the commits of an archive say about its rows: their files, and which of them were deleted
- * later.
- */
+/** The files and changes of an archive, from one commit to the last. */
 final class ArchiveHistory {
 
-  /** The position of a deletion that has not happened. */
-  static final long NEVER = Long.MAX_VALUE;
-
-  /** A data file, whose rows have a position of at least {@code start}. */
-  record DataFile(String name, String pendingName, long start, long rows) {}
+  /**
+   * A data file.
+   *
+   * @param start the first position of its commit
+   * @param lastRow the position of its last row
+   * @param isLast whether it belongs to the last commit
+   */
+  record DataFile(
+      String name,
+      String pendingName,
+      long start,
+      long lastRow,
+      long rows,
+      RowSummary summary,
+      boolean isLast) {}
 
   private final List<DataFile> files = new ArrayList<>();
-  private final List<ArchivedChange> others = new ArrayList<>();
-  private final ListMultimap<String, ArchivedChange> deletionsByKey = ArrayListMultimap.create();
-  private final ListMultimap<Integer, ArchivedChange> prefixesByRange = ArrayListMultimap.create();
+  private final List<ArchivedChange> changes = new ArrayList<>();
+  private final Map<Long, NamespaceDefinition> definitions = new HashMap<>();
+  private final ArchiveCommit last;
+  private boolean lacksJournalPositions;
 
-  /**
-   * The definitions that replaced the namespace or deleted a metric, by the first position of their
-   * commit.
-   */
-  private final NavigableMap<Long, NamespaceDefinition> definitions = new TreeMap<>();
+  ArchiveHistory(Archive archive, long first, ArchiveCommit last) throws IOException {
+    this.last = last;
+    for (long number = first; number < last.getNumber(); number++) {
+      add(archive.read(number));
+    }
+    add(last);
+  }
 
-  private ArchiveCommit last = ArchiveCommit.getDefaultInstance();
-  private long lastDeletion;
-
-  /** Adds the next commit. */
-  void add(ArchiveCommit commit) {
-    long start = last.getNextPosition();
+  private void add(ArchiveCommit commit) {
     if (!commit.getFile().isEmpty()) {
-      files.add(new DataFile(commit.getFile(), commit.getPendingFile(), start, commit.getRows()));
-    }
-    if (commit.getNamespace().getUid() != namespace().getUid()
-        || !commit
-            .getNamespace()
-            .getDeletedMetricsMap()
-            .equals(namespace().getDeletedMetricsMap())) {
-      definitions.put(start, commit.getNamespace());
-      lastDeletion = start;
-    }
-    for (ArchivedChange change : commit.getChangesList()) {
-      change.getKeysList().forEach(key -> deletionsByKey.put(key, change));
-      if (!change.getPrefix().isEmpty()) {
-        prefixesByRange.put(change.getRangeId(), change);
+      long lastRow = commit.getNextPosition() - 1;
+      for (ArchivedChange change : Lists.reverse(commit.getChangesList())) {
+        lastRow -= change.getPosition() == lastRow ? 1 : 0;
       }
-      if (change.getKind().equals(Archive.DELETE_KEYS)) {
-        lastDeletion = change.getPosition();
-      } else {
-        others.add(change);
-      }
+      files.add(
+          new DataFile(
+              commit.getFile(),
+              commit.getPendingFile(),
+              commit.getNextPosition() - commit.getRows() - commit.getChangesCount(),
+              lastRow,
+              commit.getRows(),
+              commit.hasSummary()
+                  ? commit.getSummary()
+                  : RowSummary.newBuilder()
+                      .setMinEventMillis(Long.MIN_VALUE)
+                      .setMaxEventMillis(Long.MAX_VALUE)
+                      .build(),
+              commit.getNumber() == last.getNumber()));
     }
-    last = commit;
+    lacksJournalPositions |=
+        !commit.hasSummary() && commit.getRows() + commit.getChangesCount() > 0;
+    changes.addAll(commit.getChangesList());
+    definitions.put(commit.getNamespace().getUid(), commit.getNamespace());
   }
 
-  String id() {
-    return last.getArchive();
+  /** The first commit that can have rows which were accepted at a time or later. */
+  static long firstSince(Archive archive, ArchiveCommit last, long millis) throws IOException {
+    return archive.search(
+        last.getNumber(),
+        commit ->
+            commit.getRangesList().stream().anyMatch(range -> range.getUntilMillis() >= millis));
   }
 
-  NamespaceDefinition namespace() {
-    return last.getNamespace();
+  ArchiveCommit last() {
+    return last;
+  }
+
+  /** The latest definition of each uid that the exporter has seen. */
+  Map<Long, NamespaceDefinition> definitions() {
+    return definitions;
   }
 
   List<DataFile> files() {
     return files;
   }
 
-  /** The position of the latest deletion of any kind. */
-  long lastDeletion() {
-    return lastDeletion;
+  List<ArchivedChange> changes(String kind) {
+    return changes.stream().filter(change -> change.getKind().equals(kind)).toList();
   }
 
-  /** The position from which a row no longer counts, or {@link #NEVER}. */
-  long deletedAt(ArchivedRow row) {
-    long position = NEVER;
-    for (Map.Entry<Long, NamespaceDefinition> each : definitions.descendingMap().entrySet()) {
-      if (each.getValue().getUid() == row.namespaceUid()
-          && each.getValue().getDeletedMetricsOrDefault(row.metric(), 0) <= row.metricVersion()) {
-        break;
-      }
-      position = each.getKey();
-    }
-    for (ArchivedChange deletion :
-        Iterables.concat(
-            deletionsByKey.get(row.key()),
-            Iterables.filter(
-                prefixesByRange.get(row.rangeId()),
-                each -> row.key().startsWith(each.getPrefix())))) {
-      if (deletion.getPosition() > row.position()
-          && deletion.getRangeId() == row.rangeId()
-          && deletion.getNamespaceUid() == row.namespaceUid()
-          && (deletion.getMetric().isEmpty() || deletion.getMetric().equals(row.metric()))) {
-        position = Math.min(position, deletion.getPosition());
-      }
-    }
-    return position;
-  }
-
-  /** Says which counts of the namespace the rows do not add up to. */
-  List<String> omissions() {
-    List<String> omissions = new ArrayList<>(gaps(others));
-    others.stream()
-        .filter(
-            change ->
-                change.getKind().equals(Archive.RESTORE)
-                    && change.getNamespaceUid() == namespace().getUid())
-        .findFirst()
-        .ifPresent(
-            restore ->
-                omissions.add(
-                    "a restore replaced the counts at "
-                        + restore.getTime()
-                        + ". The archive lacks the restored counts, so only later increments are counted"));
-    return omissions;
+  /** Whether 0.6.0 has written some of it. */
+  boolean lacksJournalPositions() {
+    return lacksJournalPositions;
   }
 
   /** Describes the time before the archive, and the time of its gaps. */

@@ -1,19 +1,12 @@
 package org.tallyring.export.archive;
 
-import com.google.common.collect.HashMultimap;
-import com.google.common.collect.Maps;
-import com.google.common.collect.SetMultimap;
-import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.tallyring.client.Increment;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.tallyring.client.SourceRecorder;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
@@ -22,308 +15,279 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.files.Rejections;
 import org.tallyring.files.Replay;
 import org.tallyring.files.ReplayTarget;
-import org.tallyring.proto.namespace.Decimals;
-import org.tallyring.proto.namespace.KeyDeletions;
-import org.tallyring.proto.namespace.MetricFields;
+import org.tallyring.proto.internal.v1.ArchiveCommit;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.namespace.Sampling;
-import org.tallyring.proto.namespace.Values;
-import org.tallyring.proto.recording.CountedRow;
-import org.tallyring.proto.v1.AddLabelRequest;
-import org.tallyring.proto.v1.CreateMetricRequest;
-import org.tallyring.proto.v1.CreateNamespaceRequest;
-import org.tallyring.proto.v1.DeleteKeysRequest;
-import org.tallyring.proto.v1.DeleteMetricKeysRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.storage.ObjectStore;
 
 /**
- * Counts the rows of an archive in another namespace, once, by their positions. Runs once.
- *
- * <p>Rows that were deleted later are not sent, so a repeated replay repeats no deletion. Only what
- * an earlier replay counted, and the archive has deleted since, is deleted from the target.
+ * Counts the rows of an archive in a namespace, once, by their positions: as a {@link Recovery} if
+ * the namespace is of the archive's lineage, and otherwise as a {@link Recount}. Runs once.
  */
 public final class ArchiveReplay {
 
-  private static final String PART = "events";
-  private static final int KEYS_PER_DELETION = 1_000;
+  /** More than an event time can be ahead of its acceptance. */
+  private static final long MAX_LEAD_MILLIS = 3_600_000;
 
-  private final ObjectStore store;
+  /**
+   * The options of a replay.
+   *
+   * @param withSources whether a recovery includes the rows that were recorded with source
+   *     positions
+   */
+  public record Settings(ReplayPeriod period, boolean withSources) {}
+
+  /**
+   * What is left to do.
+   *
+   * @param complete the position up to which whole files have counted
+   * @param outdated the metrics whose counted rows the source has since deleted or replaced
+   */
+  private record Work(
+      ArchiveHistory history,
+      RowSelection selection,
+      String source,
+      ReplayedPositions positions,
+      long complete,
+      Set<String> outdated) {}
+
+  private final Archive archive;
   private final ReplayTarget target;
+  private final Settings settings;
   private final Rejections rejections;
   private final BiConsumer<Long, Long> progress;
-  private final ArchiveHistory history = new ArchiveHistory();
-  private Map<String, MetricDefinition> metrics = Map.of();
+  private long read;
+  private long restored;
   private long leftOut;
-  private boolean hasUndoneSamples;
 
-  /** The progress is the number of rows that are read, and of all rows. */
+  /** The progress is the number of rows that are read, and of those to read. */
   public ArchiveReplay(
       ObjectStore store,
       ReplayTarget target,
+      Settings settings,
       Rejections rejections,
       BiConsumer<Long, Long> progress) {
-    this.store = store;
+    archive = new Archive(store);
     this.target = target;
+    this.settings = settings;
     this.rejections = rejections;
     this.progress = progress;
   }
 
+  static String sourceOf(ArchiveCommit commit) {
+    return "archive:" + commit.getArchive();
+  }
+
   public Replay.Totals run() throws IOException {
-    Archive archive = new Archive(store);
     long commits = archive.lastNumber();
     if (commits == 0) {
       throw ConnectorException.invalid(
-          "FILE", store.describe(""), "the archive of `tally export --events`");
+          "FILE", archive.describe(""), "the archive of `tally export --events`");
     }
-    for (long number = 1; number <= commits; number++) {
-      history.add(archive.read(number));
+    ArchiveCommit last = archive.read(commits);
+    try (ServerConnection connection = target.connection()) {
+      ArchiveCalls cluster = new ArchiveCalls(connection, target.deadline(), target.notes());
+      cluster.connect();
+      NamespaceDefinition existing =
+          cluster
+              .findDefinition(target.namespace())
+              .orElse(NamespaceDefinition.getDefaultInstance());
+      boolean recovers = Lineage.continues(existing, last.getNamespaceUidsList());
+      Work work = recovers ? recovery(cluster, last, existing) : recount(cluster, last, existing);
+      work.positions.requireDisjoint(work.selection.name(), settings.period);
+      NamespaceDefinition prepared =
+          new TargetDefinition(cluster, target)
+              .prepare(
+                  work.selection.definition(),
+                  settings.period.equals(ReplayPeriod.ALL) && work.selection.omissions().isEmpty());
+      ReplayDeletions deletions =
+          new ReplayDeletions(archive, work.history, work.selection, cluster, prepared);
+      if (recovers || work.positions.highest() != ReplayedPositions.NOTHING) {
+        deletions.apply(work.positions.highest(), work.outdated, recovers);
+      }
+      try {
+        return count(work, prepared, deletions);
+      } finally {
+        // The next run may not read these commits again.
+        work.selection.omissions().forEach(target.notes());
+      }
+    } catch (TallyringException e) {
+      throw ConnectorException.failed(e.getMessage() + ". Run the replay again to resume", e);
     }
-    history.omissions().forEach(target.notes());
-    if (history.namespace().hasKeyTtlMillis()) {
+  }
+
+  private Work recovery(ArchiveCalls cluster, ArchiveCommit last, NamespaceDefinition existing)
+      throws IOException {
+    Recovery recovery = new Recovery(archive, last, existing, settings);
+    // The backup may have the positions of an earlier recovery.
+    String source = sourceOf(last) + "/" + existing.getUid();
+    ReplayedPositions positions =
+        new ReplayedPositions(cluster.positions(target.namespace(), source));
+    return new Work(
+        recovery.history(),
+        recovery,
+        source,
+        positions,
+        positions.of(settings.period.part(recovery.name())).highest(),
+        Set.of());
+  }
+
+  private Work recount(ArchiveCalls cluster, ArchiveCommit last, NamespaceDefinition existing)
+      throws IOException {
+    NamespaceDefinition archived = last.getNamespace();
+    ReplayedPositions positions =
+        new ReplayedPositions(
+            existing.getName().isEmpty()
+                ? List.of()
+                : cluster.positions(target.namespace(), sourceOf(last)));
+    boolean isFirst = positions.highest() == ReplayedPositions.NOTHING;
+    // Before storage format 7, the restore of a deleted namespace leaves no trace but its name.
+    if (isFirst
+        && existing.getName().equals(archived.getName())
+        && cluster.mayHaveCounts(target.namespace())) {
+      throw ConnectorException.failed(
+          "namespace %s has counts, and is not known to be a restore of the archive's namespace. It may have the archive's increments already, or only reuse the name. Recount into another namespace with --create"
+              .formatted(target.namespace()));
+    }
+    if (archived.hasKeyTtlMillis()) {
       target
           .notes()
           .accept(
               "the archive does not record which keys expired by their TTL, so they are counted too");
     }
-    try (ServerConnection connection = target.connection()) {
-      ArchiveCalls cluster = new ArchiveCalls(connection, target.deadline(), target.notes());
-      cluster.connect();
-      prepare(cluster);
-      try (TallyringClient client =
-              target
-                  .client()
-                  .onFailure(
-                      failure ->
-                          reject(failure.increment().toString(), failure.cause().getMessage()))
-                  .build();
-          SourceRecorder source = client.source("archive:" + history.id())) {
-        deleteOutdated(cluster, source.highestPositions(null).getOrDefault(PART, -1L));
-        read(ArchiveHistory.NEVER, row -> record(source, row));
-        source.flush();
-        if (hasUndoneSamples) {
-          target
-              .notes()
-              .accept("sampling errors are too high where sampled increments were undone");
-        }
-        return new Replay.Totals(
-            source.totals().applied(), source.totals().duplicate(), leftOut, 0, null, false, null);
-      } catch (TallyringException e) {
-        throw ConnectorException.failed(e.getMessage() + ". Run the replay again to resume", e);
+    ReplayedPositions own = positions.of(settings.period.part(Recount.NAME));
+    // 0.6.0 did not complete one file before the next, and a snapshot captures its ranges at
+    // different times.
+    long complete =
+        Lineage.uids(existing).size() == 1 && commitOf(own.highest(), last).hasSummary()
+            ? own.highest()
+            : ReplayedPositions.NOTHING;
+    for (MetricDefinition metric : archived.getMetricsList()) {
+      if (existing.containsDeletedMetrics(metric.getName())) {
+        complete = Math.min(complete, own.highest(metric.getName()));
       }
+    }
+    long first =
+        complete == ReplayedPositions.NOTHING
+            ? ArchiveHistory.firstSince(
+                archive, last, settings.period.startMillis() - MAX_LEAD_MILLIS)
+            : commitOf(complete, last).getNumber();
+    ArchiveCommit reached = commitOf(positions.highest(), last);
+    NamespaceDefinition then = reached.getNamespace();
+    Set<String> outdated =
+        existing.getMetricsList().stream()
+            .map(MetricDefinition::getName)
+            .filter(positions::mayInclude)
+            .filter(
+                metric ->
+                    then.getUid() != archived.getUid()
+                        || then.getDeletedMetricsOrDefault(metric, 0)
+                            < archived.getDeletedMetricsOrDefault(metric, 0))
+            .collect(Collectors.toSet());
+    ArchiveHistory history =
+        new ArchiveHistory(archive, Math.min(first, reached.getNumber()), last);
+    return new Work(history, new Recount(history), sourceOf(last), positions, complete, outdated);
+  }
+
+  /** The commit that has a position; the last one if there is none. */
+  private ArchiveCommit commitOf(long position, ArchiveCommit last) throws IOException {
+    return position == ReplayedPositions.NOTHING
+        ? last
+        : archive.read(
+            archive.search(last.getNumber(), commit -> commit.getNextPosition() > position));
+  }
+
+  private Replay.Totals count(Work work, NamespaceDefinition prepared, ReplayDeletions deletions)
+      throws IOException {
+    ReplayPeriod period = settings.period;
+    String part = period.part(work.selection.name());
+    long counted = work.positions.of(part).highest();
+    long end = work.history.last().getNextPosition();
+    List<ArchiveHistory.DataFile> files =
+        work.history.files().stream()
+            .filter(
+                file ->
+                    file.lastRow() > work.complete
+                        && period.overlaps(
+                            file.summary().getMinEventMillis(), file.summary().getMaxEventMillis()))
+            .toList();
+    long total = files.stream().mapToLong(ArchiveHistory.DataFile::rows).sum();
+    long start = files.isEmpty() ? end : files.get(0).start();
+    Predicate<ArchivedRow> isUnsent = row -> !period.contains(row) || deletions.isDeleted(row);
+    ReplayedIds ids =
+        new ReplayedIds(
+            archive,
+            work.history.last(),
+            Namespaces.eventIdHorizonMillis(prepared),
+            work.positions.highest(),
+            row -> row.position() < start || isUnsent.test(row) || !work.outdated.isEmpty());
+    try (TallyringClient client =
+            target
+                .client()
+                .onFailure(
+                    failure ->
+                        rejections.add(
+                            failure.increment().toString(),
+                            String.valueOf(failure.cause().getMessage())))
+                .build();
+        SourceRecorder source = client.source(work.source)) {
+      if (source.countsId() != prepared.getUid()) {
+        throw ConnectorException.failed(
+            "namespace " + target.namespace() + " has just been replaced. Run the replay again");
+      }
+      EventSender sender = new EventSender(source, part, counted, prepared, ids, rejections);
+      for (int i = 0; i < files.size(); i++) {
+        read(
+            files.get(i),
+            counted,
+            row -> {
+              if (work.selection.isRestored(row)) {
+                restored++;
+              } else if (isUnsent.test(row) || !work.selection.includes(row) || !sender.add(row)) {
+                leftOut++;
+              }
+              progress.accept(++read, total);
+            });
+        sender.endFile((i + 1 < files.size() ? files.get(i + 1).start() : end) - 1);
+      }
+      ids.report(source.totals().duplicate(), target.notes());
+      if (sender.hasUndoneSamples()) {
+        target.notes().accept("sampling errors are too high where sampled increments were undone");
+      }
+      return new Replay.Totals(
+          source.totals().applied(),
+          source.totals().duplicate() + restored,
+          leftOut,
+          0,
+          null,
+          false,
+          null);
     }
   }
 
-  /** Creates what the target lacks, or fails before anything is counted. */
-  private void prepare(ArchiveCalls cluster) {
-    NamespaceDefinition.Builder wanted =
-        history.namespace().toBuilder()
-            .setName(target.namespace())
-            .clearLimits()
-            .clearKeyTtlMillis();
-    for (MetricDefinition.Builder metric : wanted.getMetricsBuilderList()) {
-      // It may have been exact once, and an approximation rejects negative deltas.
-      if (metric.hasHeavyHitters() || metric.hasMorris()) {
-        metric.clearStrategy();
-      }
-      // Without its earlier counts, a key would fall below the minimum.
-      if (metric.hasMinimum() && !history.omissions().isEmpty()) {
-        metric.clearMinimum();
+  private void read(ArchiveHistory.DataFile file, long counted, Consumer<ArchivedRow> consumer)
+      throws IOException {
+    String name = archive.describe(file.name());
+    try {
+      long rows = archive.readRows(file, consumer);
+      if (rows != file.rows()) {
         target
             .notes()
-            .accept(
-                "--create gives metric %s no minimum, because the archive may be incomplete"
-                    .formatted(metric.getName()));
+            .accept("%s has %d rows, but was written with %d".formatted(name, rows, file.rows()));
       }
-    }
-    NamespaceDefinition existing =
-        cluster
-            .findDefinition(target.namespace())
-            .orElseGet(
-                () -> {
-                  requireCreate("namespace " + target.namespace());
-                  return cluster
-                      .call(
-                          admin ->
-                              admin.createNamespace(
-                                  CreateNamespaceRequest.newBuilder().setNamespace(wanted).build()))
-                      .getNamespace();
-                });
-    if (existing.getUid() == wanted.getUid()
-        || existing.getFormerUidsList().contains(wanted.getUid())) {
-      throw ConnectorException.invalid(
-          "--namespace",
-          target.namespace(),
-          "another namespace, because this one has already counted the archive's increments");
-    }
-    for (MetricDefinition metric : wanted.getMetricsList()) {
-      if (Namespaces.metric(existing, metric.getName()).isEmpty()) {
-        requireCreate("metric " + metric.getName());
-        existing =
-            cluster
-                .call(
-                    admin ->
-                        admin.createMetric(
-                            CreateMetricRequest.newBuilder()
-                                .setNamespace(target.namespace())
-                                .setMetric(metric)
-                                .build()))
-                .getNamespace();
-      }
-      MetricDefinition found = Namespaces.metric(existing, metric.getName()).orElseThrow();
-      if ((found.getScale() < metric.getScale() && found.getRoundValue() == 0)
-          || (metric.getSampled() && !found.getSampled())
-          || Values.areKeptBy(metric) != Values.areKeptBy(found)) {
-        throw ConnectorException.failed(
-            "metric %s of namespace %s cannot take the archive's increments, which are of `%s`. Delete it, or replay into a new namespace with --create"
-                .formatted(metric.getName(), target.namespace(), MetricFields.summary(metric)));
-      }
-      for (String label : metric.getLabelsList()) {
-        if (!found.getLabelsList().contains(label)) {
-          requireCreate("label " + label + " of metric " + metric.getName());
-          AddLabelRequest request =
-              AddLabelRequest.newBuilder()
-                  .setNamespace(target.namespace())
-                  .setMetric(metric.getName())
-                  .setLabel(label)
-                  .build();
-          cluster.call(admin -> admin.addLabel(request));
-        }
-      }
-    }
-    metrics = Maps.uniqueIndex(existing.getMetricsList(), MetricDefinition::getName);
-  }
-
-  private void requireCreate(String missing) {
-    if (!target.create()) {
-      throw ConnectorException.failed(
-          missing + " does not exist; --create adds it as the archive defines it");
-    }
-  }
-
-  /** No row after such a deletion has counted yet, so it is safe to repeat. */
-  private void deleteOutdated(ArchiveCalls cluster, long counted) throws IOException {
-    if (history.lastDeletion() <= counted) {
-      return;
-    }
-    SetMultimap<String, ByteString> keys = HashMultimap.create();
-    Set<String> affected = new TreeSet<>();
-    Consumer<String> delete =
-        metric -> {
-          DeleteMetricKeysRequest request =
-              KeyDeletions.from(
-                  metric,
-                  DeleteKeysRequest.newBuilder()
-                      .setNamespace(target.namespace())
-                      .addAllKeys(keys.removeAll(metric))
-                      .build());
-          cluster.call(admin -> admin.deleteMetricKeys(request));
-          affected.add(metric);
-        };
-    read(
-        counted,
-        row -> {
-          long deleted = history.deletedAt(row);
-          if (row.position() <= counted
-              && deleted > counted
-              && deleted != ArchiveHistory.NEVER
-              && metrics.containsKey(row.metric())) {
-            keys.put(row.metric(), ByteString.copyFromUtf8(row.key()));
-            if (keys.get(row.metric()).size() == KEYS_PER_DELETION) {
-              delete.accept(row.metric());
-            }
-          }
-        });
-    List.copyOf(keys.keySet()).forEach(delete);
-    if (!affected.isEmpty()) {
-      target
-          .notes()
-          .accept(
-              "deleted the keys that the source has deleted since the last replay, from "
-                  + String.join(", ", affected));
-    }
-  }
-
-  /** Reads the files that may have rows up to a position. */
-  private void read(long upTo, Consumer<ArchivedRow> consumer) throws IOException {
-    Set<String> present = store.list("").keySet();
-    List<ArchiveHistory.DataFile> files =
-        history.files().stream().filter(file -> file.start() <= upTo).toList();
-    long total = files.stream().mapToLong(ArchiveHistory.DataFile::rows).sum();
-    long[] done = {0};
-    for (ArchiveHistory.DataFile file : files) {
-      String name =
-          present.contains(file.name()) || !present.contains(file.pendingName())
-              ? file.name()
-              : file.pendingName();
-      try {
-        long rows =
-            ArchivedRow.read(
-                store.localCopy(name),
-                row -> {
-                  consumer.accept(row);
-                  progress.accept(++done[0], total);
-                });
-        if (rows != file.rows()) {
-          target
-              .notes()
-              .accept(
-                  "%s has %d rows, but was written with %d"
-                      .formatted(store.describe(name), rows, file.rows()));
-        }
-      } catch (IOException e) {
+    } catch (IOException e) {
+      if (file.lastRow() > counted || !archive.lacks(file)) {
         throw ConnectorException.failed(
             "cannot read "
-                + store.describe(name)
+                + name
                 + ": "
                 + e.getMessage()
                 + ". Restore it, then run the replay again to resume",
             e);
       }
+      target.notes().accept("skipped the missing " + name + ", which an earlier replay has read");
     }
-  }
-
-  private void record(SourceRecorder source, ArchivedRow row) {
-    boolean isValue = row.kind().equals(CountedRow.VALUE);
-    if (history.deletedAt(row) != ArchiveHistory.NEVER) {
-      leftOut++;
-      return;
-    }
-    MetricDefinition metric = metrics.get(row.metric());
-    OptionalLong units =
-        metric == null ? OptionalLong.empty() : Decimals.minorUnits(row.amount(), metric);
-    if (units.isEmpty()) {
-      reject(
-          "position " + row.position(),
-          metric == null
-              ? "metric " + row.metric() + " does not exist"
-              : "amount: "
-                  + row.amount().toPlainString()
-                  + " (expected: "
-                  + Decimals.rule(metric)
-                  + ")");
-    } else if (units.getAsLong() == 0 && !isValue) {
-      leftOut++;
-    } else {
-      hasUndoneSamples |= row.sampleWeight() != 1 && row.kind().equals(CountedRow.UNDO);
-      Increment.Builder increment =
-          Increment.builder(row.metric(), row.key())
-              .user(row.user())
-              .eventTime(row.eventTime())
-              .sampleWeight(row.sampleWeight());
-      row.labels().forEach(increment::label);
-      source.record(
-          PART,
-          row.position(),
-          (isValue
-                  ? increment.value(units.getAsLong())
-                  : increment.delta(Sampling.unweighted(units.getAsLong(), row.sampleWeight())))
-              .build());
-    }
-  }
-
-  private void reject(String row, @Nullable String problem) {
-    rejections.add(row, String.valueOf(problem));
   }
 }

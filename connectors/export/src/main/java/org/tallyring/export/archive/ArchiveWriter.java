@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -19,6 +20,7 @@ import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.internal.v1.ArchiveCommit;
 import org.tallyring.proto.internal.v1.ArchivedChange;
 import org.tallyring.proto.internal.v1.ArchivedRange;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.v1.CountedChange;
 import org.tallyring.proto.v1.HoldJournalRequest;
@@ -56,6 +58,7 @@ final class ArchiveWriter {
   private ArchiveCommit committed;
   private @Nullable EventFileWriter file;
   private long changeBytes;
+  private boolean nameIsReused;
 
   ArchiveWriter(
       Archive archive,
@@ -96,6 +99,7 @@ final class ArchiveWriter {
     }
     state = committed.toBuilder().clearChanges();
     if (committed.getNumber() == 0) {
+      Lists.reverse(Lineage.uids(state.getNamespace())).forEach(this::noteUid);
       // First, so that no journal is ever held under an id that is lost.
       store();
     }
@@ -112,6 +116,11 @@ final class ArchiveWriter {
   /** Archives everything that was acknowledged before this call, and retains what follows. */
   void catchUp() throws IOException {
     long endMillis = checkForGaps();
+    // The journal says nothing of a restore that lies in a gap.
+    cluster
+        .findDefinition(settings.namespace())
+        .filter(this::continuesLineage)
+        .ifPresent(current -> noteUid(current.getUid()));
     // By range, the hour of its next change.
     long[] hours = new long[state.getRangesCount()];
     for (long hour = 0; hour != CAUGHT_UP; hour = Longs.min(hours)) {
@@ -123,6 +132,17 @@ final class ArchiveWriter {
       }
     }
     commit();
+    if (nameIsReused && !settings.retention().isZero()) {
+      throw ConnectorException.failed(
+          "--to: this archive is complete: its namespace was deleted, and the present %s is not known to be a restore of it. %s"
+              .formatted(settings.namespace(), restartAdvice()));
+    }
+  }
+
+  private String restartAdvice() {
+    return "Start a new archive in another directory, and then run `tally archives release "
+        + state.getArchive()
+        + "`";
   }
 
   /** Stops retaining the journals. */
@@ -144,9 +164,10 @@ final class ArchiveWriter {
       if (held.getGap()) {
         if (held.getFirst().getEntry().getSegment() <= read.getNext().getEntry().getSegment()) {
           throw ConnectorException.failed(
-              "the archive is ahead of the journal of range "
+              "the archive has entries that the journal of range "
                   + range
-                  + ", so the cluster runs on an older copy of its data. Start a new archive in another directory");
+                  + " lacks, so the cluster runs on an older copy of its data. "
+                  + restartAdvice());
         }
         missing.accept(read.getUntilMillis());
         missing.accept(held.getFirstMillis());
@@ -154,6 +175,7 @@ final class ArchiveWriter {
       if (held.getGap() || !read.hasNext()) {
         if (held.getFirstMillis() > 0) {
           change(Archive.GAP, range, held.getFirstMillis())
+              .setEntry(held.getFirst().getEntry())
               .setFrom(read.hasNext() ? time(read.getUntilMillis()) : "");
         }
         read.setNext(held.getFirst()).setUntilMillis(held.getFirstMillis());
@@ -187,13 +209,13 @@ final class ArchiveWriter {
     Supplier<ReadCountedResponse> next = read(range, state.getRanges(range).getNext());
     while (true) {
       ReadCountedResponse page = next.get();
+      List<CountedChange> changes = ofLineage(page);
       boolean last = page.getAtEnd() || page.getUntilMillis() > endMillis;
       if (!last) {
         // The shard reads the next page while this one is encoded.
-        page.getChangesList().forEach(change -> noteUid(change.getNamespaceUid()));
         next = read(range, page.getNext());
       }
-      for (CountedChange change : page.getChangesList()) {
+      for (CountedChange change : changes) {
         // A clock that was ahead must not draw the following changes into its hour.
         boolean misdated =
             change.getAcceptedAtMillis()
@@ -216,6 +238,33 @@ final class ArchiveWriter {
     }
   }
 
+  /** A shard selects changes by name, and so returns those of the name's other users too. */
+  private List<CountedChange> ofLineage(ReadCountedResponse page) {
+    List<CountedChange> changes = new ArrayList<>();
+    for (CountedChange change : page.getChangesList()) {
+      // A shard of 0.6.0 does not say what it restores.
+      if (change.hasRestoreStarted()
+          && (!change.hasReplacesUid()
+              || isOfLineage(change.getReplacesUid())
+              || change.getRestoredFrom().getUidsList().stream().anyMatch(this::isOfLineage))) {
+        noteUid(change.getNamespaceUid());
+      }
+      if (isOfLineage(change.getNamespaceUid())) {
+        changes.add(change);
+      }
+    }
+    return changes;
+  }
+
+  private boolean isOfLineage(long uid) {
+    return uid == state.getNamespace().getUid() || state.getNamespaceUidsList().contains(uid);
+  }
+
+  private boolean continuesLineage(NamespaceDefinition namespace) {
+    return isOfLineage(namespace.getUid())
+        || Lineage.continues(namespace, state.getNamespaceUidsList());
+  }
+
   private Supplier<ReadCountedResponse> read(int range, JournalCursor from) {
     return cluster.prefetch(
         ReadCountedRequest.newBuilder()
@@ -234,7 +283,6 @@ final class ArchiveWriter {
   }
 
   private void add(int range, long hour, CountedChange change) throws IOException {
-    noteUid(change.getNamespaceUid());
     Function<String, ArchivedChange.Builder> added =
         kind ->
             change(kind, range, state.getRanges(range).getUntilMillis())
@@ -258,12 +306,19 @@ final class ArchiveWriter {
       case NAMESPACE_DELETED ->
           change(Archive.DELETE_NAMESPACE, range, state.getRanges(range).getUntilMillis())
               .setNamespaceUid(change.getNamespaceUid());
-      case RESTORE_STARTED -> added.apply(Archive.RESTORE).setSnapshot(change.getRestoreStarted());
+      case RESTORE_STARTED -> {
+        ArchivedChange.Builder restore =
+            added.apply(Archive.RESTORE).setSnapshot(change.getRestoreStarted());
+        if (range == 0) {
+          restore.setRestoredFrom(change.getRestoredFrom());
+        }
+      }
       case UNKNOWN ->
           state.getChangesBuilderList().stream()
               .filter(gap -> gap.getKind().equals(Archive.GAP) && gap.getRangeId() == range)
               .findFirst()
               .orElseGet(() -> added.apply(Archive.GAP))
+              .setEntry(change.getCursor().getEntry())
               .setTime(time(change.getAcceptedAtMillis() + 1));
       case CONTENT_NOT_SET ->
           throw ConnectorException.failed(
@@ -289,6 +344,7 @@ final class ArchiveWriter {
     return state
         .addChangesBuilder()
         .setKind(kind)
+        .setEntry(state.getRanges(range).getNext().getEntry())
         .setRangeId(range)
         .setPosition(nextPosition())
         .setTime(time(timeMillis));
@@ -317,6 +373,10 @@ final class ArchiveWriter {
   }
 
   private void redefine(NamespaceDefinition current) {
+    nameIsReused = !continuesLineage(current);
+    if (nameIsReused) {
+      return;
+    }
     NamespaceDefinition before = state.getNamespace();
     current
         .getDeletedMetricsMap()

@@ -15,8 +15,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.files.parquet.ParquetFile;
+import org.tallyring.proto.v1.JournalPosition;
 
-/** The columns of an archive's row that a replay needs. */
+/**
+ * The columns of an archive's row that a replay needs.
+ *
+ * @param timed see {@link org.tallyring.proto.recording.CountedRow}; a guess in a file of 0.6.0
+ * @param entry its entry in the range's journal; empty in a file of 0.6.0
+ */
 record ArchivedRow(
     long position,
     int rangeId,
@@ -29,10 +35,17 @@ record ArchivedRow(
     double sampleWeight,
     Instant eventTime,
     String user,
-    Map<String, String> labels) {
+    Map<String, String> labels,
+    String eventId,
+    Instant acceptedAt,
+    boolean timed,
+    String source,
+    JournalPosition entry) {
 
   private static final List<String> COLUMNS =
       List.of(
+          "event_time",
+          "accepted_at",
           "position",
           "range_id",
           "namespace_uid",
@@ -42,10 +55,12 @@ record ArchivedRow(
           "kind",
           "amount",
           "sample_weight",
-          "event_time",
           "user_id",
           "labels.key_value.key",
-          "labels.key_value.value");
+          "labels.key_value.value",
+          "event_id");
+  private static final List<String> ADDED_COLUMNS =
+      List.of("timed", "source", "journal_segment", "journal_entry", "journal_part");
 
   /** Reads the rows of a file in order, and returns their number. */
   static long read(Path path, Consumer<ArchivedRow> consumer) throws IOException {
@@ -53,7 +68,9 @@ record ArchivedRow(
       if (!file.names().containsAll(COLUMNS)) {
         throw new IOException("it does not have the columns of an event archive");
       }
-      int[] selected = COLUMNS.stream().mapToInt(file.names()::indexOf).toArray();
+      List<String> added = file.names().containsAll(ADDED_COLUMNS) ? ADDED_COLUMNS : List.of();
+      int[] selected =
+          Stream.concat(COLUMNS.stream(), added.stream()).mapToInt(file.names()::indexOf).toArray();
       List<List<String>> cells =
           Stream.<List<String>>generate(ArrayList::new).limit(file.names().size()).toList();
       List<List<String>> ordered = Arrays.stream(selected).mapToObj(cells::get).toList();
@@ -67,6 +84,8 @@ record ArchivedRow(
 
   private static ArchivedRow of(Iterator<List<String>> cells) {
     Supplier<String> next = () -> cells.next().get(0);
+    Instant eventTime = Instant.parse(next.get());
+    Instant acceptedAt = Instant.parse(next.get());
     return new ArchivedRow(
         Long.parseLong(next.get()),
         Integer.parseInt(next.get()),
@@ -77,9 +96,29 @@ record ArchivedRow(
         next.get(),
         new BigDecimal(next.get()).stripTrailingZeros(),
         Double.parseDouble(next.get()),
-        Instant.parse(next.get()),
+        eventTime,
         next.get(),
-        labels(cells.next(), cells.next()));
+        labels(cells.next(), cells.next()),
+        next.get(),
+        acceptedAt,
+        cells.hasNext() ? Boolean.parseBoolean(next.get()) : !eventTime.equals(acceptedAt),
+        cells.hasNext() ? next.get() : "",
+        cells.hasNext()
+            ? JournalPosition.newBuilder()
+                .setSegment(Long.parseLong(next.get()))
+                .setEntry(Long.parseLong(next.get()))
+                .setPart(Integer.parseInt(next.get()))
+                .build()
+            : JournalPosition.getDefaultInstance());
+  }
+
+  /** Whether both are amounts of one event that has an id. */
+  boolean isSameEvent(ArchivedRow other) {
+    return !eventId.isEmpty()
+        && eventId.equals(other.eventId)
+        && key.equals(other.key)
+        && acceptedAt.equals(other.acceptedAt)
+        && !metric.equals(other.metric);
   }
 
   private static Map<String, String> labels(List<String> names, List<String> values) {

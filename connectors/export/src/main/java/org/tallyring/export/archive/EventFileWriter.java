@@ -10,15 +10,19 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Instant;
-import org.apache.parquet.conf.PlainParquetConfiguration;
+import java.util.LongSummaryStatistics;
+import java.util.Set;
+import java.util.TreeSet;
 import org.apache.parquet.hadoop.metadata.CompressionCodecName;
 import org.tallyring.export.SnappyCodec;
+import org.tallyring.proto.internal.v1.RowSummary;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.v1.CountedChange;
+import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.topology.name.EventIdRules;
 
-/** Builds one Parquet file of an archive in memory. All files have the same schema. */
+/** Builds one Parquet file of an archive in memory. Later releases may only append columns. */
 final class EventFileWriter {
 
   /** A file ends once it has this size, without the row group that is being filled. */
@@ -29,12 +33,17 @@ final class EventFileWriter {
   /** Holds every 64-bit amount of every scale. */
   private static final int PRECISION = 19 + Decimals.MAX_SCALE;
 
-  record Row(long position, int rangeId, CountedChange change, CountedRow counted) {}
+  record Row(long position, int rangeId, CountedChange change, CountedRow counted) {
+    JournalPosition entry() {
+      return change.getCursor().getEntry();
+    }
+  }
 
   private final ByteArrayOutputStream content = new ByteArrayOutputStream();
   private final CarpetWriter<Row> writer;
   private final long hourMillis;
-  private long rows;
+  private final LongSummaryStatistics eventMillis = new LongSummaryStatistics();
+  private final Set<Long> uids = new TreeSet<>();
 
   /** Starts a file in the partition of an hour. */
   EventFileWriter(long hourMillis) throws IOException {
@@ -42,7 +51,6 @@ final class EventFileWriter {
     writer =
         new CarpetWriter.Builder<>(content, Row.class)
             .withWriteRecordModel(model())
-            .withConf(new PlainParquetConfiguration())
             .withCompressionCodec(CompressionCodecName.SNAPPY)
             .withCodecFactory(new SnappyCodec())
             .withDefaultTimeUnit(TimeUnit.MILLIS)
@@ -92,12 +100,18 @@ final class EventFileWriter {
                     : EventIdRules.format(row.counted.eventId().toByteArray()))
         .withField("range_id", integer, Row::rangeId)
         .withField("namespace_uid", FieldTypes.LONG.notNull(), row -> row.change.getNamespaceUid())
-        .withField("metric_version", integer, row -> row.counted.metricVersion());
+        .withField("metric_version", integer, row -> row.counted.metricVersion())
+        .withField("timed", FieldTypes.BOOLEAN.notNull(), row -> row.counted.timed())
+        .withField("source", FieldTypes.STRING, row -> Strings.emptyToNull(row.counted.source()))
+        .withField("journal_segment", FieldTypes.LONG.notNull(), row -> row.entry().getSegment())
+        .withField("journal_entry", FieldTypes.LONG.notNull(), row -> row.entry().getEntry())
+        .withField("journal_part", integer, row -> row.entry().getPart());
   }
 
   void write(Row row) throws IOException {
     writer.write(row);
-    rows++;
+    eventMillis.accept(row.counted.eventTimeMillis());
+    uids.add(row.change.getNamespaceUid());
   }
 
   long hourMillis() {
@@ -105,7 +119,15 @@ final class EventFileWriter {
   }
 
   long rows() {
-    return rows;
+    return eventMillis.getCount();
+  }
+
+  RowSummary summary() {
+    return RowSummary.newBuilder()
+        .setMinEventMillis(eventMillis.getMin())
+        .setMaxEventMillis(eventMillis.getMax())
+        .addAllNamespaceUids(uids)
+        .build();
   }
 
   boolean isFull() {

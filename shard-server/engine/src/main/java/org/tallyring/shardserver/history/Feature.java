@@ -42,7 +42,9 @@ public enum Feature {
   /** The reference to a snapshot locates its event id filters. */
   FILTER_REGIONS(6),
   /** Nothing expires by unconfirmed time, and journal time can return. */
-  CONFIRMED_TIME(7);
+  CONFIRMED_TIME(7),
+  /** Named snapshots record their journal positions, and restored namespaces their origin. */
+  LINEAGE(7);
 
   private final int format;
 

@@ -110,7 +110,7 @@ final class CountedEntries {
       timeMillis = change.getAcceptedAtMillis() == 0 ? timeMillis : change.getAcceptedAtMillis();
       if (change.getContentCase() != CountedChange.ContentCase.CONTENT_NOT_SET
           && uids.contains(change.getNamespaceUid())) {
-        changes.add(change.build());
+        changes.add(change.setCursor(stamped(change.getCursor())).build());
       }
     }
     return changes;
@@ -151,7 +151,11 @@ final class CountedEntries {
           .setNamespaceDeleted(true);
     } else if (restore.getDefinition().getName().equals(namespace)) {
       uids.add(restore.getNamespaceUid());
-      change.setNamespaceUid(restore.getNamespaceUid()).setRestoreStarted(restore.getSnapshot());
+      change
+          .setNamespaceUid(restore.getNamespaceUid())
+          .setRestoreStarted(restore.getSnapshot())
+          .setReplacesUid(restore.getDefinition().getReplacesUid())
+          .setRestoredFrom(restore.getDefinition().getRestoredFrom());
     }
   }
 
@@ -165,7 +169,16 @@ final class CountedEntries {
 
   /** Where a reader continues after the returned entries. */
   JournalCursor cursor() {
-    return next;
+    return stamped(next);
+  }
+
+  /** A segment that has only its header can be replaced without a rollback. */
+  private JournalCursor stamped(JournalCursor cursor) {
+    return cursor.getEntry().getEntry() == 0
+        ? cursor
+        : cursor.toBuilder()
+            .setSegmentBegunMillis(journal.begunMillis(cursor.getEntry().getSegment()))
+            .build();
   }
 
   /** The size of the returned entries. */

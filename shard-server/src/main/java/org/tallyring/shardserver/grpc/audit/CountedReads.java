@@ -60,6 +60,7 @@ public final class CountedReads {
   private static final Duration MAX_RETENTION = Duration.ofDays(30);
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
   private static final int CONCURRENT_LISTINGS = 4;
+  private static final long CLOCK_SKEW_MILLIS = 60_000;
 
   private final ShardContext shard;
   private final ShardRanges ranges;
@@ -159,13 +160,42 @@ public final class CountedReads {
     return page.setNext(entries.cursor()).setUntilMillis(startMillis).setAtEnd(true).build();
   }
 
-  /** A cursor is beyond the end if the cluster was started from an older copy of its data. */
+  /**
+   * A cluster that was started from an older copy of its data has lost entries. It continues in a
+   * new segment, whose number and positions the lost ones may have had.
+   */
   private static boolean contains(AppliedJournal journal, JournalCursor cursor) {
     Position position = Position.of(cursor);
     Position first = first(journal.stored().record());
-    return cursor.getBatch() >= 0
-        && (position.equals(first)
-            || (position.compareTo(first) > 0 && position.compareTo(journal.upTo()) <= 0));
+    if (cursor.getBatch() < 0 || position.compareTo(first) < 0) {
+      return false;
+    }
+    if (position.equals(first)) {
+      return true;
+    }
+    long begun = cursor.getSegmentBegunMillis();
+    // A repair of the time can lower a segment's start, but nothing raises it.
+    if (position.compareTo(journal.upTo()) > 0
+        || (begun != 0 && journal.begunMillis(position.segment()) > begun)) {
+      return false;
+    }
+    return position.segment() == journal.upTo().segment()
+        || position.entry() == 0
+        || journal.stored().after(position.justBefore(), journal.upTo()).join().stream()
+            .anyMatch(entry -> entry.position().equals(position));
+  }
+
+  /** A cursor of 0.6.0 lacks the start of its segment, which cannot be after it was archived. */
+  private static JournalCursor from(HoldJournalRequest request, AppliedJournal journal, long now) {
+    JournalCursor from = request.getFrom();
+    return from.getSegmentBegunMillis() != 0
+            || request.getArchivedUntilMillis() == 0
+            || from.getEntry().getEntry() == 0
+            || journal.begunMillis(from.getEntry().getSegment()) > now
+        ? from
+        : from.toBuilder()
+            .setSegmentBegunMillis(request.getArchivedUntilMillis() + CLOCK_SKEW_MILLIS)
+            .build();
   }
 
   private static Position first(RangeRecord range) {
@@ -198,12 +228,13 @@ public final class CountedReads {
   private HoldJournalResponse hold(
       HoldJournalRequest request, OwnedRange range, AppliedJournal journal) {
     long now = nowMillis();
+    boolean gap = request.hasFrom() && !contains(journal, from(request, journal, now));
     JournalHold before = journal.stored().record().getHoldsMap().get(request.getArchive());
     CompletableFuture<RangeRecord> held =
         range.hold(
             request.getArchive(),
             JournalHold.newBuilder()
-                .setSegment(request.getFrom().getEntry().getSegment())
+                .setSegment(gap ? 0 : request.getFrom().getEntry().getSegment())
                 .setSinceMillis(
                     before == null || JournalHolds.isExpired(before)
                         ? now
@@ -211,7 +242,7 @@ public final class CountedReads {
                             now,
                             Math.max(before.getSinceMillis(), request.getArchivedUntilMillis())))
                 .setRetentionMillis(request.getRetentionMillis())
-                .setLapsed(request.hasFrom() && !contains(journal, request.getFrom()))
+                .setLapsed(gap)
                 .setNamespace(request.getNamespace())
                 .build());
     if (held == null) {
@@ -223,12 +254,12 @@ public final class CountedReads {
           "archives",
           "the cluster has "
               + JournalHolds.MAX_HOLDS
-              + " event archives. Release one with `tally export --events --retain 0s`");
+              + " event archives. See `tally archives list`, and end one with `tally archives release`");
     }
     return HoldJournalResponse.newBuilder()
         .setFirst(first(stored).cursor(0))
         .setFirstMillis(JournalLayout.beginningMillis(stored))
-        .setGap(request.hasFrom() && !contains(journal, request.getFrom()))
+        .setGap(gap)
         .setNowMillis(now)
         .build();
   }

@@ -36,7 +36,7 @@ import org.tallyring.shardserver.ownership.AppliedJournal;
  *
  * <p>Segments are scanned whole, latest first, so a deletion is seen before the increments that it
  * hides. A page token therefore vouches for the later segments: it is signed, and the next deletion
- * in the range invalidates it.
+ * of the namespace's keys in the range invalidates it.
  */
 final class KeyIncrements {
 
@@ -209,7 +209,7 @@ final class KeyIncrements {
             .newHasher()
             .putLong(namespace.getUid())
             .putLong(journal.end().epoch())
-            .putLong(journal.end().deletions())
+            .putLong(journal.end().deletions().getOrDefault(namespace.getUid(), 0L))
             .putUnencodedChars(text)
             .putBytes(request.getKey().toByteArray())
             .hash();

@@ -2,8 +2,14 @@ package org.tallyring.shardserver.journal.record;
 
 import com.google.common.collect.Maps;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.v1.ArchiveHold;
+import org.tallyring.proto.v1.ListHoldsResponse;
 
 /**
  * Pure functions on the segments that a range record retains for archives. Every update is
@@ -55,6 +61,32 @@ public final class JournalHolds {
               }
             });
     return changed.build();
+  }
+
+  /** Lists each archive with the hold of which it has used most. */
+  public static ListHoldsResponse list(List<RangeRecord> ranges, long nowMillis) {
+    Map<String, Double> most = new HashMap<>();
+    Map<String, ArchiveHold> holds = new TreeMap<>();
+    for (RangeRecord range : ranges) {
+      range
+          .getHoldsMap()
+          .forEach(
+              (archive, hold) -> {
+                double used = used(range, hold, nowMillis);
+                if (used >= most.merge(archive, used, Math::max)) {
+                  holds.put(
+                      archive,
+                      ArchiveHold.newBuilder()
+                          .setArchive(archive)
+                          .setNamespace(hold.getNamespace())
+                          .setSinceMillis(hold.getSinceMillis())
+                          .setRetentionMillis(hold.getRetentionMillis())
+                          .setLapsed(used >= 1)
+                          .build());
+                }
+              });
+    }
+    return ListHoldsResponse.newBuilder().addAllHolds(holds.values()).build();
   }
 
   /** Whether a hold retains nothing, and remains only to be reported. */

@@ -1,0 +1,22 @@
+package org.tallyring.cli.option;
+
+import java.time.DateTimeException;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.time.TimeText;
+
+/** Parses the value of an option that is a point in time. */
+public final class TimeOption {
+
+  private static final String RULE =
+      "a time in the years 1 to 9999, in UTC, such as 2012-07-04 or 2012-07-04T07:15:00Z";
+
+  private TimeOption() {}
+
+  public static long millis(String option, String text) {
+    try {
+      return TimeText.parse(text).toEpochMilli();
+    } catch (DateTimeException e) {
+      throw CliException.usage(option, text, RULE);
+    }
+  }
+}

@@ -1,0 +1,177 @@
+package org.tallyring.export.archive;
+
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.SetMultimap;
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.tallyring.connection.ConnectorException;
+import org.tallyring.proto.internal.v1.ArchiveCommit;
+import org.tallyring.proto.internal.v1.ArchivedChange;
+import org.tallyring.proto.namespace.KeyDeletions;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+
+/**
+ * Applies an archive's deletions to a replay. Rows that were deleted later are not sent, so only
+ * what the target had before this replay is deleted from it.
+ */
+final class ReplayDeletions {
+
+  private static final int KEYS_PER_REQUEST = 100;
+
+  private record Prefix(String prefix, String metric) {}
+
+  private final Archive archive;
+  private final ArchiveCommit last;
+  private final ArchiveCalls cluster;
+  private final NamespaceDefinition target;
+  private final List<String> archivedMetrics;
+  private final List<ArchivedChange> deletions;
+  private final ListMultimap<String, ArchivedChange> byKey = ArrayListMultimap.create();
+  private final ListMultimap<Integer, ArchivedChange> prefixesByRange = ArrayListMultimap.create();
+
+  /** By metric, or by an empty string for all. */
+  private final SetMultimap<String, ByteString> unsent = HashMultimap.create();
+
+  private boolean hasDeleted;
+
+  ReplayDeletions(
+      Archive archive,
+      ArchiveHistory history,
+      RowSelection selection,
+      ArchiveCalls cluster,
+      NamespaceDefinition target) {
+    this.archive = archive;
+    this.cluster = cluster;
+    this.target = target;
+    last = history.last();
+    archivedMetrics =
+        Stream.concat(
+                selection.definition().getMetricsList().stream().map(MetricDefinition::getName),
+                selection.definition().getDeletedMetricsMap().keySet().stream())
+            .distinct()
+            .toList();
+    deletions = history.changes(Archive.DELETE_KEYS).stream().filter(selection::includes).toList();
+    for (ArchivedChange deletion : deletions) {
+      deletion.getKeysList().forEach(key -> byKey.put(key, deletion));
+      if (!deletion.getPrefix().isEmpty()) {
+        prefixesByRange.put(deletion.getRangeId(), deletion);
+      }
+    }
+  }
+
+  boolean isDeleted(ArchivedRow row) {
+    return isDeletedAfter(row.position(), row);
+  }
+
+  private boolean isDeletedAfter(long position, ArchivedRow row) {
+    return Iterables.any(
+        Iterables.concat(
+            byKey.get(row.key()),
+            Iterables.filter(
+                prefixesByRange.get(row.rangeId()),
+                each -> row.key().startsWith(each.getPrefix()))),
+        deletion ->
+            deletion.getPosition() > position
+                && deletion.getRangeId() == row.rangeId()
+                && (deletion.getMetric().isEmpty() || deletion.getMetric().equals(row.metric())));
+  }
+
+  /**
+   * Repeats the deletions after the highest counted position. No row after them has counted yet, so
+   * an interrupted replay can do so again.
+   *
+   * @param outdated the metrics that have lost all their keys since
+   * @param hasBackup whether the target has keys that no replay has counted
+   */
+  void apply(long counted, Set<String> outdated, boolean hasBackup) throws IOException {
+    SetMultimap<Prefix, Integer> prefixes = HashMultimap.create();
+    for (ArchivedChange deletion :
+        Iterables.filter(deletions, each -> each.getPosition() > counted)) {
+      deletion.getKeysList().forEach(key -> add(deletion.getMetric(), key));
+      if (!deletion.getPrefix().isEmpty()) {
+        prefixes.put(new Prefix(deletion.getPrefix(), deletion.getMetric()), deletion.getRangeId());
+      }
+    }
+    boolean needsKeys = !outdated.isEmpty();
+    for (Prefix each : prefixes.keySet()) {
+      if (prefixes.get(each).size() == last.getRangesCount()) {
+        send(
+            each.metric,
+            DeleteKeysRequest.newBuilder().setPrefix(ByteString.copyFromUtf8(each.prefix)));
+      } else {
+        // The other ranges may have counted keys with that prefix since their part of the deletion.
+        needsKeys = true;
+      }
+    }
+    if (needsKeys) {
+      scan(
+          hasBackup ? Long.MAX_VALUE : counted,
+          row -> outdated.contains(row.metric()) || isDeletedAfter(counted, row));
+    }
+    List.copyOf(unsent.keySet()).forEach(this::flush);
+    if (hasDeleted) {
+      cluster
+          .notes()
+          .accept(
+              "deleted the keys that the source has deleted since the "
+                  + (hasBackup ? "backup" : "last replay"));
+    }
+  }
+
+  private void scan(long upTo, Predicate<ArchivedRow> isDeleted) throws IOException {
+    for (ArchiveHistory.DataFile file :
+        Iterables.filter(
+            new ArchiveHistory(archive, 1, last).files(), each -> each.start() <= upTo)) {
+      try {
+        archive.readRows(
+            file,
+            row -> {
+              if (row.position() <= upTo && isDeleted.test(row)) {
+                add(row.metric(), row.key());
+              }
+            });
+      } catch (IOException e) {
+        throw ConnectorException.failed(
+            "cannot read %s, which names keys that the source has deleted: %s. Restore it, or delete from the target the metrics that the source has deleted or restored"
+                .formatted(archive.describe(file.name()), e.getMessage()),
+            e);
+      }
+    }
+  }
+
+  private void add(String metric, String key) {
+    unsent.put(metric, ByteString.copyFromUtf8(key));
+    if (unsent.get(metric).size() == KEYS_PER_REQUEST) {
+      flush(metric);
+    }
+  }
+
+  private void flush(String metric) {
+    send(metric, DeleteKeysRequest.newBuilder().addAllKeys(unsent.removeAll(metric)));
+  }
+
+  /** Spares the target's metrics that are not from the archive. */
+  private void send(String metric, DeleteKeysRequest.Builder keys) {
+    DeleteKeysRequest request = keys.setNamespace(target.getName()).build();
+    List<String> affected =
+        (metric.isEmpty() ? archivedMetrics : List.of(metric))
+            .stream().filter(name -> Namespaces.metric(target, name).isPresent()).toList();
+    if (metric.isEmpty() && affected.size() == target.getMetricsCount()) {
+      cluster.call(admin -> admin.deleteKeys(request));
+    } else {
+      affected.forEach(
+          name -> cluster.call(admin -> admin.deleteMetricKeys(KeyDeletions.from(name, request))));
+    }
+    hasDeleted |= !affected.isEmpty();
+  }
+}
