@@ -15,6 +15,7 @@ import org.tallyring.proto.internal.v1.InlineNamespace;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
@@ -80,6 +81,7 @@ public final class SnapshotRestoration {
             : NamedSnapshot.newBuilder()
                 .setName(request.getName())
                 .setNamespace(inline.getDefinition())
+                .setCut(inline.getCut())
                 .build();
     String name =
         request.getNamespace().isEmpty()
@@ -90,7 +92,8 @@ public final class SnapshotRestoration {
       throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
     }
     Versioned<NamespaceDefinition> stored = Calls.mapStoreFailure(namespaces.read(name)).join();
-    NamespaceDefinition wanted = wanted(snapshot.getNamespace(), name, stored);
+    NamespaceDefinition wanted =
+        withOrigin(wanted(snapshot.getNamespace(), name, stored), snapshot);
     long keys;
     try {
       SnapshotStaging staging =
@@ -121,6 +124,14 @@ public final class SnapshotRestoration {
             .setNamespace(name)
             .setKeys(keys)
             .build());
+  }
+
+  private NamespaceDefinition withOrigin(NamespaceDefinition wanted, NamedSnapshot snapshot) {
+    return snapshots.storesLineage()
+        ? wanted.toBuilder()
+            .setRestoredFrom(Lineage.origin(snapshot.getNamespace(), snapshot.getCut()))
+            .build()
+        : wanted.toBuilder().clearRestoredFrom().build();
   }
 
   /** The keys of an inline namespace are not redistributed, so each must stay in its range. */

@@ -45,7 +45,9 @@ public enum Feature {
   LAZY_SKETCH_SWAPS(7),
 
   /** Nothing expires by unconfirmed time, and journal time can return. */
-  CONFIRMED_TIME(7);
+  CONFIRMED_TIME(7),
+  /** Named snapshots record their journal positions, and restored namespaces their origin. */
+  LINEAGE(7);
 
   private final int format;
 
