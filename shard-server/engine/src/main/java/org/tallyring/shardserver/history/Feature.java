@@ -43,7 +43,8 @@ public enum Feature {
   FILTER_REGIONS(6),
   /** A swap from heavy hitters leaves exact buckets and, to another size, closed ones alone. */
   LAZY_SKETCH_SWAPS(7),
-
+  /** A span rule finds a later span although negative deltas lie next to it. */
+  SPAN_DECREMENTS(7),
   /** Nothing expires by unconfirmed time, and journal time can return. */
   CONFIRMED_TIME(7),
   /** Named snapshots record their journal positions, and restored namespaces their origin. */

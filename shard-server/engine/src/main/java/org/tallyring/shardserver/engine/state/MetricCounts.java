@@ -223,7 +223,7 @@ public final class MetricCounts {
 
   private void noteDecrements(RowBlock rows, int from, int to) {
     for (int i = from; i < to; i++) {
-      if (rows.deltas[i] < 0 && history.has(Feature.CONFIRMED_TIME)) {
+      if (rows.deltas[i] < 0 && history.has(Feature.SPAN_DECREMENTS)) {
         noteDecrementsUntil(rows.timesMillis[i] + 1);
       }
     }

@@ -117,7 +117,7 @@ public final class SpanEvaluator extends RuleEvaluator {
   /** The absolute sum of a key's negative hits or buckets in a period. */
   private long decrements(MetricCounts metric, int keySlot, long startMillis, long endMillis) {
     long end = Math.min(endMillis, metric.decrementsUntilMillis());
-    if (startMillis >= end || !namespace().history().has(Feature.CONFIRMED_TIME)) {
+    if (startMillis >= end || !namespace().history().has(Feature.SPAN_DECREMENTS)) {
       return 0;
     }
     HitLog log = metric.log();
