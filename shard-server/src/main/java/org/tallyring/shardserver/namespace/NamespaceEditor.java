@@ -56,6 +56,7 @@ public final class NamespaceEditor {
             .setRevision(1)
             .clearReplacesUid()
             .clearFormerUids()
+            .clearRestoredFrom()
             .clearDeletedMetrics()
             .clearWebhooks()
             .addAllWebhooks(WebhookVersions.created(wanted.getWebhooksList()));
@@ -199,6 +200,7 @@ public final class NamespaceEditor {
         .clearRevision()
         .clearReplacesUid()
         .clearFormerUids()
+        .clearRestoredFrom()
         .clearDeletedMetrics()
         .clearWebhooks()
         .addAllWebhooks(WebhookVersions.userFields(definition.getWebhooksList()))
@@ -270,10 +272,12 @@ public final class NamespaceEditor {
             return stored;
           }
           MetricChecks.checkSwap(stored.getMetrics(index), metric);
+          // The option tells a later swap that exact buckets remain.
+          boolean resized = stored.getMetrics(index).hasHeavyHitters() && metric.hasHeavyHitters();
           MetricDefinition swapped =
               AmountChecks.carryOver(stored.getMetrics(index), metric).toBuilder()
                   .setSampled(stored.getMetrics(index).getSampled())
-                  .clearWhenFull()
+                  .setWhenFullValue(resized ? stored.getMetrics(index).getWhenFullValue() : 0)
                   .clearLabels()
                   .addAllLabels(stored.getMetrics(index).getLabelsList())
                   .build();
