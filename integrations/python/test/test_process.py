@@ -62,6 +62,20 @@ class ProcessTest(ClientTestCase):
         self.assertNotEqual(child.client_port, before.client_port)
         self.assertNotEqual(child.identity[0], before.identity[0])
 
+    def test_a_fork_in_c_shares_no_connection(self):
+        self.run_script("""
+            import ctypes
+            client.count("clicks", "parent")
+            if ctypes.PyDLL(None).fork() == 0:
+                client.count("clicks", "child")
+                sys.exit()
+            os.wait()
+            client.count("clicks", "parent")
+            """)
+        before, child, after = (request.client_port for request in self.server.requests)
+        self.assertEqual(after, before)
+        self.assertNotEqual(child, before)
+
     def test_a_multiprocessing_worker_flushes_at_exit(self):
         stderr = self.run_script("""
             context = multiprocessing.get_context("fork")

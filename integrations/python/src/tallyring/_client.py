@@ -14,6 +14,7 @@ from time import monotonic
 from typing import Any, NamedTuple, cast
 from uuid import UUID
 
+from . import _uwsgi
 from ._batch import MAX_SPAN
 from ._callbacks import FailureHandler, OutcomeFuture, waker
 from ._decider import Decider
@@ -76,7 +77,7 @@ class Client(Queries[Result, dict[str, Any]]):
         on_failure: FailureHandler | None = None,
     ) -> None:
         super().__init__(namespace)
-        self._created: list[_Runtime] = []
+        self._runtimes: dict[int, _Runtime] = {}  # By process id.
         _check_range("deadline", deadline, 0.001, _MAX_DEADLINE)
         _check_range("max_block", max_block, 0, _MAX_DEADLINE)
         _check_range("max_buffered", max_buffered, 1, 2**31)
@@ -176,8 +177,9 @@ class Client(Queries[Result, dict[str, Any]]):
         increment = Increment(
             metric, key, delta, time, event_id, user, labels, value, amounts, sample_weight
         )
-        future = OutcomeFuture(self._runtime.recorder.callbacks)
-        self._runtime.recorder.put(increment, future, monotonic(), self._max_block)
+        recorder = self._runtime.recorder
+        future = OutcomeFuture(recorder.callbacks)
+        recorder.put(increment, future, monotonic(), self._max_block)
         return future
 
     def record_and_count(
@@ -248,9 +250,8 @@ class Client(Queries[Result, dict[str, Any]]):
 
     def __del__(self) -> None:
         # A program that only awaits decisions has nothing to flush, and may never call `close`.
-        if not sys.is_finalizing():
-            for runtime in getattr(self, "_created", ()):
-                runtime.decider.close(0)
+        if not sys.is_finalizing() and (runtime := getattr(self, "_runtimes", {}).get(os.getpid())):
+            runtime.decider.close(0)
 
     def _call(self, method: str, path: str, body: bytes | None, timeout: float) -> Any:
         return self._runtime.transport.call(method, path, body, timeout)
@@ -261,11 +262,24 @@ class Client(Queries[Result, dict[str, Any]]):
     @property
     def _runtime(self) -> _Runtime:
         """Created at first use, because a gevent worker patches `threading` only after its fork."""
-        if not self._created:
-            transport = Transport(self._servers, self._credentials)
-            decider = Decider(self._settings._replace(deadline=_MAX_DEADLINE), transport)
-            self._created.append(_Runtime(transport, Recorder(self._settings, transport), decider))
-        return self._created[0]  # Threads that race agree on the first.
+        pid = os.getpid()  # A fork in C does not run Python's hooks.
+        if runtime := self._runtimes.get(pid):
+            return runtime
+        self._drop_inherited(pid)
+        settings = self._settings
+        if single_call := _uwsgi.is_master():
+            deadline = min(settings.deadline, _uwsgi.MASTER_DEADLINE)
+            settings = settings._replace(single_call=True, deadline=deadline)
+        transport = Transport(self._servers, self._credentials, single_call)
+        decider = Decider(settings._replace(deadline=_MAX_DEADLINE), transport)
+        runtime = _Runtime(transport, Recorder(settings, transport), decider)
+        # Threads that race agree on the first.
+        return runtime if single_call else self._runtimes.setdefault(pid, runtime)
+
+    def _drop_inherited(self, own_pid: int | None) -> None:
+        for pid in list(self._runtimes):
+            if pid != own_pid and (runtime := self._runtimes.pop(pid, None)):
+                runtime.transport.close_inherited()
 
 
 class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[str, Any]]]):
@@ -305,7 +319,7 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
 
         future.add_inline_callback(waker(done))
         try:
-            await self._put(increment, future)
+            await self._put(recorder, increment, future)
             await done.wait()
         except asyncio.CancelledError:
             future.add_inline_callback(report)
@@ -359,8 +373,7 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
         """See `Client.close`."""
         await asyncio.to_thread(self._client.close, timeout)
 
-    async def _put(self, increment: Increment, future: OutcomeFuture) -> None:
-        recorder = self._client._runtime.recorder
+    async def _put(self, recorder: Recorder, increment: Increment, future: OutcomeFuture) -> None:
         called = monotonic()
         buffered = False
         try:
@@ -397,8 +410,7 @@ def _check_range(name: str, value: float, minimum: float, maximum: float) -> Non
 def _reset_after_fork() -> None:
     """Gives the child new buffers, locks, ids and connections. The parent sends its buffer."""
     for client in list(_clients):
-        while client._created:
-            client._created.pop().transport.close_inherited()
+        client._drop_inherited(None)
 
 
 if hasattr(os, "register_at_fork"):

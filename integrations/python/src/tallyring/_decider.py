@@ -104,6 +104,8 @@ class Decider(Recorder):
                 batch.withdraw(index, self._error("DEADLINE", f"no result within {timeout:g} s"))
                 if batch.settled:
                     self._remove(batch)
+        if self.settings.single_call:
+            self._stop_threads(0)
 
     def _due(self, batch: Batch) -> float:
         if batch is not self._open or len(self._batches) <= _PIPELINE:

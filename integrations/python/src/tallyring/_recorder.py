@@ -12,8 +12,9 @@ from concurrent.futures import Future
 from time import monotonic
 from typing import Any, NamedTuple
 
+from . import _uwsgi
 from ._batch import MAX_SPAN, Batch, RequestIds
-from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter
+from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter, log
 from ._model import Increment, TallyringError, encode_increment, subtracted_metrics
 from ._transport import Response, Transport, backoff
 
@@ -30,6 +31,8 @@ class Settings(NamedTuple):
     exit_timeout: float
     on_failure: FailureHandler | None
     ordered: bool = False
+    # Whether the first call closes the recorder, and waits for the end of its threads.
+    single_call: bool = False
 
 
 class Recorder:
@@ -52,6 +55,7 @@ class Recorder:
 
     def __init__(self, settings: Settings, transport: Transport) -> None:
         self.settings = settings
+        self.pid = os.getpid()
         # Holds a whole buffer that expires at once, in addition to a backlog of rejections.
         self.reporter = Reporter(settings.on_failure, settings.max_buffered + 100_000)
         self.callbacks = CallbackQueue("tallyring-callbacks", self.reporter.tick)
@@ -64,6 +68,7 @@ class Recorder:
         self._request_ids = RequestIds()
         self._buffered = 0
         self._threads = 0
+        self._first_threads: list[threading.Thread] = []
         self._failures = 0
         self._paused_until = 0.0
         self._values_until = float("-inf")
@@ -92,6 +97,8 @@ class Recorder:
                     batch.note_value(called)
         except TallyringError as error:
             self._fail(increment, future, error.with_traceback(None))
+        if self.settings.single_call:
+            self._stop_threads(self.settings.deadline + _MIN_CALLBACK_GRACE)
         return True
 
     def put(
@@ -156,6 +163,12 @@ class Recorder:
         self._transport.close()
         _running.discard(self)
 
+    def _stop_threads(self, timeout: float) -> None:
+        self.close(timeout)
+        deadline = monotonic() + _MIN_CALLBACK_GRACE
+        for thread in self._first_threads:
+            thread.join(deadline - monotonic())
+
     def _add(
         self,
         increment: Increment,
@@ -204,14 +217,19 @@ class Recorder:
                 return
             self._started = True
             try:
-                self.reporter.queue.thread.start()
-                self.callbacks.thread.start()
-                for _ in range(self.senders):
-                    self._add_sender()
+                for queue in self.reporter.queue, self.callbacks:
+                    queue.thread.start()
+                    self._first_threads.append(queue.thread)
+                self._first_threads += [self._add_sender() for _ in range(self.senders)]
             except RuntimeError:  # The interpreter is shutting down, or has no threads left.
                 self.close(0)
                 return
             _running.add(self)
+        if _uwsgi.suspends_threads() and not self.decides:
+            log.error(
+                "uWSGI runs without threads, so increments stay buffered between requests and can"
+                " expire. Start it with --enable-threads, or call flush() in each request"
+            )
         # A multiprocessing worker ends with os._exit, which skips atexit but not these finalizers.
         if multiprocessing_util := sys.modules.get("multiprocessing.util"):
             import multiprocessing
@@ -219,9 +237,11 @@ class Recorder:
             if multiprocessing.parent_process():
                 multiprocessing_util.Finalize(None, _close_all, exitpriority=0)
 
-    def _add_sender(self) -> None:
-        threading.Thread(target=self._run, name="tallyring-sender", daemon=True).start()
+    def _add_sender(self) -> threading.Thread:
+        thread = threading.Thread(target=self._run, name="tallyring-sender", daemon=True)
+        thread.start()
         self._threads += 1
+        return thread
 
     def _await_batches(self, deadline: float, before: Increment | None = None) -> bool:
         with self._lock:
@@ -386,7 +406,8 @@ def _flags(header: str) -> dict[str | None, bool]:
 @atexit.register
 def _close_all() -> None:
     for recorder in list(_running):
-        recorder.close(recorder.settings.exit_timeout)
+        if recorder.pid == os.getpid():
+            recorder.close(recorder.settings.exit_timeout)
 
 
 def _disown_all() -> None:

@@ -109,7 +109,9 @@ class Transport:
     Thread-safe without locks: it shares only deques and single assignments.
     """
 
-    def __init__(self, servers: Sequence[Server], credentials: Credentials) -> None:
+    def __init__(
+        self, servers: Sequence[Server], credentials: Credentials, single_call: bool = False
+    ) -> None:
         self._servers = servers
         self._credentials = credentials
         self._current = _random.randrange(len(servers))
@@ -118,7 +120,8 @@ class Transport:
         self._sockets: MutableMapping[socket.socket, Address] = weakref.WeakKeyDictionary()
         self._failed: dict[Server, Address] = {}
         self._tls: ssl.SSLContext | None = None
-        self._closed = False
+        self._closed = single_call
+        self._detects_stalls = len(servers) > 1 and not single_call
         self._cluster = ""
         self._stalls = {each: StallDetector(partial(self._leave, each)) for each in servers}
         self._last_stall: tuple[Server | None, float] = None, 0.0
@@ -175,7 +178,7 @@ class Transport:
         deadline = min(deadline, monotonic() + _ATTEMPT_TIMEOUT)
         cluster = self._cluster
         try:
-            with self._stalls[server].monitor(sock) if len(self._servers) > 1 else nullcontext():
+            with self._stalls[server].monitor(sock) if self._detects_stalls else nullcontext():
                 sock.settimeout(_remaining(deadline))
                 http.request(method, path, body, headers)
                 sock.settimeout(_remaining(deadline))
