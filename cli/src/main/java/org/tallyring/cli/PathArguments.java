@@ -2,6 +2,7 @@ package org.tallyring.cli;
 
 import java.util.List;
 import org.tallyring.cli.config.PathText;
+import org.tallyring.storage.S3Location;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -21,7 +22,9 @@ final class PathArguments {
         if (isPath(argument)) {
           String name =
               argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
-          texts(argument).forEach(text -> PathText.parse(name, text));
+          texts(argument).stream()
+              .filter(text -> !(acceptsS3(argument) && S3Location.isUrl(text)))
+              .forEach(text -> PathText.parse(name, text));
         }
       }
     }
@@ -30,6 +33,10 @@ final class PathArguments {
   private static boolean isPath(ArgSpec argument) {
     List<String> forms = List.of(argument.paramLabel().split("\\|"));
     return (forms.contains("FILE") || forms.contains("DIR")) && !forms.contains("URL");
+  }
+
+  private static boolean acceptsS3(ArgSpec argument) {
+    return argument.isPositional() && argument.command().findOption("--endpoint") != null;
   }
 
   /** Includes a default, because it may come from the environment. */

@@ -94,6 +94,18 @@ final class ObjectStorageIT {
   }
 
   @Test
+  void createsAnObjectAgainOnlyWithTheSameContent() throws IOException {
+    try (ObjectStore store = open("created", s3.endpoint())) {
+      store.lock();
+      store.create("commit", random(5));
+      store.create("commit", random(5));
+
+      assertThatThrownBy(() -> store.create("commit", random(6))).hasMessageContaining("412");
+      assertThat(store.read("commit")).get().isEqualTo(random(5));
+    }
+  }
+
+  @Test
   void retriesThrottledAndInterruptedRequests() throws IOException {
     Map<String, AtomicInteger> attempts = new ConcurrentHashMap<>();
     Function<String, Fault> faults =
@@ -210,6 +222,17 @@ final class ObjectStorageIT {
       for (String name : store.list("").keySet()) {
         assertThat(store.localCopy(name)).hasSize(Files.size(local.resolve(name)));
       }
+      String archive = "s3://backups/events --endpoint " + s3.endpoint();
+      tally.run("export", ("--events --namespace shop --to " + archive).split(" "));
+      Tally.Outcome replay =
+          tally.run("replay", ("--create --namespace recount " + archive).split(" "));
+      assertThat(replay.exitCode()).as(replay.stderr()).isZero();
+      assertThat(
+              tally
+                  .run("count", "a --namespace recount --metric orders --output tsv".split(" "))
+                  .stdout())
+          .startsWith("a\t2");
+
       Tally.Outcome invalid =
           tally.run("backup", "--to", "s3://missing/x", "--endpoint", "ftp://user:hidden@host");
       assertThat(invalid.exitCode()).isEqualTo(2);

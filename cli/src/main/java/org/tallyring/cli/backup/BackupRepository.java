@@ -32,6 +32,7 @@ import org.tallyring.proto.internal.v1.BackupManifest;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.storage.ObjectStore;
+import org.tallyring.storage.StoreException;
 
 /**
  * A directory or S3 prefix with incremental backups. Each is a manifest that lists all of its
@@ -66,6 +67,10 @@ final class BackupRepository {
 
   /** Turns a failure into a command's error. */
   static CliException failure(String action, String location, IOException e) {
+    if (e instanceof StoreException) {
+      return CliException.failed(
+          "cannot %s %s: %s, then retry".formatted(action, location, e.getMessage()), e);
+    }
     String advice =
         e instanceof DamagedBackupException
             ? "Use another backup; `tally backups check` shows the intact ones"

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongConsumer;
@@ -50,6 +51,9 @@ final class BlockStore {
   /** The stored size of each block, by file name. */
   private final NavigableMap<String, Long> sizes;
 
+  /** The files that a lifecycle rule has made unreadable. A write makes one readable again. */
+  private final Set<String> archived = ConcurrentHashMap.newKeySet();
+
   /** The files that each tombstone lists. */
   private final SetMultimap<String, String> tombstones = HashMultimap.create();
 
@@ -67,6 +71,7 @@ final class BlockStore {
     }
     sizes = new ConcurrentSkipListMap<>(store.list(DIRECTORY));
     sizes.keySet().removeIf(FILE.asMatchPredicate().negate());
+    archived.addAll(store.listArchived(DIRECTORY));
   }
 
   /** The name of a block's file, without its suffix. */
@@ -92,6 +97,7 @@ final class BlockStore {
   /** Whether a backup may rely on the block's file. Compares its size, and does not read it. */
   boolean contains(BackupBlock block) {
     return fileOf(block)
+        .filter(file -> !archived.contains(file))
         .map(sizes::get)
         .filter(size -> size > 0 && size == block.getStoredBytes())
         .isPresent();
@@ -125,6 +131,7 @@ final class BlockStore {
       if (!contains(block)) {
         String file = fileOf(block).orElse("%s-%016x".formatted(nameOf(block), random.nextLong()));
         store.write(file, compressed);
+        archived.remove(file);
         sizes.put(file, (long) compressed.length);
         onWrite.accept(compressed.length);
       }

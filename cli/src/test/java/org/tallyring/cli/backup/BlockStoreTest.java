@@ -68,6 +68,28 @@ final class BlockStoreTest {
   }
 
   @Test
+  void uploadsAnArchivedBlockAgainUnderItsName() throws IOException {
+    BackupBlock block = new BlockStore(store).put(CONTENT, bytes -> {});
+    Set<String> files = store.list("").keySet();
+    BlockStore next =
+        new BlockStore(
+            Reflection.newProxy(
+                ObjectStore.class,
+                (proxy, method, arguments) ->
+                    method.getName().equals("listArchived")
+                        ? files
+                        : method.invoke(store, arguments)));
+    AtomicLong written = new AtomicLong();
+
+    assertThat(next.contains(block)).isFalse();
+    next.put(CONTENT, written::addAndGet);
+    next.put(CONTENT, written::addAndGet);
+
+    assertThat(written).hasValue(block.getStoredBytes());
+    assertThat(store.list("")).containsOnlyKeys(files);
+  }
+
+  @Test
   void reusesTheBlocksOfAnInterruptedBackup() throws IOException {
     new BlockStore(store).put(CONTENT, bytes -> {});
     BlockStore next = new BlockStore(store);

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.storage.ObjectStore;
+import org.tallyring.storage.StoreException;
 import org.tallyring.topology.window.Calendar;
 
 /**
@@ -97,10 +98,8 @@ public final class DirectoryTarget implements Target {
         "--to: cannot write "
             + path
             + ": "
-            + e.getClass().getSimpleName()
-            + " "
-            + e.getMessage()
-            + ". Check its permissions and free space, then run the export again to resume",
+            + StoreException.explain(e)
+            + ", then run the export again to resume",
         e);
   }
 

@@ -1,7 +1,9 @@
 package org.tallyring.export;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
@@ -9,6 +11,7 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.storage.StoreException;
 
 /**
  * Exports a namespace, once or continuously. The process can be killed at any time: the next run
@@ -21,11 +24,14 @@ public final class ExportRun {
   /** In follow mode, requests are retried indefinitely. */
   private static final Duration FOLLOW_RETRY_TIMEOUT = Duration.ofDays(10_000);
 
+  private static final Duration STORE_RETRY_DELAY = Duration.ofSeconds(10);
+
   private final Supplier<ServerConnection> connections;
   private final Scope scope;
   private final Target.Opener opener;
   private final ExportListener listener;
-  private volatile boolean stopped;
+  private final CountDownLatch stopped = new CountDownLatch(1);
+  private long completedScans;
 
   public ExportRun(
       Supplier<ServerConnection> connections,
@@ -54,15 +60,39 @@ public final class ExportRun {
     try (ServerConnection connection = connections.get();
         Corrections corrections = new Corrections(connections.get(), scope.namespace())) {
       Rankings rankings = rankings(connection, FOLLOW_RETRY_TIMEOUT);
-      while (!stopped) {
-        run(rankings, corrections);
+      while (!isStopped()) {
+        followUntilRescan(rankings, corrections);
       }
     }
   }
 
+  /**
+   * After a failure of S3, the next scan locks and reads it again, because another export may have
+   * run.
+   */
+  private void followUntilRescan(Rankings rankings, Corrections corrections) {
+    long scansBefore = completedScans;
+    try {
+      run(rankings, corrections);
+    } catch (ConnectorException e) {
+      if (completedScans == 0 || isStopped() || !(e.getCause() instanceof StoreException failure)) {
+        throw e;
+      }
+      listener.waiting(ConnectorException.failed("--to: " + failure.getMessage(), failure));
+      if (completedScans == scansBefore
+          && Uninterruptibles.awaitUninterruptibly(stopped, STORE_RETRY_DELAY)) {
+        throw e;
+      }
+    }
+  }
+
+  private boolean isStopped() {
+    return stopped.getCount() == 0;
+  }
+
   /** Stops the export after the current window. */
   public void stop() {
-    stopped = true;
+    stopped.countDown();
   }
 
   private Rankings rankings(ServerConnection connection, Duration retryTimeout) {
@@ -78,9 +108,10 @@ public final class ExportRun {
       corrections.beginScan(definition.getRevision());
     }
     try (Target target = opener.open(definition.getUid(), Namespaces.calendar(definition))) {
-      Export export = new Export(rankings, target, scope, definition, listener, () -> stopped);
+      Export export = new Export(rankings, target, scope, definition, listener, this::isStopped);
       List<Series> all = export.writeAll();
       if (corrections != null) {
+        completedScans++;
         listener.caughtUp(all);
         export.follow(corrections);
       }

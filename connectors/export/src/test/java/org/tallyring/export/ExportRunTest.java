@@ -3,8 +3,10 @@ package org.tallyring.export;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,6 +28,8 @@ import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.storage.DirectoryStore;
+import org.tallyring.storage.ObjectStore;
+import org.tallyring.storage.StoreException;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -41,6 +45,8 @@ final class ExportRunTest {
 
   private final List<String> notifications = new ArrayList<>();
   private int probes;
+  private Runnable onCaughtUp = () -> {};
+  private boolean lockHasExpired;
 
   @BeforeEach
   void start() throws IOException {
@@ -53,6 +59,10 @@ final class ExportRunTest {
   }
 
   private Series export(long top, String... where) {
+    return run(top, where).once().get(0);
+  }
+
+  private ExportRun run(long top, String... where) {
     ExportListener listener =
         new ExportListener() {
           @Override
@@ -84,7 +94,9 @@ final class ExportRunTest {
           }
 
           @Override
-          public void caughtUp(List<Series> all) {}
+          public void caughtUp(List<Series> all) {
+            onCaughtUp.run();
+          }
         };
     Scope scope =
         new Scope(
@@ -97,14 +109,29 @@ final class ExportRunTest {
             Stream.of(where).flatMap(text -> FilterText.parse(text).stream()).toList(),
             List.of());
     return new ExportRun(
-            rankings::connection, scope, target(scope.describeRows("top " + top)), listener)
-        .once()
-        .get(0);
+        rankings::connection, scope, target(scope.describeRows("top " + top)), listener);
   }
 
   private Target.Opener target(String rows) {
-    return DirectoryTarget.at(
-        () -> new DirectoryStore(exportDirectory), new JsonLinesFormat(), "shop", rows);
+    return DirectoryTarget.at(this::store, new JsonLinesFormat(), "shop", rows);
+  }
+
+  /** A directory whose lock can expire, like that of S3. */
+  private ObjectStore store() {
+    ObjectStore store = new DirectoryStore(exportDirectory);
+    lockHasExpired = false;
+    return Reflection.newProxy(
+        ObjectStore.class,
+        (proxy, method, arguments) -> {
+          if (lockHasExpired && method.getName().matches("commit|write|delete")) {
+            throw new StoreException("the lock has expired", "Check the connection", null);
+          }
+          try {
+            return method.invoke(store, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getTargetException();
+          }
+        });
   }
 
   /** The {@code key=count} rows of each file, by file name. */
@@ -139,6 +166,23 @@ final class ExportRunTest {
     assertThat(files())
         .isEqualTo(
             Map.of("2023-11-13T16.jsonl", List.of("c=1"), "2023-11-14T21.jsonl", List.of("a=5")));
+  }
+
+  @Test
+  void aFollowerLocksAgainAfterItsLockHasExpired() throws IOException {
+    ExportRun run = run(Scope.ALL);
+    onCaughtUp =
+        () -> {
+          lockHasExpired = true;
+          rankings.count(-1, 0, Map.of("a", 5L));
+          rankings.advance(1);
+          onCaughtUp = run::stop;
+        };
+
+    run.follow();
+
+    assertThat(notifications).containsOnlyOnce("waiting");
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T23.jsonl", List.of("a=5")));
   }
 
   @Test

@@ -41,6 +41,8 @@ import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.RankedKey;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.proto.v1.TopKServiceGrpc;
+import org.tallyring.proto.v1.WatchEventsRequest;
+import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -141,6 +143,12 @@ final class FakeRankings implements AutoCloseable {
   }
 
   private final class Admin extends AdminServiceGrpc.AdminServiceImplBase {
+    @Override
+    public void watchEvents(
+        WatchEventsRequest request, StreamObserver<WatchEventsResponse> observer) {
+      observer.onNext(WatchEventsResponse.newBuilder().setResumeToken("start").build());
+    }
+
     @Override
     public void getNamespace(
         GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> observer) {

@@ -5,6 +5,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Files under a directory or an S3 prefix, named by relative paths with slashes. A write is atomic
@@ -34,6 +35,14 @@ public interface ObjectStore extends AutoCloseable {
    */
   NavigableMap<String, Long> list(String directory) throws IOException;
 
+  /**
+   * The files in a directory that are listed, but must be restored from a tier such as Glacier to
+   * be read.
+   */
+  default Set<String> listArchived(String directory) throws IOException {
+    return Set.of();
+  }
+
   /** Reads a file; empty if it does not exist. */
   Optional<byte[]> read(String name) throws IOException;
 
@@ -56,7 +65,8 @@ public interface ObjectStore extends AutoCloseable {
    * Creates a file. Unlike {@link #write}, a stalled request cannot replace that of the next
    * writer.
    *
-   * @throws IOException also if the file exists
+   * @throws IOException also if the file exists, unless it may be from an earlier attempt of this
+   *     call
    */
   default void create(String name, byte[] content) throws IOException {
     if (read(name).isPresent()) {

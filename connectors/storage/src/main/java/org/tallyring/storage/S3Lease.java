@@ -1,5 +1,6 @@
 package org.tallyring.storage;
 
+import com.google.common.primitives.Longs;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.function.LongSupplier;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.utils.Md5Utils;
 
 /**
  * An exclusive lock on an S3 prefix that expires when its process dies. Thread-safe.
@@ -85,7 +87,10 @@ final class S3Lease implements AutoCloseable {
         .forEach(object -> locks.put(object.key(), object.lastModified()));
     Instant now = locks.remove(key);
     if (now == null) {
-      throw new IOException("the server does not list a new object at once, which locking needs");
+      throw new StoreException(
+          "the server does not list a new object at once, which locking needs",
+          "Use a server with consistent listings",
+          null);
     }
     for (Map.Entry<String, Instant> lock : Map.copyOf(locks).entrySet()) {
       if (lock.getValue().plus(term).isBefore(now)) {
@@ -100,9 +105,12 @@ final class S3Lease implements AutoCloseable {
   private long write() {
     long startNanos = nanoTime.getAsLong();
     // Unique content, because a server may keep the timestamp of an unchanged object.
+    byte[] content = Longs.toByteArray(startNanos);
+    // A bucket with Object Lock rejects a write without a checksum.
     client.putObject(
-        request -> request.bucket(location.bucket()).key(key),
-        RequestBody.fromString(Long.toString(startNanos)));
+        request ->
+            request.bucket(location.bucket()).key(key).contentMD5(Md5Utils.md5AsBase64(content)),
+        RequestBody.fromBytes(content));
     return startNanos;
   }
 
@@ -128,8 +136,10 @@ final class S3Lease implements AutoCloseable {
   /** Fails if another process may have taken the lock. */
   void requireHeld() throws IOException {
     if (!isHeld()) {
-      throw new IOException(
-          "the lock has expired, because the server was slow or unreachable, or this process was paused");
+      throw new StoreException(
+          "the lock has expired, because the server was slow or unreachable, or this process was paused",
+          "Check the connection to the server",
+          null);
     }
   }
 

@@ -1,28 +1,36 @@
 package org.tallyring.storage;
 
+import com.google.common.base.Strings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
-import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /** Stores files as objects under a prefix of an S3 bucket. */
@@ -32,6 +40,9 @@ public final class S3Store implements ObjectStore {
 
   /** A larger file is uploaded in parts of this size. S3 allows 10,000 parts. */
   private static final int PART_BYTES = 16 << 20;
+
+  /** Intelligent-Tiering archives an object after 90 days at the earliest. */
+  private static final Duration MIN_TIERING_AGE = Duration.ofDays(89);
 
   private final S3Location location;
   private final S3Client client;
@@ -64,10 +75,16 @@ public final class S3Store implements ObjectStore {
    */
   public static S3Store open(S3Location location, Duration lockTerm, Consumer<String> notes) {
     try {
-      return new S3Store(location, S3Clients.create(location.endpoint()), lockTerm, notes);
+      return new S3Store(location, S3Clients.builder(location.endpoint()).build(), lockTerm, notes);
     } catch (SdkException e) {
       throw ConnectorException.failed(
           "cannot find the region of " + location + ". Set AWS_REGION, or pass --endpoint", e);
+    } catch (IllegalArgumentException | IllegalStateException | UncheckedIOException e) {
+      throw ConnectorException.failed(
+          "cannot read the AWS configuration: "
+              + e.getMessage()
+              + ". Check the profile files and the AWS_ variables",
+          e);
     }
   }
 
@@ -91,22 +108,53 @@ public final class S3Store implements ObjectStore {
   @Override
   public NavigableMap<String, Long> list(String directory) throws IOException {
     NavigableMap<String, Long> files = new TreeMap<>();
-    run(
-        () ->
-            client
-                .listObjectsV2Paginator(
-                    request -> request.bucket(location.bucket()).prefix(key(directory)))
-                .contents()
-                .forEach(
-                    object ->
-                        files.put(
-                            object.key().substring(location.prefix().length()), object.size())));
+    run(() -> objects(directory).forEach(object -> files.put(name(object), object.size())));
     // Some tools create an empty object for each directory.
     files
         .keySet()
         .removeIf(
             name -> name.isEmpty() || name.endsWith("/") || name.startsWith(S3Lease.DIRECTORY));
     return files;
+  }
+
+  @Override
+  public Set<String> listArchived(String directory) throws IOException {
+    Set<String> names = new HashSet<>();
+    run(() -> objects(directory).filter(this::isArchived).map(this::name).forEach(names::add));
+    return names;
+  }
+
+  private boolean isArchived(S3Object object) {
+    return switch (Strings.nullToEmpty(object.storageClassAsString())) {
+      case "GLACIER", "DEEP_ARCHIVE" -> true;
+      case "INTELLIGENT_TIERING" ->
+          object.lastModified().plus(MIN_TIERING_AGE).isBefore(Instant.now())
+              && isInArchiveTier(object.key());
+      default -> false;
+    };
+  }
+
+  /** A listing does not show the tier. */
+  private boolean isInArchiveTier(String key) {
+    try {
+      return client
+              .headObject(request -> request.bucket(location.bucket()).key(key))
+              .archiveStatus()
+          != null;
+    } catch (NoSuchKeyException prunedMeanwhile) {
+      return false;
+    }
+  }
+
+  private Stream<S3Object> objects(String directory) {
+    return client
+        .listObjectsV2Paginator(request -> request.bucket(location.bucket()).prefix(key(directory)))
+        .contents()
+        .stream();
+  }
+
+  private String name(S3Object object) {
+    return object.key().substring(location.prefix().length());
   }
 
   @Override
@@ -251,7 +299,8 @@ public final class S3Store implements ObjectStore {
   @Override
   public void create(String name, byte[] content) throws IOException {
     change(
-        () ->
+        () -> {
+          try {
             client.putObject(
                 request ->
                     request
@@ -259,7 +308,14 @@ public final class S3Store implements ObjectStore {
                         .key(key(name))
                         .ifNoneMatch("*")
                         .contentMD5(md5(content)),
-                RequestBody.fromBytes(content)));
+                RequestBody.fromBytes(content));
+          } catch (S3Exception e) {
+            // An attempt whose response was lost, or was an error, may have stored the object.
+            if (e.statusCode() != 412 || !Arrays.equals(get(name, null), content)) {
+              throw e;
+            }
+          }
+        });
   }
 
   private static String md5(byte[] content) {
@@ -290,31 +346,16 @@ public final class S3Store implements ObjectStore {
     void run() throws IOException;
   }
 
-  private static void run(Requests requests) throws IOException {
+  private StoreException failure(SdkException e) {
+    return S3Errors.of(e, client.serviceClientConfiguration().region().id());
+  }
+
+  private void run(Requests requests) throws IOException {
     try {
       requests.run();
     } catch (SdkException e) {
       throw failure(e);
     }
-  }
-
-  private static IOException failure(SdkException e) {
-    if (e instanceof AwsServiceException rejected && rejected.awsErrorDetails() != null) {
-      return new IOException(
-          "the S3 server returned %d %s"
-              .formatted(
-                  rejected.statusCode(),
-                  Objects.requireNonNullElse(rejected.awsErrorDetails().errorCode(), ""))
-              .strip(),
-          e);
-    }
-    String message = String.valueOf(e.getMessage());
-    // The SDK lists the failure of every credential source.
-    return new IOException(
-        message.startsWith("Unable to load credentials")
-            ? "no S3 credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE"
-            : message,
-        e);
   }
 
   @Override

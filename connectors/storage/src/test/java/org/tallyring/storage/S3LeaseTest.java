@@ -56,7 +56,9 @@ final class S3LeaseTest {
       holder.renew();
 
       assertThatCode(rival::requireHeld).doesNotThrowAnyException();
-      assertThatThrownBy(holder::requireHeld).hasMessageContaining("the lock has expired");
+      assertThatThrownBy(holder::requireHeld)
+          .isInstanceOf(StoreException.class)
+          .hasMessageContaining("the lock has expired");
     }
   }
 
