@@ -21,8 +21,8 @@ import software.amazon.awssdk.utils.IoUtils;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
- * Tries the sources of the SDK's default chain in its order. Unlike that chain, it rereads changed
- * profiles, and reports the failures of only the configured sources. Thread-safe.
+ * Tries the sources of the SDK's default chain in its order. Unlike that chain, it reports the
+ * failures of only the configured sources. Thread-safe.
  */
 final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
 

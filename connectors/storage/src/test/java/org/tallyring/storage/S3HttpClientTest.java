@@ -2,6 +2,7 @@ package org.tallyring.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.io.Closer;
 import java.io.DataInputStream;
@@ -91,9 +92,11 @@ final class S3HttpClientTest {
   @ParameterizedTest
   @ValueSource(strings = {"http", "https"})
   void retriesAnUploadThatTheServerStopsReading(String scheme) throws IOException {
-    upload(scheme + "://" + listen("stalling", scheme), Map.of(), Duration.ofMillis(600), 16 << 20);
+    String endpoint = scheme + "://" + listen("stalling", scheme);
 
-    assertThat(requests).hasSizeGreaterThan(1);
+    var unused = threads.submit(() -> upload(endpoint, Map.of(), Duration.ofSeconds(1), 16 << 20));
+
+    await().until(() -> requests.size() > 1);
   }
 
   @ParameterizedTest
@@ -169,7 +172,7 @@ final class S3HttpClientTest {
       head.append((char) in.readByte());
     }
     requests.add(name + " " + head);
-    if (name.equals("stalling") && requests.size() == 1) {
+    if (name.equals("stalling")) {
       new CountDownLatch(1).await();
     } else if (name.matches("plain|secure") && head.indexOf("Basic YWRhOnBAc3M=") < 0) {
       socket

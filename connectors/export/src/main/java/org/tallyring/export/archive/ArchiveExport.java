@@ -12,6 +12,7 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.storage.ObjectStore;
+import org.tallyring.storage.StoreException;
 
 /** Keeps the event archive of a namespace up to date. Only {@link #stop} is thread-safe. */
 public final class ArchiveExport {
@@ -105,19 +106,10 @@ public final class ArchiveExport {
       throw ConnectorException.failed(
           "--to: " + store.describe("") + " is locked by another export; run one at a time", e);
     } catch (IOException e) {
-      String problem =
-          "cannot write "
-              + store.describe("")
-              + ": "
-              + e.getClass().getSimpleName()
-              + " "
-              + e.getMessage();
+      String problem = "cannot write " + store.describe("") + ": " + StoreException.explain(e);
       if (!hasCaughtUp || settings.interval == null || stopped.getCount() == 0) {
         throw ConnectorException.failed(
-            "--to: "
-                + problem
-                + ". Check its permissions and free space, then run the export again to resume",
-            e);
+            "--to: " + problem + ", then run the export again to resume", e);
       }
       listener.note(problem + "; retrying");
       return false;
