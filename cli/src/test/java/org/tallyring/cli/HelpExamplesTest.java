@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Strings;
-import com.google.common.collect.Iterables;
 import com.sun.net.httpserver.HttpServer;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
@@ -17,6 +16,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ final class HelpExamplesTest {
         new Console(InputStream.nullInputStream(), discarded, discarded, Terminal.NONE);
     tally = Tally.commandLine(console, new ServerRoles(console));
     cluster =
-        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .fallbackHandlerRegistry(
                 new HandlerRegistry() {
                   @Override
@@ -88,7 +88,7 @@ final class HelpExamplesTest {
                 })
             .build()
             .start();
-    s3 = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    s3 = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     s3.createContext(
         "/",
         exchange -> {
@@ -142,7 +142,8 @@ final class HelpExamplesTest {
     if (ONLY_PARSED.matcher(example).find()) {
       return;
     }
-    CommandSpec command = Iterables.getLast(parsed.asCommandLineList()).getCommandSpec();
+    List<CommandLine> path = parsed.asCommandLineList();
+    CommandSpec command = path.get(path.size() - 1).getCommandSpec();
     redirectPaths(command, words, example, directory);
     redirectAddresses(command, words);
 

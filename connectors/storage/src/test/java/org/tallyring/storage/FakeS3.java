@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Queue;
@@ -27,7 +28,8 @@ final class FakeS3 implements AutoCloseable {
   volatile String lastAuthorization = "";
 
   private final Map<String, byte[]> objects = new ConcurrentHashMap<>();
-  private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+  private final HttpServer server =
+      HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
   FakeS3() throws IOException {
     server.createContext("/bucket", this::serve);
