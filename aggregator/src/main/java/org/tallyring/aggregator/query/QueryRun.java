@@ -264,8 +264,35 @@ final class QueryRun {
             });
   }
 
-  /** Pins the rankings with an empty page, and then finds the row before the offset in them. */
+  /** Drops the first rows of a first page. */
+  private static Page withoutFirst(int rows, Page page) {
+    PeriodResult all = page.result();
+    ScanGroup root = all.scan().getGroups(0);
+    List<QueryRow> ranked = all.keyRows().getOrDefault(root.getId(), List.of());
+    int dropped = Math.min(rows, ranked.size());
+    ScanGroup rest =
+        root.toBuilder()
+            .clearRows()
+            .addAllRows(root.getRowsList().subList(dropped, ranked.size()))
+            .build();
+    return new Page(
+        new PeriodResult(
+            all.time(),
+            all.scan().toBuilder().setGroups(0, rest).build(),
+            Map.of(root.getId(), ranked.subList(dropped, ranked.size())),
+            all.rangesTotal()),
+        page.cursor().toBuilder().setRows(dropped).build());
+  }
+
+  /**
+   * A page near the top takes one round, and no sorted ranking. For any other, pins the rankings
+   * with an empty page, and then finds the row before the offset in them.
+   */
   private CompletableFuture<Page> pageAtOffset(TimedScan time) {
+    if (plan.request().getOffset() <= Limits.RANKED_KEYS - plan.k()) {
+      int offset = (int) plan.request().getOffset();
+      return page(time, cursor, offset + plan.k()).thenApply(page -> withoutFirst(offset, page));
+    }
     return page(time, cursor, 0)
         .thenCompose(
             empty -> {

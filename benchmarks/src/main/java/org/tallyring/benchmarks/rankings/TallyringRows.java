@@ -5,9 +5,9 @@ import static org.tallyring.benchmarks.rankings.Events.SCORES;
 
 import com.google.common.util.concurrent.AsyncCallable;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -21,7 +21,6 @@ import org.tallyring.client.Query;
 import org.tallyring.client.RecordTotals;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
-import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.proto.v1.QueryResponse;
@@ -49,12 +48,8 @@ final class TallyringRows implements AutoCloseable {
   private final TallyringClient shop;
   private final TallyringClient tenant;
   private final NetworkLoop loop = NetworkLoop.start("readers");
-  private final ShardChannels channels =
-      new ShardChannels(
-          address -> loop.connect(NettyChannelBuilder.forTarget(address).usePlaintext()));
-
-  /** The client library would retry failed queries, and hide them. */
-  private final QueryServiceGrpc.QueryServiceFutureStub queries;
+  private final List<ManagedChannel> channels;
+  private int nextChannel;
 
   private final Set<String> loaded = new HashSet<>();
   private long viewsExpireAt = System.nanoTime();
@@ -68,7 +63,11 @@ final class TallyringRows implements AutoCloseable {
     this.warmUp = warmUp;
     shop = TallyringClient.builder().servers(address).namespace(SHOP).build();
     tenant = TallyringClient.builder().servers(address).namespace(TENANT).build();
-    queries = QueryServiceGrpc.newFutureStub(channels.channel(address));
+    channels =
+        Stream.generate(
+                () -> loop.connect(NettyChannelBuilder.forTarget(address).usePlaintext()).build())
+            .limit(RANK_CALLERS + 1)
+            .toList();
     shop.namespaces().create(SHOP, List.of(CLICKS));
     shop.namespaces().addLabel(SHOP, CLICKS, Events.COUNTRY);
     shop.namespaces().createMetric(SHOP, SCORES, MetricOptions.defaults().max());
@@ -128,9 +127,11 @@ final class TallyringRows implements AutoCloseable {
   }
 
   private void measureRanks(String row, Query ranking, List<Caller> small) {
-    Caller caller = caller(SHOP, () -> ranking.rankOf(events.anyKey(), 0));
-    table.measure(
-        row, cpu, Collections.nCopies(RANK_CALLERS, caller), Duration.ZERO, warmUp, 1, small);
+    List<Caller> callers =
+        Stream.generate(() -> caller(SHOP, () -> ranking.rankOf(events.anyKey(), 0)))
+            .limit(RANK_CALLERS)
+            .toList();
+    table.measure(row, cpu, callers, Duration.ZERO, warmUp, 1, small);
   }
 
   private void measurePolls(String row, List<Caller> callers, List<Caller> small) {
@@ -192,7 +193,12 @@ final class TallyringRows implements AutoCloseable {
     return rankings.map(ranking -> caller(SHOP, () -> ranking)).toList();
   }
 
+  /**
+   * Each caller has its own connection, as with Redis. The client library would hide failures by
+   * retries.
+   */
   private Caller caller(String namespace, Supplier<Query> query) {
+    var queries = QueryServiceGrpc.newFutureStub(channels.get(nextChannel++ % channels.size()));
     AsyncCallable<QueryResponse> call =
         () ->
             queries
@@ -209,7 +215,7 @@ final class TallyringRows implements AutoCloseable {
   public void close() {
     shop.close();
     tenant.close();
-    channels.close();
+    channels.forEach(ManagedChannel::shutdownNow);
     loop.close();
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntToLongFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -72,11 +73,16 @@ final class KeyRanking {
   /** The rows of those slots that are ranked. The slots must ascend. */
   RankedRows rowsOf(int... slots) {
     RankedRows.Builder found = new RankedRows.Builder(plan(), changed.keys, slots.length);
+    IntUnaryOperator inChanged = changed.finder();
+    IntUnaryOperator inOutdated = outdated.finder();
+    IntUnaryOperator inBase = base.finder();
     for (int slot : slots) {
-      RankedRows rows = changed.find(slot) >= 0 || outdated.find(slot) >= 0 ? changed : base;
-      int row = rows.find(slot);
+      int row = inChanged.applyAsInt(slot);
+      int baseRow = row >= 0 || inOutdated.applyAsInt(slot) >= 0 ? -1 : inBase.applyAsInt(slot);
       if (row >= 0) {
-        found.add(rows, row);
+        found.add(changed, row);
+      } else if (baseRow >= 0) {
+        found.add(base, baseRow);
       }
     }
     return found.build();
@@ -93,8 +99,9 @@ final class KeyRanking {
    */
   KeyRanking replace(RankedRows before, RankedRows after) {
     RankedRows.Builder ofBase = new RankedRows.Builder(plan(), after.keys, before.size());
+    IntUnaryOperator inChanged = changed.finder();
     for (int row = 0; row < before.size(); row++) {
-      if (changed.find(before.slots[row]) < 0) {
+      if (inChanged.applyAsInt(before.slots[row]) < 0) {
         ofBase.add(before, row);
       }
     }

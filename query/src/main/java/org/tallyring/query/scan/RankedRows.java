@@ -111,6 +111,19 @@ final class RankedRows {
     return Arrays.binarySearch(slots, slot);
   }
 
+  /** As {@link #find}, for ascending slots. Each search continues from the previous one. */
+  IntUnaryOperator finder() {
+    int[] from = {0};
+    return slot -> {
+      int step = 1;
+      while (from[0] + step < size() && slots[from[0] + step] <= slot) {
+        from[0] += step;
+        step *= 2;
+      }
+      return Arrays.binarySearch(slots, from[0], Math.min(size(), from[0] + step), slot);
+    };
+  }
+
   long timeMillis(int row) {
     return times.length == 0 ? 0 : times[row];
   }
