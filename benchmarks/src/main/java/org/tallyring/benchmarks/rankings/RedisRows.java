@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.tallyring.benchmarks.rankings.Callers.Caller;
@@ -82,7 +83,9 @@ final class RedisRows {
       members.forEach(
           member ->
               Collections.addAll(
-                  words, Integer.toString(member.getCount()), ZipfKeys.key(member.getElement())));
+                  words,
+                  Integer.toString(member.getCount()),
+                  ZipfKeys.key(Objects.requireNonNull(member.getElement()))));
       connection.call(words.toArray(String[]::new));
     }
   }
