@@ -90,7 +90,7 @@ final class Backlog {
   }
 
   /**
-   * Holds a row.
+   * Holds a row, unless the backlog has drained since {@link #bypass}.
    *
    * @throws IllegalStateException if the backlog is closed
    */
@@ -103,6 +103,12 @@ final class Backlog {
       throw new IllegalStateException("client: closed (expected: open)");
     }
     if (heldMetrics.isEmpty()) {
+      // A busy caller waits for the lock during each drain. Holding its row would hold the next
+      // ones
+      // too, until another drain, and so on.
+      if (appendToLane(row, bytes, location, future)) {
+        return;
+      }
       holdsAll = true;
       loop.execute(this::start);
     }
@@ -110,7 +116,25 @@ final class Backlog {
     arrivals.add(new Entry(added++, row, bytes, location, future, loop.nanoTime()));
   }
 
-  /** The number of rows added so far. */
+  private boolean appendToLane(
+      Row row,
+      int bytes,
+      @Nullable SourceLocation location,
+      @Nullable CompletableFuture<RecordResult> future) {
+    Lanes open = lanes.get();
+    Row resolved = resolve(row, location);
+    if (open == null || resolved == null || (location != null && results.broken() != null)) {
+      return false;
+    }
+    try {
+      open.append(resolved, bytes, location, future, Intake.NOW);
+      return true;
+    } catch (IllegalStateException laneClosed) {
+      return false;
+    }
+  }
+
+  /** The number of rows held so far. */
   synchronized long added() {
     return added;
   }

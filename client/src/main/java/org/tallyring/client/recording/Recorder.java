@@ -36,7 +36,7 @@ public final class Recorder implements AutoCloseable {
   private final ByteBudget budget;
   private final RecordingCounts counts = new RecordingCounts();
   private final Results results;
-  private final Backlog backlog;
+  final Backlog backlog;
   private final Function<ClusterTopology, Lanes> newLanes;
   private final Consumer<ClusterTopology> listener = this::topologyChanged;
   private final AtomicBoolean closing = new AtomicBoolean();

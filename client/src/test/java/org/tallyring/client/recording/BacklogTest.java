@@ -125,6 +125,30 @@ final class BacklogTest {
     assertThat(harness.recorder.broken()).isNotNull();
   }
 
+  /** Its caller chose the backlog during a drain, and got the lock afterwards. */
+  @Test
+  void aRowThatArrivesAfterTheDrainDoesNotHoldItsSuccessors() {
+    harness.recorder.backlog.add(row("clicks", null), 0, null, null);
+
+    assertThat(harness.recorder.backlog.bypass(row("clicks", null), null)).isNotNull();
+    harness.advance(Duration.ofSeconds(1));
+    assertThat(deltas()).containsExactly(1L);
+    assertThat(harness.recorder.recorded()).isOne();
+  }
+
+  @Test
+  void aRowThatArrivesAfterTheDrainDoesNotOvertakeAFailedRowOfItsSource() {
+    failLookups();
+    SourceSection part = new SourceSection("log", "0", new long[] {SourceSection.NOTHING}, 1);
+    harness.recorder.recordFrom(part, 0, row("tips", "1"));
+    harness.advance(DEADLINE.multipliedBy(2));
+    harness.recorder.backlog.add(row("clicks", null), 0, new SourceLocation(part, 1, 0), null);
+    harness.advance(Duration.ofSeconds(1));
+
+    assertThat(deltas()).isEmpty();
+    assertThat(harness.failures).hasSize(2);
+  }
+
   @Test
   void heldRowsKeepTheirAge() {
     CompletableFuture<NamespaceDefinition> slow = new CompletableFuture<>();
