@@ -79,15 +79,20 @@ final class MetricOptionsTest {
   }
 
   private void snapshot() {
-    Iterators.getLast(
-        admin.createSnapshot(
-            CreateSnapshotRequest.newBuilder().setName("saved").setNamespace("shop").build()));
+    var unused =
+        Iterators.getLast(
+            admin.createSnapshot(
+                CreateSnapshotRequest.newBuilder().setName("saved").setNamespace("shop").build()));
   }
 
   private void restore(String namespace) {
-    Iterators.getLast(
-        admin.restoreSnapshot(
-            RestoreSnapshotRequest.newBuilder().setName("saved").setNamespace(namespace).build()));
+    var unused =
+        Iterators.getLast(
+            admin.restoreSnapshot(
+                RestoreSnapshotRequest.newBuilder()
+                    .setName("saved")
+                    .setNamespace(namespace)
+                    .build()));
     cluster.tell();
   }
 

@@ -454,7 +454,7 @@ class EventsModelTest {
       String name = "rule-" + random.nextInt(4);
       changed.removeIf(rule -> rule.getName().equals(name));
       if (random.nextInt(4) > 0) {
-        changed.add(rule(name, uid));
+        changed.add(rule(name));
       }
       rules.set(uid, changed);
       NamespaceDefinition.Builder definition =
@@ -479,7 +479,7 @@ class EventsModelTest {
       return Batches.definition(definition);
     }
 
-    private ThresholdRule rule(String name, int uid) {
+    private ThresholdRule rule(String name) {
       long limit = 1 + random.nextInt(8);
       ThresholdRule.Builder rule =
           ThresholdRule.newBuilder()
