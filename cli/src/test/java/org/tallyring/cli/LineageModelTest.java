@@ -1,5 +1,6 @@
 package org.tallyring.cli;
 
+import org.tallyring.testkit.Tier;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
@@ -25,7 +26,7 @@ import org.tallyring.testkit.Seed;
 final class LineageModelTest {
 
   private static final List<String> KEYS = List.of("a1", "a2", "a3", "b1", "b2", "c1");
-  private static final int ROUNDS = 6;
+  private static final int ROUNDS = Tier.isSoak() ? 60 : 4;
 
   private final Random random = new Random(Seed.get());
   private final Map<String, Long> counts = new HashMap<>();

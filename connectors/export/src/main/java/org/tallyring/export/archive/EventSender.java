@@ -1,5 +1,6 @@
 package org.tallyring.export.archive;
 
+import java.util.Set;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ final class EventSender {
   private final SourceRecorder source;
   private final String part;
   private final long counted;
-  private final NamespaceDefinition target;
+  private final Set<String> refilled;
   private final Map<String, MetricDefinition> metrics;
   private final ReplayedIds ids;
   private final Rejections rejections;
@@ -38,18 +39,21 @@ final class EventSender {
 
   private boolean hasUndoneSamples;
 
-  /** Continues a part whose highest position is {@code counted}. */
+  /**
+ * Continues a part whose highest position is {@code counted}.
+ *
+ * @param refilled the metrics that the target has lost with their positions, but not their ids
+ */
   EventSender(
       SourceRecorder source,
       String part,
       long counted,
-      NamespaceDefinition target,
-      ReplayedIds ids,
+      NamespaceDefinition target, Set<String> refilled, ReplayedIds ids,
       Rejections rejections) {
     this.source = source;
     this.part = part;
     this.counted = counted;
-    this.target = target;
+    this.refilled = refilled;
     this.ids = ids;
     this.rejections = rejections;
     metrics = Maps.uniqueIndex(target.getMetricsList(), MetricDefinition::getName);
@@ -100,14 +104,12 @@ final class EventSender {
 
   private void sendHeld(long position) {
     ArchivedRow first = held.get(0).row;
-    boolean withId = ids.claim(first);
+    boolean withId = ids.claim(first) && !Iterables.any(held, amount -> refilled.contains(amount.row.metric()));
     if (first.position() > counted) {
       send(held, position, withId);
     } else {
-      // Each metric has its own positions, so only some amounts may have counted. And a metric that
-      // was deleted from the target has lost its counts, but not their ids.
-      boolean keepsId =
-          withId && held.size() == 1 && !target.containsDeletedMetrics(first.metric());
+      // Each metric has its own positions, so only some amounts may have counted.
+boolean keepsId = withId && held.size() == 1;
       held.forEach(amount -> send(List.of(amount), amount.row.position(), keepsId));
     }
     held.clear();
