@@ -1,6 +1,5 @@
 package org.tallyring.cli;
 
-import org.tallyring.testkit.Tier;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /**
  * Deletes, restores and replays a namespace whose name is reused. The model is a count per key: a

@@ -237,8 +237,10 @@ public final class ArchiveReplay {
         throw ConnectorException.failed(
             "namespace " + target.namespace() + " has just been replaced. Run the replay again");
       }
-      Set<String> refilled = work.selection instanceof Recount ? prepared.getDeletedMetricsMap().keySet() : Set.of();
-EventSender sender = new EventSender(source, part, counted, prepared, refilled, ids, rejections);
+      Set<String> refilled =
+          work.selection instanceof Recount ? prepared.getDeletedMetricsMap().keySet() : Set.of();
+      EventSender sender =
+          new EventSender(source, part, counted, prepared, refilled, ids, rejections);
       for (int i = 0; i < files.size(); i++) {
         read(
             files.get(i),

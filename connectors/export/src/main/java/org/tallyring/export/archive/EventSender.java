@@ -1,12 +1,12 @@
 package org.tallyring.export.archive;
 
-import java.util.Set;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.tallyring.client.Increment;
 import org.tallyring.client.SourceRecorder;
 import org.tallyring.files.Rejections;
@@ -40,15 +40,17 @@ final class EventSender {
   private boolean hasUndoneSamples;
 
   /**
- * Continues a part whose highest position is {@code counted}.
- *
- * @param refilled the metrics that the target has lost with their positions, but not their ids
- */
+   * Continues a part whose highest position is {@code counted}.
+   *
+   * @param refilled the metrics that the target has lost with their positions, but not their ids
+   */
   EventSender(
       SourceRecorder source,
       String part,
       long counted,
-      NamespaceDefinition target, Set<String> refilled, ReplayedIds ids,
+      NamespaceDefinition target,
+      Set<String> refilled,
+      ReplayedIds ids,
       Rejections rejections) {
     this.source = source;
     this.part = part;
@@ -104,12 +106,13 @@ final class EventSender {
 
   private void sendHeld(long position) {
     ArchivedRow first = held.get(0).row;
-    boolean withId = ids.claim(first) && !Iterables.any(held, amount -> refilled.contains(amount.row.metric()));
+    boolean withId =
+        ids.claim(first) && !Iterables.any(held, amount -> refilled.contains(amount.row.metric()));
     if (first.position() > counted) {
       send(held, position, withId);
     } else {
       // Each metric has its own positions, so only some amounts may have counted.
-boolean keepsId = withId && held.size() == 1;
+      boolean keepsId = withId && held.size() == 1;
       held.forEach(amount -> send(List.of(amount), amount.row.position(), keepsId));
     }
     held.clear();
