@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +16,7 @@ import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.counts.ValueCells;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.Deletions;
@@ -46,6 +46,7 @@ public final class LabelledCounts {
   private List<String> labels;
   private final LabelSets sets;
 
+  private final MetricCounts metric;
   private final MetricCounts counts;
   private final History history;
   private final DailyLabelLimits limits;
@@ -70,6 +71,7 @@ public final class LabelledCounts {
       MetricBuckets buckets,
       History history) {
     this.history = history;
+    this.metric = metric;
     this.limits = new DailyLabelLimits(labels.size());
     this.labels = List.copyOf(labels);
     this.sets = new LabelSets(keys, labels.size());
@@ -128,11 +130,9 @@ public final class LabelledCounts {
 
   /** Removes the counts of some keys. */
   void remove(BitSet keySlots, Deletions deletions) {
-    // First, because pages can add sets.
-    counts.buckets().pageIn();
     BitSet setSlots = new BitSet();
     keySlots.stream().flatMap(sets::setsOf).forEach(setSlots::set);
-    counts.remove(setSlots, deletions);
+    counts.remove(setSlots, keySlots, deletions);
   }
 
   /**
@@ -157,17 +157,28 @@ public final class LabelledCounts {
     // The first combination has the number 0, as do the cells in the metric's own layers.
     int combination = sets.restoreCombination(noValues);
     counts.buckets().restoreFinestFrom(plain.buckets().finestFromMillis());
-    for (BucketCounts from : plain.buckets().sorted()) {
-      BucketCounts to =
-          Objects.requireNonNull(counts.buckets().forWriting(from.level(), from.startMillis()));
-      if (plain.strategy() instanceof CellStrategy strategy) {
-        CellStrategy.Cells source = strategy.cells(from);
-        CellStrategy.Cells target = strategy.cells(to);
-        source.forEachCell((cell, slot) -> target.put(sets.add(slot, combination), cell.get()));
-        to.shareLayersOf(from);
-      } else {
-        to.shareCountsOf(from, history);
-      }
+    counts.buckets().fillFrom(plain.buckets(), (from, to) -> adopt(from, to, combination));
+  }
+
+  private void adopt(BucketCounts from, BucketCounts to, int combination) {
+    if (counts.strategy() instanceof CellStrategy strategy) {
+      CellStrategy.Cells target = strategy.cells(to);
+      strategy
+          .cells(from)
+          .forEachCell((cell, slot) -> target.put(sets.add(slot, combination), cell.get()));
+      to.shareLayersOf(from);
+    } else if (!history.isPaging() || !from.isSmall()) {
+      // This makes a layer, which keeps a bucket out of the pages.
+      to.shareCountsOf(from, history);
+    } else if (counts.keepsValues()) {
+      ValueCells values = to.exact().values(counts.valueRule());
+      from.exact()
+          .visitHeadValues(
+              null,
+              (slot, value, time, order) ->
+                  values.offer(sets.add(slot, combination), value, time, order));
+    } else {
+      from.counts().forEachRising((slot, count) -> to.addOne(sets.add(slot, combination), count));
     }
   }
 
@@ -220,6 +231,7 @@ public final class LabelledCounts {
             ? limits.day(counts.buckets().width().start(WindowLevel.DAY, rows.timesMillis[from]))
             : null;
     CellStrategy cellStrategy = counts.cellStrategy();
+    ChangeLog changes = metric.changes();
     for (int i = 0; i < count; i++) {
       int row = from + i;
       if (cellStrategy != null && !cellStrategy.counts(rows, row)) {
@@ -235,6 +247,16 @@ public final class LabelledCounts {
       if (set != KeyTable.NO_SLOT) {
         // Writes at an index of at most i, so it overwrites no unread guess.
         scratch.append(rows, row, set);
+      }
+      if (changes != null) {
+        combinationOf[i] = set == KeyTable.NO_SLOT ? KeyTable.NO_SLOT : sets.combination(set);
+      }
+    }
+    if (changes != null) {
+      changes.setCombinations(combinationOf, count);
+      if (scratch.size < count && metric.keepsValues()) {
+        // Only a scan shows whether a value without its labels is the chosen one.
+        metric.dropViews();
       }
     }
     if (scratch.size > 0) {

@@ -33,6 +33,7 @@ import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.engine.strategy.StrategySwap;
 import org.tallyring.shardserver.engine.strategy.StrategySwap.CountedSince;
 import org.tallyring.shardserver.engine.strategy.ValueStrategy;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -73,6 +74,9 @@ public final class MetricCounts {
   /** Changes the {@link CountsVersion} on a swap or a deletion. Not stored in snapshots. */
   private int invalidations;
 
+  /** Null unless a view follows this metric. */
+  private @Nullable ChangeLog changes;
+
   private long hits;
 
   /** The number of pruned entries, excluding those of the current log. */
@@ -91,6 +95,8 @@ public final class MetricCounts {
 
   /** See {@link #quotaSpanMillis}. */
   private long quotaSpanMillis;
+
+  private long decrementsUntilMillis;
 
   /** The metric whose counts by label this object holds; otherwise {@code this}. */
   private MetricCounts primary = this;
@@ -116,6 +122,7 @@ public final class MetricCounts {
   }
 
   private void setStrategy(Strategy newStrategy) {
+    dropViews();
     strategy = newStrategy;
     exact = newStrategy.isExact();
     bucketWidth = newStrategy.bucketWidth().in(buckets.width().calendar());
@@ -183,6 +190,43 @@ public final class MetricCounts {
 
   public void noteQuotaSpan(long millis) {
     quotaSpanMillis = Math.max(quotaSpanMillis, millis);
+  }
+
+  /** Logs increments from now on, for as long as the result is reachable. */
+  public ChangeLog.Position follow() {
+    if (changes == null) {
+      changes = new ChangeLog(keys);
+    }
+    return changes.position();
+  }
+
+  @Nullable ChangeLog changes() {
+    return changes;
+  }
+
+  /** Required after any change of counts that is not an increment. */
+  void dropViews() {
+    if (changes != null) {
+      changes.close();
+      changes = null;
+    }
+  }
+
+  /** An event time after all negative deltas, so that span rules need not search later buckets. */
+  public long decrementsUntilMillis() {
+    return decrementsUntilMillis;
+  }
+
+  public void noteDecrementsUntil(long millis) {
+    decrementsUntilMillis = Math.max(decrementsUntilMillis, millis);
+  }
+
+  private void noteDecrements(RowBlock rows, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (rows.deltas[i] < 0 && history.has(Feature.SPAN_DECREMENTS)) {
+        noteDecrementsUntil(rows.timesMillis[i] + 1);
+      }
+    }
   }
 
   boolean isExact() {
@@ -305,8 +349,8 @@ public final class MetricCounts {
   }
 
   /** See {@link MetricBuckets#remove}. */
-  void remove(BitSet slots, Deletions deletions) {
-    buckets.remove(slots, deletions);
+  void remove(BitSet slots, BitSet keySlots, Deletions deletions) {
+    buckets.remove(slots, keySlots, deletions);
     openWindows.keysDeleted(slots);
     cursor.drop();
     if (log != null) {
@@ -315,17 +359,20 @@ public final class MetricCounts {
   }
 
   /**
-   * Marks the buckets that start before a time as changed, as a late batch does. Finding those that
-   * held a deleted key would require reading files.
+   * Removes keys from the summaries that store them by name, and marks all buckets that may have
+   * held them as changed, as a late batch does. Finding those that did would require reading files.
    *
    * @param batch an unused batch number
    */
-  void revise(long batch, long beforeMillis, long nowMillis, long latenessMillis, EventLog events) {
-    for (BucketCounts bucket : buckets.sorted()) {
-      if (bucket.level() == WindowLevel.ALL || bucket.startMillis() < beforeMillis) {
-        revise(bucket, batch, nowMillis, latenessMillis, events);
-      }
-    }
+  void revise(
+      long batch, KeySelection deleted, long nowMillis, long latenessMillis, EventLog events) {
+    buckets.update(
+        bucket -> {
+          bucket.removeKeys(deleted.matches());
+          if (bucket.level() == WindowLevel.ALL || bucket.startMillis() < deleted.beforeMillis()) {
+            revise(bucket, batch, nowMillis, latenessMillis, events);
+          }
+        });
     invalidateResults();
   }
 
@@ -409,6 +456,7 @@ public final class MetricCounts {
 
   /** Makes aggregators drop their cached results of final windows. */
   void invalidateResults() {
+    dropViews();
     lateCorrections++;
     invalidations++;
   }
@@ -448,6 +496,10 @@ public final class MetricCounts {
     boolean complete = true;
     long increments = rows.increments(from, to);
     hits += increments;
+    noteDecrements(rows, from, to);
+    if (changes != null && !changes.append(rows, from, to)) {
+      dropViews();
+    }
     boolean interleaved = exact && openWindows.bind(cursor.current);
     long sum = interleaved ? RunningTotal.of(rows.deltas, from, to) : 0;
     for (WindowLevel level : LEVELS) {
@@ -571,14 +623,13 @@ public final class MetricCounts {
    * Switches to another strategy, converting the counts with {@link StrategySwap}.
    *
    * @param watermarkMillis the highest event time seen; the new strategy counts everything later
-   * @param keepsSpans whether a new sliding window starts with the counts that span quotas read
+   * @param whenFull whether the metric had that option, so that it may have exact buckets
    */
-  void swap(Strategy to, long watermarkMillis, boolean keepsSpans, EventLog events) {
+  void swap(Strategy to, long watermarkMillis, boolean whenFull, EventLog events) {
     Strategy from = strategy;
     if (to.equals(from)) {
       return;
     }
-    buckets.pageIn();
     HitLog oldLog = log;
     HitLog oldSlidingLog = log();
     setStrategy(to);
@@ -589,9 +640,20 @@ public final class MetricCounts {
     pruned += oldLog == null ? 0 : oldLog.pruned();
     StrategySwap swap = new StrategySwap(from, to, buckets, keys);
     long freshMillis = watermarkMillis == Long.MIN_VALUE ? Long.MIN_VALUE : watermarkMillis + 1;
+    if (from instanceof HeavyHittersStrategy
+        && history.has(Feature.LAZY_SKETCH_SWAPS)
+        && (to.convertsAllBucketsOf(from) || (whenFull && to.convertsLazily()))) {
+      swap.convertOpenSketches(freshMillis);
+      hasGaps |= to.usesSlots();
+      return;
+    }
     if (log != null && !slides && oldLog != null) {
       oldLog.forEachHit(log::add);
-    } else if (log != null && slides && keepsSpans && quotaSpanMillis > 0) {
+    } else if (log != null
+        && slides
+        && from.isExact()
+        && history.has(Feature.STRICT_QUOTAS)
+        && quotaSpanMillis > 0) {
       swap.addBucketsAsHits(log, quotaSpanMillis, watermarkMillis);
     }
     since = swap.convert(oldSlidingLog, log(), since, freshMillis);
