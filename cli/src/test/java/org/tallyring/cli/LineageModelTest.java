@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /**
  * Deletes, restores and replays a namespace whose name is reused. The model is a count per key: a
@@ -25,7 +26,7 @@ import org.tallyring.testkit.Seed;
 final class LineageModelTest {
 
   private static final List<String> KEYS = List.of("a1", "a2", "a3", "b1", "b2", "c1");
-  private static final int ROUNDS = 6;
+  private static final int ROUNDS = Tier.isSoak() ? 60 : 4;
 
   private final Random random = new Random(Seed.get());
   private final Map<String, Long> counts = new HashMap<>();
