@@ -39,6 +39,7 @@ import org.tallyring.files.ReplayTarget;
 import org.tallyring.files.ReplayUndo;
 import org.tallyring.storage.ObjectStore;
 import org.tallyring.storage.S3Location;
+import org.tallyring.storage.StoreException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -225,8 +226,8 @@ public final class ReplayCommand implements Callable<Integer> {
           "cannot read "
               + files.get(0)
               + ": "
-              + e.getMessage()
-              + ". Check its permissions, then run the replay again",
+              + StoreException.explain(e)
+              + ", then run the replay again",
           e);
     }
     return report(null, totals, rejections);

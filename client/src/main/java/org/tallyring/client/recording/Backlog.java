@@ -104,8 +104,7 @@ final class Backlog {
     }
     if (heldMetrics.isEmpty()) {
       // A busy caller waits for the lock during each drain. Holding its row would hold the next
-      // ones
-      // too, until another drain, and so on.
+      // ones too, until another drain, and so on.
       if (appendToLane(row, bytes, location, future)) {
         return;
       }

@@ -387,10 +387,8 @@ class SnapshotsTest {
   }
 
   private CollectTopKResponse collect() {
-    return cluster
-        .services(ShardCluster.FIRST)
-        .collectTopK(CollectTopKRequest.getDefaultInstance())
-        .join();
+    return RangeServiceGrpc.newBlockingStub(cluster.channel(ShardCluster.FIRST))
+        .collectTopK(CollectTopKRequest.getDefaultInstance());
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.parquet.conf.PlainParquetConfiguration;
 import org.apache.parquet.hadoop.metadata.CompressionCodecName;
 import org.tallyring.export.SnappyCodec;
 import org.tallyring.proto.internal.v1.RowSummary;
@@ -51,6 +52,7 @@ final class EventFileWriter {
     writer =
         new CarpetWriter.Builder<>(content, Row.class)
             .withWriteRecordModel(model())
+            .withConf(new PlainParquetConfiguration())
             .withCompressionCodec(CompressionCodecName.SNAPPY)
             .withCodecFactory(new SnappyCodec())
             .withDefaultTimeUnit(TimeUnit.MILLIS)
