@@ -67,7 +67,7 @@ final class RangeRankingsTest {
     await().until(() -> cluster.range(FIRST, 0).state() == RangeState.FOLLOWING);
 
     CompletableFuture<CollectTopKResponse> response =
-        cluster.services(FIRST).collectTopK(CollectTopKRequest.getDefaultInstance());
+        cluster.collectTopK(FIRST, CollectTopKRequest.getDefaultInstance());
     reopening.countDown();
     await().until(() -> cluster.range(FIRST, 0).state() == RangeState.SERVING);
     otherRange.countDown();

@@ -138,7 +138,7 @@ final class RankingSelectionTest {
   }
 
   private CollectTopKResponse collect(CollectTopKRequest.Builder request) {
-    return cluster.services(FIRST).collectTopK(request.build()).join();
+    return cluster.collectTopK(FIRST, request.build()).join();
   }
 
   private static List<Long> uids(CollectTopKResponse response) {

@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -31,8 +32,11 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -358,6 +362,12 @@ final class ShardCluster {
   /** Registers both shards as running in one process. */
   void connectColocated() {
     services.values().forEach(each -> each.setColocated(List.copyOf(services.values())));
+  }
+
+  CompletableFuture<CollectTopKResponse> collectTopK(String id, CollectTopKRequest request) {
+    return Objects.requireNonNull(
+            services(id).directMethods().find(RangeServiceGrpc.getCollectTopKMethod()))
+        .start(request, Deadline.after(1, TimeUnit.MINUTES), () -> false);
   }
 
   ShardServices services(String id) {

@@ -387,8 +387,7 @@ class SnapshotsTest {
   }
 
   private CollectTopKResponse collect() {
-    return RangeServiceGrpc.newBlockingStub(cluster.channel(ShardCluster.FIRST))
-        .collectTopK(CollectTopKRequest.getDefaultInstance());
+    return cluster.collectTopK(ShardCluster.FIRST, CollectTopKRequest.getDefaultInstance()).join();
   }
 
   @Test
