@@ -462,7 +462,14 @@ final class QueryRun {
             : lookUp(time, List.of(key));
     return value.thenCompose(
         lookup -> {
-          List<Probe> probes = KeyRows.probes(lookup, (group, any) -> true);
+          List<Probe> probes =
+              KeyRows.probes(lookup, (group, any) -> true).stream()
+                  .map(
+                      probe ->
+                          probe.toBuilder()
+                              .setRow(probe.getRow().toBuilder().setCurrent(true))
+                              .build())
+                  .toList();
           BiFunction<List<Probe>, ClusterScans.Result, PeriodResult> result =
               (located, found) -> {
                 Map<GroupId, List<QueryRow>> rows =

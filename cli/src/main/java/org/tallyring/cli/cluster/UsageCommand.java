@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "usage",
     description = {
-      "Shows heap and disk by namespace, metric and kind, with their limits.",
+      "Shows heap, disk and query time by namespace, and sizes by metric and kind.",
       "For the whole cluster, it adds memory budgets, free disk, rejections and the age of the last"
           + " backup. TSV has only the rows by kind."
     },

@@ -129,10 +129,27 @@ final class KeyRanking {
               selection.getK()));
     }
     boolean equalTies = selection.getEqualTies();
+    KeyRow current = null;
     for (KeyRow probe : probes) {
-      int own = inRange.test(probe.getKey()) ? ownRowsBefore(probe, equalTies) : 0;
-      ProbePosition.Builder position =
-          ProbePosition.newBuilder().setBefore(countBefore(probe, equalTies) - own);
+      current = probe.getCurrent() && inRange.test(probe.getKey()) ? probe : current;
+    }
+    RankedRows replaced = current == null ? null : differingRow(current);
+    if (replaced != null) {
+      group.setKeys(size() + 1L - replaced.size());
+    }
+    for (KeyRow probe : probes) {
+      RankedRows own =
+          !probe.getCurrent() && inRange.test(probe.getKey()) ? differingRow(probe) : null;
+      int before =
+          countBefore(probe, equalTies) - (own == null ? 0 : own.countBefore(probe, equalTies));
+      if (current != null && replaced != null) {
+        int order =
+            equalTies
+                ? RowOrder.compare(plan().getAscending(), current.getValue(), probe.getValue())
+                : RowOrder.of(plan().getAscending()).compare(current, probe);
+        before += (order < 0 ? 1 : 0) - replaced.countBefore(probe, equalTies);
+      }
+      ProbePosition.Builder position = ProbePosition.newBuilder().setBefore(before);
       neighbors(probe, -1, selection.getNeighbors()).forEach(position::addAbove);
       neighbors(probe, 1, selection.getNeighbors()).forEach(position::addBelow);
       group.addPositions(position);
@@ -145,17 +162,21 @@ final class KeyRanking {
         + changed.countBefore(pivot, onlyValue);
   }
 
-  /** A probe can be newer than this ranking, in which its key then has another value. */
-  private int ownRowsBefore(KeyRow probe, boolean onlyValue) {
+  /**
+   * A probe can be newer than this ranking. Returns its key's row here, if any, or null if that is
+   * known to equal it.
+   */
+  private @Nullable RankedRows differingRow(KeyRow probe) {
     RangeKeys keys = changed.keys;
-    int slot = probe.hasSlot() ? probe.getSlot() : -1;
+    // Named keys have their own numbering.
+    int slot = probe.hasSlot() && plan().getKeysCount() == 0 ? probe.getSlot() : -1;
     if (slot < 0 || (slot < keys.size() && keys.compare(slot, probe.getKey().toByteArray()) != 0)) {
       if (countThrough(probe) > countBefore(probe, false)) {
-        return 0;
+        return null;
       }
       slot = keys.slotOf(probe.getKey());
     }
-    return rowsOf(slot).countBefore(probe, onlyValue);
+    return rowsOf(slot);
   }
 
   /** As {@link #countBefore}, including an equal row. */

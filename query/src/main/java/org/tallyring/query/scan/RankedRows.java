@@ -272,7 +272,9 @@ final class RankedRows {
     Comparator<Integer> byRank = this::compare;
     PriorityQueue<Integer> heap = new PriorityQueue<>(byRank.reversed());
     int farthest = -1;
-    for (int row = 0; row < size(); row++) {
+    for (int row = 0;
+        row < size();
+        row = farthest < 0 ? row + 1 : nextReaching(values[farthest], row + 1)) {
       if ((farthest < 0 || compare(row, farthest) < 0) && visible.test(row)) {
         heap.add(row);
         if (heap.size() > limit) {
@@ -282,5 +284,15 @@ final class RankedRows {
       }
     }
     return heap.stream().sorted(byRank).mapToInt(Integer::intValue);
+  }
+
+  /** Skips the rows that rank after a value, which are nearly all. */
+  private int nextReaching(long value, int from) {
+    long flip = plan.getAscending() ? -1 : 0;
+    int row = from;
+    while (row < values.length && (values[row] ^ flip) < (value ^ flip)) {
+      row++;
+    }
+    return row;
   }
 }

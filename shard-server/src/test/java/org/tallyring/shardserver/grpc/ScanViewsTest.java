@@ -1,16 +1,23 @@
 package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.internal.v1.KeyRow;
-import org.tallyring.proto.internal.v1.Probe;
+import org.tallyring.proto.internal.v1.ProbePosition;
 import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanGroup;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
@@ -60,22 +67,80 @@ final class ScanViewsTest {
     return ScanServiceGrpc.newBlockingStub(cluster.channel(shard)).scan(request.build());
   }
 
-  private long rank(String shard, int key) {
-    KeyRow row =
-        scan(
-                shard,
-                top().setPlan(PLAN.toBuilder().addKeys(key(key))).setReuse(true).setRowOnly(true))
-            .getGroups(0)
-            .getRows(0);
+  private KeyRow row(String shard, int key) {
     return scan(
-                shard,
-                top()
-                    .setReuse(true)
-                    .setRows(RowSelection.newBuilder().addProbes(Probe.newBuilder().setRow(row))))
-            .getGroups(0)
-            .getPositions(0)
-            .getBefore()
-        + 1;
+            shard,
+            top().setPlan(PLAN.toBuilder().addKeys(key(key))).setReuse(true).setRowOnly(true))
+        .getGroups(0)
+        .getRows(0)
+        .toBuilder()
+        .setCurrent(true)
+        .build();
+  }
+
+  private static ScanRequest.Builder probing(KeyRow... rows) {
+    RowSelection.Builder selection = RowSelection.newBuilder().setEqualTies(true);
+    Stream.of(rows).forEach(row -> selection.addProbesBuilder().setRow(row));
+    return top().setReuse(true).setRows(selection);
+  }
+
+  private long rank(String shard, int key) {
+    return scan(shard, probing(row(shard, key))).getGroups(0).getPositions(0).getBefore() + 1;
+  }
+
+  @Test
+  void aNewLeaderCountsForTheRanksOfItsNeighbors() {
+    record(3, 100);
+    KeyRow neighbor = KeyRow.newBuilder().setKey(key(2)).setValue(20).build();
+
+    ScanGroup found =
+        scan(ShardCluster.FIRST, probing(row(ShardCluster.FIRST, 3), neighbor)).getGroups(0);
+
+    assertThat(found.getPositionsList())
+        .extracting(ProbePosition::getBefore)
+        .containsExactly(0L, 1L);
+    assertThat(found.getKeys()).isEqualTo(3);
+  }
+
+  @Test
+  void aKeyThatHasJustRisenIsNotBehindItselfAmongNamedKeys() {
+    KeyRow row = row(ShardCluster.FIRST, 2);
+    record(2, 1);
+
+    assertThat(row.hasSlot()).as("read from the view").isTrue();
+    assertThat(
+            scan(ShardCluster.FIRST, probing(row).setPlan(PLAN.toBuilder().addKeys(key(2))))
+                .getGroups(0)
+                .getPositions(0)
+                .getBefore())
+        .isZero();
+  }
+
+  @Test
+  void concurrentRanksShareARefreshThatItsFirstCallerAbandons() {
+    record(1, 100);
+    cluster.pass(Duration.ofSeconds(1));
+    ScanRequest request = probing(row(ShardCluster.FIRST, 2)).build();
+    var scan =
+        Objects.requireNonNull(
+            cluster
+                .services(ShardCluster.FIRST)
+                .directMethods()
+                .find(ScanServiceGrpc.getScanMethod()));
+    Deadline deadline = Deadline.after(1, TimeUnit.MINUTES);
+    CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
+    var blockedWriter = cluster.range(ShardCluster.FIRST, 0).read(engine -> abandoned.join());
+
+    var first = scan.start(request, deadline, abandoned::isDone);
+    var others =
+        Stream.generate(() -> scan.start(request, deadline, () -> false)).limit(5).toList();
+    abandoned.complete(true);
+
+    assertThat(blockedWriter.join()).isTrue();
+    assertThatThrownBy(first::join).hasMessageContaining("cancelled");
+    assertThat(others)
+        .extracting(each -> each.join().getGroups(0).getPositions(0).getBefore())
+        .containsOnly(1L);
   }
 
   @Test
@@ -85,6 +150,7 @@ final class ScanViewsTest {
 
     assertThat(rank(ShardCluster.FIRST, 2)).isEqualTo(2);
     assertThat(rank(ShardCluster.FIRST, 3)).isEqualTo(3);
+    assertThat(rank(ShardCluster.FIRST, 1)).as("from the reused view").isEqualTo(2);
     cluster.pass(Duration.ofSeconds(1));
     assertThat(rank(ShardCluster.FIRST, 1)).isEqualTo(1);
   }

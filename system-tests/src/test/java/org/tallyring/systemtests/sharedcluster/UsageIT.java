@@ -11,6 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
+import org.tallyring.testkit.Waits;
 
 /** The usage report in the CLI and REST. */
 @Tag(Tier.EXTENDED)
@@ -35,6 +36,18 @@ final class UsageIT {
           .contains("keys", "counts")
           .hasSameElementsAs(rest.findValuesAsText("kind"));
       assertThat(printed.fieldNames()).toIterable().hasSameElementsAs(rest::fieldNames);
+      Waits.await()
+          .until(
+              () -> {
+                cluster.api().get("/v1/namespaces/usage/metrics/clicks/ranks/a?last=24h");
+                return cluster
+                        .api()
+                        .get("/v1/usage?namespace=usage")
+                        .body()
+                        .at("/namespaces/0/query_millis")
+                        .asLong()
+                    > 0;
+              });
       assertThat(cluster.tally().run("usage").stdout())
           .containsPattern("BOOKIE +FREE +TOTAL\\s+\\S+ +[0-9.]+ .iB")
           .contains("last backup: ");

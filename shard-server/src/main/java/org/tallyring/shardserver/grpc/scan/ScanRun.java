@@ -83,6 +83,7 @@ final class ScanRun {
   private final AtomicLong workNanos = new AtomicLong();
   private final AtomicInteger scanned = new AtomicInteger();
   private final Queue<Supplier<CompletableFuture<?>>> pending = new ConcurrentLinkedQueue<>();
+  private volatile boolean hasStarted;
 
   ScanRun(
       RangeScans shard,
@@ -119,7 +120,7 @@ final class ScanRun {
     CompletableFuture<?>[] lanes =
         new CompletableFuture<?>[Math.min(pending.size(), RangeScans.THREADS)];
     if (lanes.length > 0) {
-      shard.scheduler.admit(namespace);
+      admit();
     }
     Arrays.setAll(lanes, lane -> next());
     return CompletableFuture.allOf(lanes)
@@ -127,15 +128,25 @@ final class ScanRun {
         .thenApply(done -> merge.result());
   }
 
+  /** Pages that have begun continue, and so do the checks of rules, which alone name no epochs. */
+  private void admit() {
+    if (!request.getPinned() && request.getMinEpochsCount() > 0) {
+      shard.scheduler.admit(namespace);
+    }
+  }
+
   private Views.@Nullable View view(long now) {
     if (!scan.isOneRanking() || scan.plan().getKeysCount() > 0) {
       return null;
     }
-    boolean ofRanksOrPages =
-        request.getReuse() || request.getReading() != 0 || request.getRows().getProbesCount() > 0;
+    boolean ofRanksOrPages = request.getReuse() || hasProbesOrPins();
     return ofRanksOrPages || isMaintained()
         ? shard.views.demand(namespace, scan, ofRanksOrPages, now)
         : null;
+  }
+
+  private boolean hasProbesOrPins() {
+    return request.getReading() != 0 || request.getRows().getProbesCount() > 0;
   }
 
   private boolean isMaintained() {
@@ -180,7 +191,8 @@ final class ScanRun {
   private Views.@Nullable Part reusable(OwnedRange range, Views.View view) {
     long epoch = range.readEpoch();
     Views.Part part =
-        request.getReuse() && !isReplaced(range.rangeId(), epoch)
+        (request.hasReuse() ? request.getReuse() : hasProbesOrPins())
+                && !isReplaced(range.rangeId(), epoch)
             ? view.part(range.rangeId(), epoch)
             : null;
     return part != null && part.view().scan().intervals().equals(scan.intervals()) ? part : null;
@@ -401,6 +413,11 @@ final class ScanRun {
 
   private void timed(Runnable work) {
     checkpoint();
+    if (!hasStarted) {
+      // A burst is admitted as a whole, before any of it has waited.
+      admit();
+      hasStarted = true;
+    }
     long start = System.nanoTime();
     try {
       work.run();

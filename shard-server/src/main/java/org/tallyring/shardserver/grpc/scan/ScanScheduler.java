@@ -29,6 +29,9 @@ final class ScanScheduler {
   static final int MAX_FROZEN = 64;
   static final int MAX_WAITING = 4_096;
 
+  /** Fewer waiting tasks are no overload, however slow those in progress are. */
+  static final int MIN_WAITING = 32;
+
   /** A scan waits several times, so with a longer wait it would exceed its time limit. */
   static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
@@ -70,6 +73,7 @@ final class ScanScheduler {
     synchronized boolean isOverloaded(long uid) {
       Queue<Waiter> queue = waiting.get(uid);
       return queue != null
+          && queue.size() >= MIN_WAITING
           && (queue.size() >= MAX_WAITING
               || nanos.getAsLong() - queue.element().sinceNanos > MAX_WAIT.toNanos());
     }
@@ -86,9 +90,9 @@ final class ScanScheduler {
     threads = new Limit(threadsPerNamespace);
   }
 
-  /** Rejects a new scan if those of its namespace already wait too long. */
+  /** Rejects a scan that has not started if those of its namespace already wait too long. */
   void admit(NamespaceDefinition namespace) {
-    if (frozen.isOverloaded(namespace.getUid())) {
+    if (frozen.isOverloaded(namespace.getUid()) || threads.isOverloaded(namespace.getUid())) {
       throw Errors.retryable(
           Status.Code.RESOURCE_EXHAUSTED,
           ErrorReason.ERROR_REASON_OVERLOADED,

@@ -29,8 +29,9 @@ import org.tallyring.shardserver.engine.query.RangeView;
  * The rankings that a shard retains: views, which repeated queries refresh, and the moments that
  * readers of pages have pinned. Thread-safe.
  *
- * <p>The least recently used are dropped first. The view of the latest rank or page, and the latest
- * pins, stay regardless of their size, so that any one ranking can be paged through.
+ * <p>Superseded views are dropped first, and then the least recently used. The view of the latest
+ * rank or page, and the latest pins, stay regardless of their size, so that any one ranking can be
+ * paged through.
  */
 final class Views {
 
@@ -255,6 +256,14 @@ final class Views {
 
   private void trim() {
     long budget = maxBytes.getAsLong();
+    if (bytes > budget) {
+      for (View view : List.copyOf(byShape.values())) {
+        if (view.idleMillis == SUPERSEDED_MILLIS) {
+          holders.remove(view.key);
+          drop(view);
+        }
+      }
+    }
     for (var oldest = holders.entrySet().iterator(); bytes > budget && oldest.hasNext(); ) {
       Map.Entry<Object, Holder> each = oldest.next();
       if (!each.getKey().equals(latestView) && !each.getKey().equals(latestPins)) {

@@ -58,7 +58,7 @@ final class ScanSchedulerTest {
 
   @Test
   void aLongWaitRejectsOnlyThatTenantUntilItsQueueDrains() {
-    freeze(ScanScheduler.MAX_FROZEN + 1);
+    freeze(ScanScheduler.MAX_FROZEN + ScanScheduler.MIN_WAITING);
     scheduler.admit(BUSY);
     nanos += ScanScheduler.MAX_WAIT.toNanos() + 1;
 
@@ -70,8 +70,20 @@ final class ScanSchedulerTest {
     evaluated.completeExceptionally(
         new IllegalStateException("a failed step releases its permit too"));
     drain();
-    assertThat(frozen).isEqualTo(ScanScheduler.MAX_FROZEN + 1);
+    assertThat(frozen).isEqualTo(ScanScheduler.MAX_FROZEN + ScanScheduler.MIN_WAITING);
     scheduler.admit(BUSY);
+  }
+
+  @Test
+  void aLongWaitForThreadsIsAnOverloadToo() {
+    for (int i = 0; i < 2 + ScanScheduler.MIN_WAITING; i++) {
+      scheduler.admit(BUSY);
+      scheduler.execute(BUSY.getUid(), () -> {});
+      nanos += ScanScheduler.MAX_WAIT.toNanos();
+    }
+
+    assertThatThrownBy(() -> scheduler.admit(BUSY))
+        .hasMessageContaining("too many queries waiting");
   }
 
   @Test
