@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -11,7 +12,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
-import org.tallyring.testkit.Waits;
 
 /** The usage report in the CLI and REST. */
 @Tag(Tier.EXTENDED)
@@ -36,7 +36,7 @@ final class UsageIT {
           .contains("keys", "counts")
           .hasSameElementsAs(rest.findValuesAsText("kind"));
       assertThat(printed.fieldNames()).toIterable().hasSameElementsAs(rest::fieldNames);
-      Waits.await()
+      await()
           .until(
               () -> {
                 cluster.api().get("/v1/namespaces/usage/metrics/clicks/ranks/a?last=24h");
