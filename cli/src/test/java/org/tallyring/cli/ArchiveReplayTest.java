@@ -132,6 +132,35 @@ final class ArchiveReplayTest {
   }
 
   @Test
+  void aRecoveryTakesOnePeriodBecauseItsEndSkipsDeletions() {
+    backUp100AndArchive120("");
+    shop.run("key delete a --namespace shop --yes");
+    shop.export("lake");
+    deleteAndRestore();
+    shop.run(RECOVER + " --end 2024-01-01");
+
+    assertThat(shop.fail(RECOVER + " --start 2024-01-01")).contains("restore the backup again");
+    shop.run(RECOVER + " --end 2024-01-01");
+    assertThat(total("shop")).isEqualTo(110);
+  }
+
+  @Test
+  void aRecoveryKeepsAnImportThatWasUndoneAndRepeated() throws IOException {
+    Files.writeString(directory.resolve("log.csv"), "page,id,at\na,x,2024-01-01\n");
+    String read =
+        "replay ~/log.csv --key page --event-id id --time at --metric clicks --source web --namespace shop";
+    shop.run(read);
+    shop.run("backup --to ~/backup");
+    shop.run(read + " --undo --yes");
+    shop.run(read);
+    shop.export("lake");
+    deleteAndRestore();
+
+    shop.run(RECOVER + " --with-sources");
+    assertThat(total("shop")).isEqualTo(1);
+  }
+
+  @Test
   void aRecoveryLeavesSourcesToTheirReaders() throws IOException {
     Files.writeString(directory.resolve("log.csv"), "page,n\na,1\nb,1\n");
     String read = "replay ~/log.csv --key page --metric clicks --source web --namespace shop";

@@ -96,7 +96,7 @@ public final class ArchiveReplay {
               .orElse(NamespaceDefinition.getDefaultInstance());
       boolean recovers = Lineage.continues(existing, last.getNamespaceUidsList());
       Work work = recovers ? recovery(cluster, last, existing) : recount(cluster, last, existing);
-      work.positions.requireDisjoint(work.selection.name(), settings.period);
+      work.positions.requireDisjoint(work.selection.name(), settings.period, recovers);
       NamespaceDefinition prepared =
           new TargetDefinition(cluster, target)
               .prepare(

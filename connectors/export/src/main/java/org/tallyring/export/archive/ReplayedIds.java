@@ -62,12 +62,15 @@ final class ReplayedIds {
   boolean claim(ArchivedRow row) {
     long accepted = row.acceptedAt().toEpochMilli();
     if (row.eventId().isEmpty()
-        || row.kind().equals(CountedRow.UNDO)
         || accepted < (row.position() <= counted ? rememberedSinceMillis : sentSinceMillis)) {
       return false;
     }
     used = used == null ? load() : used;
     boolean isFirst = used.put(identity(row));
+    // A restored target has the id of the undone event from its backup, and keeps it.
+    if (row.kind().equals(CountedRow.UNDO)) {
+      return false;
+    }
     dropped += isFirst || row.position() <= counted ? 0 : 1;
     return isFirst && accepted >= sentSinceMillis;
   }

@@ -38,13 +38,21 @@ record ReplayedPositions(List<SourcePosition> positions) {
         || positions.stream().anyMatch(each -> each.getRestoredPositionsCount() > 0);
   }
 
-  /** Fails if another part has counted rows that this replay would count again. */
-  void requireDisjoint(String name, ReplayPeriod period) {
+  /**
+   * Fails if another part has counted rows that this replay would count again. A recovery takes
+   * only one period, because its positions pass the deletions that its end has skipped.
+   */
+  void requireDisjoint(String name, ReplayPeriod period, boolean recovers) {
     for (SourcePosition position : positions) {
       ReplayPeriod earlier = ReplayPeriod.ofPart(position.getPart());
       if (!earlier.part(name).equals(position.getPart())) {
         throw ConnectorException.failed(
             "the archive has a restore that the last replay into this namespace did not follow. Restore the backup again, and then replay");
+      }
+      if (recovers && !earlier.equals(period)) {
+        throw ConnectorException.failed(
+            "this namespace was recovered with %s. Use the same period, or restore the backup again"
+                .formatted(earlier.options()));
       }
       if (!earlier.equals(period)
           && earlier.overlaps(period.startMillis(), period.endMillis() - 1)) {
