@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -322,7 +323,9 @@ final class ArchiveReplayTest {
     shop.export("lake");
     String list = "archives list --output tsv";
     List<String> hold =
-        Splitter.on('\t').splitToList(Iterables.getOnlyElement(shop.run(list).outLines()));
+        Splitter.on('\t')
+            .splitToList(
+                Objects.requireNonNull(Iterables.getOnlyElement(shop.run(list).outLines())));
     assertThat(hold.get(1)).isEqualTo("shop");
     assertThat(Duration.between(Instant.parse(hold.get(2)), Instant.parse(hold.get(3)))).hasDays(3);
 

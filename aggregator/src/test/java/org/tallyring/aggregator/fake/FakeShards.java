@@ -441,7 +441,9 @@ public final class FakeShards {
                     .addAllNotKept(range.keptFrom(scan.bounds().keySet(), needed))
                     .build());
           } else if (request.getReading() == 0) {
-            add.accept(range.version(), evaluation.run(request.getRows(), key -> true));
+            add.accept(
+                range.version(),
+                evaluation.run(request.getRows(), key -> rangeOf(key.toStringUtf8()) == range.id));
           } else {
             RankedView view = evaluation.view();
             views.put(range.version(), view);

@@ -83,7 +83,7 @@ final class EventSender {
       return false;
     }
     if (!Iterables.all(held, amount -> amount.row.isSameEvent(row))) {
-      sendHeld(Iterables.getLast(held).row.position());
+      sendHeld(held.get(held.size() - 1).row.position());
     }
     hasUndoneSamples |= row.sampleWeight() != 1 && row.kind().equals(CountedRow.UNDO);
     held.add(
