@@ -121,6 +121,24 @@ final class ArchiveReplayTest {
   }
 
   @Test
+  void aSecondRecoveryRepeatsNoDeletion() {
+    record("shop", 0, 7);
+    shop.run("backup --to ~/backup");
+    shop.run("key delete a --namespace shop --yes");
+    shop.export("lake");
+    deleteAndRestore();
+    assertThat(shop.run(RECOVER).out()).startsWith("recorded 0,");
+    assertThat(total("shop")).isEqualTo(6);
+    assertThat(shop.run("key delete --prefix archive: --namespace shop --yes").out())
+        .contains("0 keys");
+    record("shop", 7, 8);
+
+    shop.run(RECOVER);
+
+    assertThat(shop.clicks("shop", "a")).isEqualTo(1);
+  }
+
+  @Test
   void aRecoveryCanEndBeforeADeletion() {
     backUp100AndArchive120("");
     shop.run("key delete a --namespace shop --yes");

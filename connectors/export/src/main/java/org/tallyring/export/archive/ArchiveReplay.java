@@ -7,6 +7,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.tallyring.client.RecordTotals;
 import org.tallyring.client.SourceRecorder;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
@@ -259,14 +260,12 @@ public final class ArchiveReplay {
       if (sender.hasUndoneSamples()) {
         target.notes().accept("sampling errors are too high where sampled increments were undone");
       }
+      RecordTotals sent = source.totals();
+      if (work.selection instanceof Recovery) {
+        deletions.markApplied(source, part);
+      }
       return new Replay.Totals(
-          source.totals().applied(),
-          source.totals().duplicate() + restored,
-          leftOut,
-          0,
-          null,
-          false,
-          null);
+          sent.applied(), sent.duplicate() + restored, leftOut, 0, null, false, null);
     }
   }
 

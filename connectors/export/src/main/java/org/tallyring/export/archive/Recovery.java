@@ -244,7 +244,7 @@ final class Recovery implements RowSelection {
     }
     if (!sources.isEmpty()) {
       omissions.add(
-          "skipped the increments of sources, which count when you read them again: %s. If you cannot, restore again and replay with --with-sources"
+          "skipped the increments of sources, which count when you read them again: %s. Also repeat any --undo since the backup. If you cannot, restore again and replay with --with-sources"
               .formatted(String.join(", ", sources)));
     }
     return omissions;
