@@ -184,7 +184,7 @@ class Batch:
                 if position < len(results) and results[position] is not None:
                     self._succeed(index, (counted, results[position]))
                 elif results and future.field == "counts" and not row:
-                    # The server skips such an amount without reading the key.
+                    # A server before 0.7.0 skips such an amount without reading the key.
                     message = "delta: rounds to 0 (expected: any other number, to return a count)"
                     self._fail(index, TallyringError("BAD_DELTA", message))
                 else:

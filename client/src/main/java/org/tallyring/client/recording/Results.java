@@ -146,13 +146,7 @@ final class Results {
   void skip(RecordResult result, @Nullable CompletableFuture<RecordResult> future) {
     counts.applied(result == RecordResult.APPLIED ? 1 : 0);
     counts.duplicate(result == RecordResult.APPLIED ? 0 : 1);
-    if (future instanceof CountedOutcome) {
-      TallyringException noCount =
-          TallyringException.definite(
-              ErrorReason.ERROR_REASON_BAD_DELTA,
-              "delta: 0 (expected: any other number, to return a count)");
-      callbacks.execute(() -> future.completeExceptionally(noCount));
-    } else if (future != null) {
+    if (future != null) {
       callbacks.execute(() -> future.complete(result));
     }
   }
