@@ -133,11 +133,11 @@ final class RestFuzzIT {
 
   /** The Python and Node.js libraries recognize such an amount by this response. */
   @Test
-  void anAmountThatRoundsToZeroHasNoCount() {
-    String event = "{\"key\":\"a\",\"metric\":\"sales\",\"delta\":0.001}";
+  void anAmountThatRoundsToZeroReturnsTheCount() {
+    String event = "{\"key\":\"rounded\",\"metric\":\"sales\",\"delta\":0.001}";
 
     assertThat(cluster.api().post(PATH + "/events?returning=count", event).body())
-        .hasToString("{\"applied\":1,\"duplicate\":0,\"counts\":[null]}");
+        .hasToString("{\"applied\":1,\"duplicate\":0,\"counts\":[0.0]}");
   }
 
   @Test

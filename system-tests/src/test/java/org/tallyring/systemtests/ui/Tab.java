@@ -66,6 +66,8 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
 
   @Override
   public void afterEach(ExtensionContext context) {
+    // A handler that matched a last request would call the page while it closes.
+    page().unrouteAll();
     page().context().close();
     assertThat(problems).isEmpty();
   }
