@@ -22,7 +22,7 @@ import org.tallyring.testkit.Tier;
 @Tag(Tier.SOAK)
 final class ArchiveRollbackIT {
 
-  @RegisterExtension final Processes processes = new Processes();
+  @RegisterExtension static final Processes processes = new Processes();
 
   @Test
   void theOldArchiveEndsAndANewOneHasEveryEvent() throws IOException, SQLException {
