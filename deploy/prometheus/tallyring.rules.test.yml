@@ -499,6 +499,57 @@ tests:
               summary: "The bookie at waiting has found stale, damaged or lost data."
               runbook: docs/guides/runbooks.md#tallyringbookiediskisdamaged
 
+  - name: TallyringDiskIsSlow
+    interval: 1m
+    input_series:
+      - series: 'tallyring_bookie_fsync_seconds{instance="b"}'
+        values: '0.01 2 0.15x8 1.2x10'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: TallyringDiskIsSlow
+        exp_alerts: []
+      - eval_time: 16m
+        alertname: TallyringDiskIsSlow
+        exp_alerts:
+          - exp_labels: {instance: "b", severity: "warning"}
+            exp_annotations:
+              summary: "The disk of the bookie at b is slow or hangs."
+              runbook: docs/guides/runbooks.md#tallyringdiskisslow
+
+  - name: TallyringLinkIsBroken
+    interval: 1m
+    input_series:
+      - series: 'tallyring_broken_links{cluster="c",shard="shard-1"}'
+        values: '0 1 0x8 1x10'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: TallyringLinkIsBroken
+        exp_alerts: []
+      - eval_time: 16m
+        alertname: TallyringLinkIsBroken
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "Some shards of c cannot work with each other."
+              runbook: docs/guides/runbooks.md#tallyringlinkisbroken
+
+  - name: TallyringShardIsFlapping
+    interval: 1m
+    input_series:
+      - series: 'tallyring_probation_shards{cluster="c",shard="shard-1"}'
+        values: '0 1 0x20 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: TallyringShardIsFlapping
+        exp_alerts: []
+      - eval_time: 36m
+        alertname: TallyringShardIsFlapping
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "A shard of c keeps failing and returning."
+              runbook: docs/guides/runbooks.md#tallyringshardisflapping
+
   - name: TallyringWritesAreSlow
     interval: 15s
     input_series:

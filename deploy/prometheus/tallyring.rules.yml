@@ -242,6 +242,31 @@ groups:
           summary: "The bookie at {{ $labels.instance }} has found stale, damaged or lost data."
           runbook: docs/guides/runbooks.md#tallyringbookiediskisdamaged
 
+      - alert: TallyringDiskIsSlow
+        expr: tallyring_bookie_fsync_seconds > 0.5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of the bookie at {{ $labels.instance }} is slow or hangs."
+          runbook: docs/guides/runbooks.md#tallyringdiskisslow
+
+      - alert: TallyringLinkIsBroken
+        expr: max by (cluster) (tallyring_broken_links) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some shards of {{ $labels.cluster }} cannot work with each other."
+          runbook: docs/guides/runbooks.md#tallyringlinkisbroken
+
+      - alert: TallyringShardIsFlapping
+        # One probation is shorter than a minute, so a single failure cannot hold this for long.
+        expr: max by (cluster) (max_over_time(tallyring_probation_shards[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A shard of {{ $labels.cluster }} keeps failing and returning."
+          runbook: docs/guides/runbooks.md#tallyringshardisflapping
+
       - alert: TallyringWritesAreSlow
         expr: |
           histogram_quantile(0.99,

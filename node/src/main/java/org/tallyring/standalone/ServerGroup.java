@@ -68,6 +68,7 @@ public final class ServerGroup implements AutoCloseable {
   private @Nullable CompletableFuture<AggregatorServer> aggregator;
   private volatile @Nullable Exception closeFailure;
   private volatile BooleanSupplier repairing = () -> false;
+  private volatile Supplier<Optional<String>> slowDisk = Optional::empty;
 
   /** Creates the registry in the background. */
   public ServerGroup(Supplier<PrometheusMeterRegistry> registry) {
@@ -123,6 +124,7 @@ public final class ServerGroup implements AutoCloseable {
     createChroot(settings.zooKeeper());
     JournalBookie bookie = closeOnStop(JournalBookie.start(settings));
     repairing = bookie::isRepairing;
+    slowDisk = bookie::slowDisk;
     failWith(bookie.stopped());
     failWith(metrics.thenAccept(bookie::register));
     checks.add(() -> StorageHealth.of(bookie.status()));
@@ -159,6 +161,7 @@ public final class ServerGroup implements AutoCloseable {
       throws IOException {
     ShardServer shard =
         ShardServer.start(settings, coordination, journals, journals.archive(), clock, metrics());
+    shard.reportDisk(() -> slowDisk.get());
     shardsByAddress.put(settings.host() + ":" + shard.port(), shard);
     return shard;
   }
@@ -178,7 +181,11 @@ public final class ServerGroup implements AutoCloseable {
    */
   public void startAggregator(
       Function<PrometheusMeterRegistry, AggregatorConfig> config, BooleanSupplier ready) {
-    aggregator = async(() -> AggregatorServer.start(config.apply(metrics()), this::warning, ready));
+    aggregator =
+        async(
+            () ->
+                AggregatorServer.start(
+                    config.apply(metrics()), this::warning, ready, this::outage));
     failWith(aggregator);
   }
 
@@ -226,6 +233,14 @@ public final class ServerGroup implements AutoCloseable {
   private Optional<String> warning() {
     return Stream.concat(problems().map(Health::reason), StateMemory.ofProcess().warning().stream())
         .reduce((first, second) -> first + "; " + second);
+  }
+
+  /** Why clients should use another node; empty if this one can serve them. */
+  private Optional<String> outage() {
+    return problems()
+        .filter(health -> health instanceof ShardHealth shard && shard.isCutOff())
+        .map(Health::reason)
+        .findFirst();
   }
 
   private void failWith(CompletableFuture<?> server) {

@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.GetStatusRequest;
@@ -11,13 +13,14 @@ import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.StatusProblem;
 
 /**
- * Gets the status from the first shard that returns one. It hedges, because a frozen shard stays in
- * the topology while ZooKeeper has no quorum. Thread-safe.
+ * Gets the status from the first shard that has a ZooKeeper quorum, or else from any shard. It
+ * hedges, because a frozen or isolated shard stays in the topology while it has none. Thread-safe.
  */
 public final class StatusCall {
 
   private static final Duration HEDGE_DELAY = Duration.ofMillis(1_500);
   private static final int MAX_HEDGES = 4;
+  private static final String NO_QUORUM = "NO_QUORUM";
 
   /**
    * Longer than a shard waits for its sources, and with the delay below the timeout of a request.
@@ -30,7 +33,18 @@ public final class StatusCall {
   public static CompletableFuture<GetStatusResponse> start(ShardCalls calls, String cluster) {
     List<String> addresses = calls.rotatedAddresses();
     CompletableFuture<GetStatusResponse> result = new CompletableFuture<>();
-    CompletableFuture<?> first = attempt(calls, addresses.stream().limit(1), result);
+    AtomicReference<GetStatusResponse> fallback =
+        new AtomicReference<>(withoutShards(cluster, addresses));
+    Consumer<GetStatusResponse> onStatus =
+        status -> {
+          if (status.getProblemsList().stream()
+              .anyMatch(each -> each.getCode().equals(NO_QUORUM))) {
+            fallback.set(status);
+          } else {
+            result.complete(status);
+          }
+        };
+    CompletableFuture<?> first = attempt(calls, addresses.stream().limit(1), onStatus);
     CompletableFuture<?> others =
         first
             .copy()
@@ -40,14 +54,13 @@ public final class StatusCall {
                     attempt(
                         calls,
                         addresses.stream().skip(1).limit(result.isDone() ? 0 : MAX_HEDGES),
-                        result));
-    var unused =
-        first.runAfterBoth(others, () -> result.complete(withoutShards(cluster, addresses)));
+                        onStatus));
+    var unused = first.runAfterBoth(others, () -> result.complete(fallback.get()));
     return result;
   }
 
   private static CompletableFuture<Void> attempt(
-      ShardCalls calls, Stream<String> addresses, CompletableFuture<GetStatusResponse> result) {
+      ShardCalls calls, Stream<String> addresses, Consumer<GetStatusResponse> onStatus) {
     return CompletableFuture.allOf(
         addresses
             .map(
@@ -58,7 +71,8 @@ public final class StatusCall {
                             AdminServiceGrpc.getGetStatusMethod(),
                             GetStatusRequest.getDefaultInstance(),
                             TIMEOUT)
-                        .handle((status, failure) -> failure == null && result.complete(status)))
+                        .thenAccept(onStatus)
+                        .exceptionally(failure -> null))
             .toArray(CompletableFuture<?>[]::new));
   }
 

@@ -2,6 +2,7 @@ package org.tallyring.aggregator.server;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.ImmutableMap;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
@@ -91,7 +92,10 @@ public final class AggregatorServer implements AutoCloseable {
   private final Server server;
 
   private AggregatorServer(
-      AggregatorConfig config, Supplier<Optional<String>> warning, BooleanSupplier ready) {
+      AggregatorConfig config,
+      Supplier<Optional<String>> warning,
+      BooleanSupplier ready,
+      Supplier<Optional<String>> outage) {
     ServerSecurity security = config.security();
     SecurityMeters.register(config.metrics(), security, config.host());
     services = AggregatorServices.start(config);
@@ -151,6 +155,18 @@ public final class AggregatorServer implements AutoCloseable {
             ready.getAsBoolean()
                 ? next.serve(context, request)
                 : HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE, MediaType.JSON_UTF_8, NOT_READY));
+    for (String path : List.of("/healthz", "/readyz")) {
+      builder.decorator(
+          path,
+          (next, context, request) -> {
+            Optional<String> cause = outage.get();
+            return cause.isEmpty()
+                ? next.serve(context, request)
+                : HttpResponse.ofJson(
+                    HttpStatus.SERVICE_UNAVAILABLE,
+                    ImmutableMap.of("status", "not_serving", "cause", cause.get()));
+          });
+    }
     builder.decorator(shutdown);
     server = builder.build();
     LoadMeters.register(config.metrics(), "aggregator", limits, inFlight, server::numConnections);
@@ -220,15 +236,22 @@ public final class AggregatorServer implements AutoCloseable {
    */
   public static AggregatorServer start(
       AggregatorConfig config, Supplier<Optional<String>> warning) {
-    return start(config, warning, () -> true);
+    return start(config, warning, () -> true, Optional::empty);
   }
 
   /**
-   * As {@link #start(AggregatorConfig, Supplier)}, with a further condition for {@code /readyz}.
+   * As {@link #start(AggregatorConfig, Supplier)}, with further conditions for the probes.
+   *
+   * @param ready must hold for {@code /readyz}
+   * @param outage supplies a cause that fails {@code /healthz} and {@code /readyz}; empty if there
+   *     is none
    */
   public static AggregatorServer start(
-      AggregatorConfig config, Supplier<Optional<String>> warning, BooleanSupplier ready) {
-    AggregatorServer aggregator = new AggregatorServer(config, warning, ready);
+      AggregatorConfig config,
+      Supplier<Optional<String>> warning,
+      BooleanSupplier ready,
+      Supplier<Optional<String>> outage) {
+    AggregatorServer aggregator = new AggregatorServer(config, warning, ready, outage);
     try {
       aggregator.server.start().join();
     } catch (RuntimeException failure) {

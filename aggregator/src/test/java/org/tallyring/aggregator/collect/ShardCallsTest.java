@@ -28,9 +28,12 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetStatusRequest;
+import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.StatusProblem;
 
 final class ShardCallsTest {
 
@@ -81,6 +84,52 @@ final class ShardCallsTest {
                       .isEqualTo(ErrorReason.ERROR_REASON_IN_DOUBT));
     } finally {
       server.shutdownNow();
+    }
+  }
+
+  private static Server reportingStatus(String problem) throws IOException {
+    return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+        .addService(
+            new AdminServiceGrpc.AdminServiceImplBase() {
+              @Override
+              public void getStatus(
+                  GetStatusRequest request, StreamObserver<GetStatusResponse> call) {
+                call.onNext(
+                    GetStatusResponse.newBuilder()
+                        .addProblems(StatusProblem.newBuilder().setCode(problem))
+                        .build());
+                call.onCompleted();
+              }
+            })
+        .build()
+        .start();
+  }
+
+  @Test
+  void prefersTheStatusOfAShardThatHasAQuorum() throws IOException {
+    Server isolated = reportingStatus("NO_QUORUM");
+    Server connected = reportingStatus("NODE_UNREACHABLE");
+    FakeShards shards =
+        new FakeShards(new MovableClock("2026-01-15T10:30:00Z"), 4, "shard-1", "shard-2");
+    try (TcpShards servers = new TcpShards(shards, "shard-1");
+        EventLoop loop = NetworkLoop.start("shard-calls-test");
+        SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
+      shards.join("shard-2", "127.0.0.1:" + isolated.getPort());
+      shards.join("shard-3", "127.0.0.1:" + connected.getPort());
+      await().until(() -> cluster.topology().addresses().size() == 3);
+      ShardCalls calls = new ShardCalls(cluster);
+
+      // Each call starts at another shard.
+      for (int i = 0; i < 3; i++) {
+        assertThat(StatusCall.start(calls, "main").join().getProblems(0).getCode())
+            .isEqualTo("NODE_UNREACHABLE");
+      }
+      connected.shutdownNow();
+      assertThat(StatusCall.start(calls, "main").join().getProblems(0).getCode())
+          .isEqualTo("NO_QUORUM");
+    } finally {
+      isolated.shutdownNow();
+      connected.shutdownNow();
     }
   }
 

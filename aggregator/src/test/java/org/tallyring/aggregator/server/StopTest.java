@@ -14,6 +14,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 final class StopTest {
@@ -52,6 +54,35 @@ final class StopTest {
       assertThat(get(aggregator, "/top-k?window=all").statusCode()).isEqualTo(503);
       assertThat(get(aggregator, "/top-k?window=all").body()).contains("\"reason\":\"NOT_READY\"");
       assertThat(get(aggregator, "/v1/cluster").statusCode()).isEqualTo(503);
+    }
+  }
+
+  @Test
+  void anOutageOfItsProcessFailsTheHealthChecksButNotLiveness() throws Exception {
+    AtomicReference<Optional<String>> outage = new AtomicReference<>(Optional.empty());
+    try (RunningAggregator cluster = new RunningAggregator();
+        AggregatorServer aggregator =
+            AggregatorServer.start(
+                new AggregatorConfig(
+                    "127.0.0.1",
+                    0,
+                    cluster.servers.addresses(),
+                    cluster.clock,
+                    new PrometheusMeterRegistry(PrometheusConfig.DEFAULT)),
+                Optional::empty,
+                () -> true,
+                outage::get)) {
+      aggregator.complete().join();
+      assertThat(get(aggregator, "/healthz").statusCode()).isEqualTo(200);
+
+      outage.set(Optional.of("cut off"));
+
+      for (String path : List.of("/healthz", "/readyz")) {
+        assertThat(get(aggregator, path))
+            .returns(503, HttpResponse::statusCode)
+            .returns("{\"status\":\"not_serving\",\"cause\":\"cut off\"}", HttpResponse::body);
+      }
+      assertThat(get(aggregator, "/livez").statusCode()).isEqualTo(200);
     }
   }
 

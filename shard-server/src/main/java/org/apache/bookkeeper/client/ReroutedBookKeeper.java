@@ -5,7 +5,7 @@ import io.netty.util.ReferenceCounted;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.api.WriteFlag;
 import org.apache.bookkeeper.conf.ClientConfiguration;
@@ -30,8 +30,10 @@ public final class ReroutedBookKeeper extends BookKeeper {
   }
 
   /** Decorates the transport. Closing this client closes only BookKeeper's own transport. */
-  public void reroute(UnaryOperator<BookieClient> decorator) {
-    transport = decorator.apply(getBookieClient());
+  public <T extends BookieClient> T reroute(Function<BookieClient, T> decorator) {
+    T decorated = decorator.apply(getBookieClient());
+    transport = decorated;
+    return decorated;
   }
 
   /** Starts connecting to a bookie. If that fails, the next request connects again. */

@@ -4,6 +4,7 @@ import io.grpc.Status.Code;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -78,6 +79,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private final Coordination coordination;
   private final ControllerSettings settings;
   private final LoadSource loads;
+  private final ShardProbation probation;
   private final InstantSource clock;
   private final ScheduledExecutorService executor;
 
@@ -85,6 +87,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private boolean leading;
   private boolean graceOver;
   private boolean lackedMostOwners;
+  private boolean probationCheckScheduled;
 
   /** Allows only one restart, because a shard in a crash loop would prevent every failover. */
   private boolean graceRestarted;
@@ -113,12 +116,14 @@ public final class Controller implements Rebalancer, AutoCloseable {
       Coordination coordination,
       ControllerSettings settings,
       LoadSource loads,
+      ShardProbation probation,
       InstantSource clock,
       ScheduledExecutorService executor) {
     this.shardId = shardId;
     this.coordination = coordination;
     this.settings = settings;
     this.loads = loads;
+    this.probation = probation;
     this.clock = clock;
     this.executor = executor;
   }
@@ -212,6 +217,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
   }
 
   private synchronized void round() {
+    followProbation();
     restartGraceWithMajority();
 
     if (!canPlan()) {
@@ -229,13 +235,35 @@ public final class Controller implements Rebalancer, AutoCloseable {
     }
   }
 
+  /** A probation ends without a change of the cluster, so rounds repeat until then. */
+  private void followProbation() {
+    if (!onProbation().isEmpty() && !probationCheckScheduled && !closed) {
+      probationCheckScheduled = true;
+      run(this::checkProbation, RETRY_MILLIS);
+    }
+  }
+
+  private synchronized void checkProbation() {
+    probationCheckScheduled = false;
+    round();
+  }
+
+  /** The live shards that get no ranges for now, each with its number of recent failures. */
+  public synchronized Map<String, Integer> onProbation() {
+    return probation.follow(latestView());
+  }
+
   private PlanningInput planningInput() {
+    ClusterView view = latestView();
+    return PlanningInput.of(view, probation.follow(view).keySet());
+  }
+
+  private ClusterView latestView() {
     ClusterView view = coordination.watch().view();
     Versioned<AssignmentTarget> known = stored;
-    return PlanningInput.of(
-        known != null && known.version() > view.assignment().version()
-            ? view.withAssignment(known)
-            : view);
+    return known != null && known.version() > view.assignment().version()
+        ? view.withAssignment(known)
+        : view;
   }
 
   private boolean mustWait(PlanningInput input) {

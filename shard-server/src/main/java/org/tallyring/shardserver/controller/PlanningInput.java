@@ -50,7 +50,13 @@ public record PlanningInput(
 
   /** Derives the input from a view. */
   public static PlanningInput of(ClusterView view) {
+    return of(view, Set.of());
+  }
+
+  /** Derives the input without the shards that are on {@linkplain ShardProbation probation}. */
+  static PlanningInput of(ClusterView view, Set<String> onProbation) {
     List<Shard> shards = shards(view);
+    shards.removeIf(shard -> onProbation.contains(shard.id()));
     Assignment current = current(view.assignment(), view.config().getRangeCount());
     return new PlanningInput(view, shards, view.draining(), current, moving(view, current));
   }

@@ -41,6 +41,19 @@ public interface RangeJournals extends AutoCloseable {
   /** Runs a listener after each change of the bookies that leaves enough for a new segment. */
   default void onBookiesAvailable(Runnable listener) {}
 
+  /** Whether enough bookies are writable, but too few of them respond to this process. */
+  default boolean isCutOffFromBookies() {
+    return false;
+  }
+
+  /**
+   * Whether enough bookies for a write have just responded. A call also probes them, so call it
+   * repeatedly.
+   */
+  default boolean reachesBookies() {
+    return true;
+  }
+
   /** Sets the newest storage format that every live shard reads. */
   default void allowFormat(int format) {}
 

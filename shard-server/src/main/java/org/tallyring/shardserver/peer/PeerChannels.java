@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.peer;
 
+import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -28,6 +29,7 @@ public final class PeerChannels implements AutoCloseable {
   /** A starting shard may treat its predecessor as dead after this long without a response. */
   private static final long PROBE_TIMEOUT_SECONDS = 2;
 
+  private final CallStalls stalls = new CallStalls();
   private final ChannelCache channels;
 
   /**
@@ -36,7 +38,8 @@ public final class PeerChannels implements AutoCloseable {
    * @param builders returns the channel builder for an address
    */
   public PeerChannels(Function<String, ManagedChannelBuilder<?>> builders) {
-    channels = new ChannelCache(builders);
+    channels =
+        new ChannelCache(address -> builders.apply(address).intercept(stalls.observer(address)));
   }
 
   /** Creates a cache of network channels. */
@@ -65,6 +68,18 @@ public final class PeerChannels implements AutoCloseable {
             }
           }
         });
+  }
+
+  /** Observes the calls on these channels. */
+  public CallStalls stalls() {
+    return stalls;
+  }
+
+  /** Closes an established connection, and fails its calls. A handshake in progress continues. */
+  public void disconnect(String address) {
+    if (channel(address).getState(false) == ConnectivityState.READY) {
+      channels.abort(address);
+    }
   }
 
   /** Starts connecting if the channel is idle. */

@@ -1,6 +1,9 @@
 package org.tallyring.shardserver.server;
 
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.credential.Credentials;
@@ -24,6 +27,10 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
   /** Long, because a late response still ends a suspicion. */
   private static final long HEARTBEAT_TIMEOUT_SECONDS = 5;
 
+  /** Larger than an Ethernet frame. */
+  private static final TellTimeRequest HEARTBEAT =
+      TellTimeRequest.newBuilder().setPadding(ByteString.copyFrom(new byte[1_500])).build();
+
   GrpcPeers(String shardId, ClusterWatch watch, Credentials credentials) {
     this(
         PeerChannels.overNetwork(credentials),
@@ -33,12 +40,28 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
 
   @Override
   public CompletableFuture<Long> heartbeat(Member peer) {
-    return Calls.toFuture(
-            heartbeats
-                .ranges(peer.getAddress())
-                .withDeadlineAfter(HEARTBEAT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .tellTime(TellTimeRequest.getDefaultInstance()))
+    return tellTime(heartbeats, peer.getAddress())
+        .whenComplete(
+            (time, failure) -> {
+              // TCP's backoff would hide the repair of a link for as long as it was broken.
+              if (failure != null
+                  && Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                heartbeats.disconnect(peer.getAddress());
+              }
+            })
         .thenApply(TellTimeResponse::getNowMillis);
+  }
+
+  @Override
+  public Set<String> checkCalls(Set<String> addresses) {
+    return channels.stalls().check(addresses, address -> tellTime(channels, address));
+  }
+
+  private static CompletableFuture<TellTimeResponse> tellTime(PeerChannels over, String address) {
+    return Calls.toFuture(
+        over.ranges(address)
+            .withDeadlineAfter(HEARTBEAT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .tellTime(HEARTBEAT));
   }
 
   @Override

@@ -3,11 +3,8 @@ package org.tallyring.shardserver.server;
 import com.google.common.base.Throwables;
 import java.net.ConnectException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -19,15 +16,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.LinkFault;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.LinkFaults;
 import org.tallyring.shardserver.coordination.Suspicions;
 import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.journal.RangeJournals;
 
 /**
- * Sends heartbeats to the shards that this one monitors, and reports those that do not respond. See
- * {@link Suspicions}. The responses are also the votes for its clock. It has its own thread and
- * connections, so that other work does not delay it.
+ * Sends heartbeats to the shards that this one monitors, and publishes its {@linkplain LinkFaults
+ * link faults} and its {@linkplain Suspicions votes}. The responses are also the votes for its
+ * clock. It has its own thread and connections, so that other work does not delay it.
  */
 final class PeerMonitor implements AutoCloseable {
 
@@ -42,26 +43,26 @@ final class PeerMonitor implements AutoCloseable {
   /** The error of a vote is at most half of this. */
   private static final Duration MAX_ROUND_TRIP = Duration.ofSeconds(1);
 
-  private static final class Peer {
-    final FailureDetector detector;
-    boolean awaited;
-
-    Peer(FailureDetector detector) {
-      this.detector = detector;
-    }
-  }
+  /**
+   * What the shard publishes in its registration.
+   *
+   * @param votes the incarnations of the monitored shards that should count as failed
+   */
+  private record Findings(List<Long> votes, List<LinkFault> faults, boolean cutOffFromBookies) {}
 
   private final String shardId;
   private final ClusterWatch watch;
   private final Peers calls;
+  private final RangeJournals journals;
   private final Environment environment;
   private final Duration timeout;
   private final ScheduledExecutorService thread;
 
-  /** By incarnation. Guarded by this object's lock, as are the peers. */
-  private final Map<Long, Peer> peers = new HashMap<>();
+  /** Guarded by this object's lock, as is each link. */
+  private final PeerLinks links;
 
   private SortedMap<String, Member> registered = Collections.emptySortedMap();
+  private Set<String> addresses = Set.of();
   private List<Member> monitored = List.of();
 
   /** The shards that only vote, if too few are monitored. */
@@ -69,26 +70,35 @@ final class PeerMonitor implements AutoCloseable {
 
   private final Set<Long> awaitedVoters = ConcurrentHashMap.newKeySet();
 
-  private volatile List<Long> suspected = List.of();
+  private volatile Findings findings = new Findings(List.of(), List.of(), false);
+  private volatile boolean allLate;
+  private volatile boolean allSilent;
 
   PeerMonitor(
-      String shardId, ClusterWatch watch, Peers calls, Duration timeout, Environment environment) {
+      String shardId,
+      ClusterWatch watch,
+      Peers calls,
+      RangeJournals journals,
+      Duration timeout,
+      Environment environment) {
     this.shardId = shardId;
     this.watch = watch;
     this.calls = calls;
+    this.journals = journals;
+    this.links = new PeerLinks(timeout);
     this.environment = environment;
     this.timeout = timeout;
     this.thread = environment.newScheduler(shardId + "-heartbeats");
   }
 
-  /** Starts monitoring, and calls the listener whenever {@link #suspected} changes. */
+  /** Starts monitoring, and calls the listener whenever {@link #announce} has something new. */
   void start(Runnable listener) {
     long interval = timeout.toNanos() / FailureDetector.CHECKS_PER_TIMEOUT;
     Runnable check =
         () -> {
-          List<Long> before = suspected;
-          suspected = check();
-          if (!suspected.equals(before)) {
+          Findings before = findings;
+          findings = check();
+          if (!findings.equals(before)) {
             listener.run();
           }
         };
@@ -97,9 +107,23 @@ final class PeerMonitor implements AutoCloseable {
     unused = thread.scheduleWithFixedDelay(this::pollVoters, millis, millis, TimeUnit.MILLISECONDS);
   }
 
-  /** The incarnations of the monitored shards that do not respond. */
-  List<Long> suspected() {
-    return suspected;
+  /** Adds the findings to a registration. */
+  Member.Builder announce(Member.Builder member) {
+    Findings current = findings;
+    return member
+        .addAllSuspectedIncarnations(current.votes)
+        .addAllLinkFaults(current.faults)
+        .setCutOffFromBookies(current.cutOffFromBookies);
+  }
+
+  /** Whether it monitors several shards, and all of them are late. */
+  boolean areAllPeersLate() {
+    return allLate;
+  }
+
+  /** Whether it monitors any shards, and none of them responds. */
+  boolean reachesNoPeer() {
+    return allSilent;
   }
 
   /** Collects the votes for the clock once. Completes with whether every peer has voted. */
@@ -115,9 +139,10 @@ final class PeerMonitor implements AutoCloseable {
         .handle((all, failure) -> failure == null);
   }
 
-  private void followMembers() {
+  private ClusterView followMembers() {
+    ClusterView view = watch.view();
     SortedMap<String, Member> previous = registered;
-    registered = watch.view().registered();
+    registered = view.registered();
     if (!registered.equals(previous)) {
       monitored = Suspicions.monitoredBy(shardId, registered);
       // Starting after this shard spreads the polls over the cluster.
@@ -127,7 +152,10 @@ final class PeerMonitor implements AutoCloseable {
               .filter(member -> !member.getId().equals(shardId) && !monitored.contains(member))
               .limit(Math.max(0, MIN_PEERS - monitored.size()))
               .toList();
-      peers.keySet().retainAll(monitored.stream().map(Member::getIncarnation).toList());
+      List<Member> others =
+          registered.values().stream().filter(member -> !member.getId().equals(shardId)).toList();
+      addresses = others.stream().map(Member::getAddress).collect(Collectors.toSet());
+      links.follow(others, monitored, environment.nanos());
       environment
           .clock()
           .setPeers(
@@ -136,6 +164,7 @@ final class PeerMonitor implements AutoCloseable {
                   .collect(Collectors.toSet()));
       pollVoters();
     }
+    return view;
   }
 
   private CompletableFuture<Void> heartbeat(Member member) {
@@ -161,45 +190,68 @@ final class PeerMonitor implements AutoCloseable {
     }
   }
 
-  private synchronized List<Long> check() {
-    followMembers();
-    boolean allLate =
-        peers.size() > 1 && peers.values().stream().allMatch(peer -> peer.detector.isLate());
-    List<Long> silent = new ArrayList<>();
+  private synchronized Findings check() {
+    ClusterView view = followMembers();
+    LinkFaults reported = new LinkFaults(view);
+    Set<String> complainers =
+        reported.about(shardId).stream()
+            .filter(report -> report.kind() == LinkFault.Kind.KIND_UNRELIABLE)
+            .map(LinkFaults.Report::reporter)
+            .collect(Collectors.toSet());
+    long now = environment.nanos();
+    List<LinkFault> faults = links.check(now, calls.checkCalls(addresses), complainers);
+    List<Long> votes = links.votes(reported.unfit(), journals::reachesBookies);
+    allLate = links.areAllLate();
+    allSilent = links.areAllSilent();
     for (Member member : monitored) {
-      long incarnation = member.getIncarnation();
-      Peer peer =
-          peers.computeIfAbsent(
-              incarnation, absent -> new Peer(new FailureDetector(timeout, environment.nanos())));
-      boolean isSilent = peer.detector.check(allLate);
-      if (isSilent) {
-        silent.add(incarnation);
-      }
-      if (isSilent && !suspected.contains(incarnation)) {
-        log.warn("{}: {} at {} does not respond", shardId, member.getId(), member.getAddress());
-      } else if (!isSilent && suspected.contains(incarnation)) {
-        log.info("{}: {} responds again", shardId, member.getId());
-      }
-      if (!peer.awaited) {
-        sendHeartbeat(member, peer);
+      PeerLink link = links.link(member);
+      if (link.trySend(now)) {
+        var unused = heartbeat(member).whenComplete((time, failure) -> completed(link, failure));
       }
     }
-    return List.copyOf(silent);
+    Findings next = new Findings(votes, faults, journals.isCutOffFromBookies());
+    if (!next.equals(findings)) {
+      logChanges(next);
+    }
+    return next;
   }
 
-  private void sendHeartbeat(Member member, Peer peer) {
-    CompletableFuture<?> response = heartbeat(member);
-    peer.awaited = true;
-    var unused = response.whenComplete((time, failure) -> completed(peer, failure));
-  }
-
-  private synchronized void completed(Peer peer, @Nullable Throwable failure) {
-    peer.awaited = false;
+  private synchronized void completed(PeerLink link, @Nullable Throwable failure) {
     if (failure == null) {
-      peer.detector.responded(environment.nanos());
-    } else if (Throwables.getRootCause(failure) instanceof ConnectException) {
-      peer.detector.refused();
+      link.responded(environment.nanos());
+    } else {
+      link.failed(Throwables.getRootCause(failure) instanceof ConnectException);
     }
+  }
+
+  private void logChanges(Findings next) {
+    for (Member peer : registered.values()) {
+      String now = describe(peer, next);
+      if (now.equals(describe(peer, findings))) {
+        continue;
+      }
+      if (now.isEmpty()) {
+        log.info("{}: {} responds again", shardId, peer.getId());
+      } else {
+        log.warn("{}: {} at {} {}", shardId, peer.getId(), peer.getAddress(), now);
+      }
+    }
+    if (next.cutOffFromBookies && !findings.cutOffFromBookies) {
+      log.warn("{}: too few of the writable bookies respond", shardId);
+    }
+  }
+
+  private static String describe(Member peer, Findings findings) {
+    for (LinkFault fault : findings.faults) {
+      if (fault.getIncarnation() == peer.getIncarnation()) {
+        return fault.getKind() == LinkFault.Kind.KIND_UNRELIABLE
+            ? "often responds late"
+            : "does not respond";
+      }
+    }
+    return findings.votes.contains(peer.getIncarnation())
+        ? "cannot work with another shard or with the bookies; see tally status"
+        : "";
   }
 
   @Override

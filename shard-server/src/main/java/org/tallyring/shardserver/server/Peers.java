@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.server;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.RangeStatus;
@@ -16,6 +17,12 @@ public interface Peers {
    * the peer's port is closed.
    */
   CompletableFuture<Long> heartbeat(Member peer);
+
+  /**
+   * Runs one periodic check of the calls other than heartbeats, and returns those of the addresses
+   * at which they get no response.
+   */
+  Set<String> checkCalls(Set<String> addresses);
 
   /** The status of the ranges that the peer serves. */
   CompletableFuture<List<RangeStatus>> listRanges(Member peer);

@@ -13,6 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.controller.Controller;
 import org.tallyring.shardserver.controller.ControllerSettings;
+import org.tallyring.shardserver.controller.ShardProbation;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
@@ -93,9 +94,15 @@ public final class Shard implements AutoCloseable {
     ControllerSettings planning =
         new ControllerSettings(
             settings.rejoinGrace(), settings.expectedMembers(), settings.movesAtOnce());
+    monitor = new PeerMonitor(id, watch, peers, journals, settings.failureTimeout(), environment);
+    ShardProbation probation =
+        new ShardProbation(
+            settings.isSingleProcess() ? Duration.ZERO : ShardProbation.STEP,
+            environment::nanos,
+            shard -> shard.equals(id) && monitor.areAllPeersLate());
     controller =
-        new Controller(id, coordination, planning, listing, environment.clock(), scheduler);
-    monitor = new PeerMonitor(id, watch, peers, settings.failureTimeout(), environment);
+        new Controller(
+            id, coordination, planning, listing, probation, environment.clock(), scheduler);
     formats = new FormatHold(id, settings.maxFormat(), coordination);
     clocks = new ClockMonitor(id, environment.clock());
     clocks.follow(watch.view());
@@ -134,11 +141,10 @@ public final class Shard implements AutoCloseable {
             coordination.membership(),
             coordination.membership().withLoginFingerprint(member),
             fixed ->
-                formats
-                    .announce(fixed.toBuilder())
+                monitor
+                    .announce(formats.announce(fixed.toBuilder()))
                     .mergeFrom(details.get())
                     .addAllUnwritableRanges(outages.unwritable())
-                    .addAllSuspectedIncarnations(monitor.suspected())
                     .build());
     lifecycle = starting;
     coordination
@@ -227,6 +233,9 @@ public final class Shard implements AutoCloseable {
   ShardHealth health() {
     if (view().suspected().contains(id)) {
       return ShardHealth.UNREACHABLE;
+    }
+    if (!isConnected() && monitor.reachesNoPeer()) {
+      return ShardHealth.ISOLATED;
     }
     if (!servesItsShare(view())) {
       return view().assignment().value().getOwnersCount() == 0

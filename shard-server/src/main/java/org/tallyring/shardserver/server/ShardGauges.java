@@ -16,6 +16,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.coordination.LinkFaults;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.memory.StateMemory;
@@ -97,6 +98,20 @@ final class ShardGauges {
         "tallyring.suspected.shards",
         "Shards that have a ZooKeeper session but count as failed, as seen by this shard",
         s -> s.view().suspected().size());
+    gauge(
+        registry,
+        tags,
+        shard,
+        "tallyring.broken.links",
+        "Broken or unreliable links between running shards, as seen by this shard",
+        s -> new LinkFaults(s.view()).brokenLinks().size());
+    gauge(
+        registry,
+        tags,
+        shard,
+        "tallyring.probation.shards",
+        "Live shards that get no ranges because they failed recently, as seen by this shard",
+        s -> s.controller().onProbation().size());
     gauge(
         registry,
         tags,

@@ -19,9 +19,13 @@ public enum ShardHealth implements Health {
   /** Serves every range, but its clock is skewed. */
   CLOCK_SKEW(
       "degraded: the clock has stepped back, or differs from the other shards by more than 1 s"),
-  /** Has a session, but counts as failed because it does not respond to its peers. */
+  /** Has a session, but counts as failed because it cannot work with all its peers. */
   UNREACHABLE(
-      "not serving: the other shards cannot reach this shard; check shard.host and the network"),
+      "not serving: other shards cannot reach this shard, or it cannot reach them or the bookies;"
+          + " check shard.host and the network, and see tally status"),
+  /** Reaches neither ZooKeeper nor a peer. */
+  ISOLATED(
+      "not serving: this shard reaches neither ZooKeeper nor another shard; check the network"),
 
   /** The cluster has no assignment. */
   UNASSIGNED("not serving: the controller has not assigned the ranges yet"),
@@ -52,6 +56,11 @@ public enum ShardHealth implements Health {
    */
   @Override
   public boolean isServing() {
-    return this != NOT_SERVING && this != UNASSIGNED && this != UNREACHABLE;
+    return this != NOT_SERVING && this != UNASSIGNED && !isCutOff();
+  }
+
+  /** Whether the network keeps the shard's machine from serving clients. */
+  public boolean isCutOff() {
+    return this == UNREACHABLE || this == ISOLATED;
   }
 }

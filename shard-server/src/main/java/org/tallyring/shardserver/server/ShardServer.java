@@ -6,10 +6,12 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.InFlightCalls;
@@ -62,6 +64,8 @@ public final class ShardServer implements AutoCloseable {
   private final ReplicaMonitor replicas;
   private final ShardDrain drain;
 
+  private volatile Supplier<Optional<String>> diskProblem = Optional::empty;
+
   private ShardServer(
       ShardServerSettings settings,
       Coordination coordination,
@@ -100,7 +104,8 @@ public final class ShardServer implements AutoCloseable {
                     settings.cluster(),
                     settings.shardId(),
                     settings.isSingleProcess(),
-                    this::localStatus)),
+                    this::localStatus,
+                    shard.controller()::onProbation)),
             archive,
             threads.others(),
             settings.security(),
@@ -240,6 +245,11 @@ public final class ShardServer implements AutoCloseable {
     return shard.health();
   }
 
+  /** Makes its status report that the disk of the bookie in its process is slow. */
+  public void reportDisk(Supplier<Optional<String>> problem) {
+    diskProblem = problem;
+  }
+
   /** The part of a status that only this shard knows. */
   private GetStatusResponse localStatus() {
     StateMemory memory = shard.context().environment().memory();
@@ -253,6 +263,7 @@ public final class ShardServer implements AutoCloseable {
                     .setHeapBytes(memory.usedBytes())
                     .setHeapLimitBytes(memory.limitBytes()));
     memory.problem().map(Problem.HEAP_SHORT::of).ifPresent(status::addProblems);
+    diskProblem.get().map(Problem.DISK_SLOW::of).ifPresent(status::addProblems);
     shard.clockMonitor().report(shard.ranges().all(), status);
     shard.ranges().openFailure().map(Problem.RANGE_CANNOT_OPEN::of).ifPresent(status::addProblems);
     if (!shard.isConnected()) {

@@ -43,6 +43,7 @@ final class Diagnosis {
 
   private final Observations seen;
   private final ClusterView view;
+  private final LinkProblems links;
   private final GetStatusResponse.Builder status = GetStatusResponse.newBuilder();
 
   /** The affected processes of each problem, which is listed once for all. */
@@ -51,11 +52,13 @@ final class Diagnosis {
   private Diagnosis(Observations seen) {
     this.seen = seen;
     view = seen.view();
+    links = new LinkProblems(seen);
   }
 
   static GetStatusResponse of(String cluster, Observations seen) {
     Diagnosis diagnosis = new Diagnosis(seen);
     List<NodeStatus> nodes = NodeRows.of(seen);
+    diagnosis.links.problems().forEach(diagnosis::add);
     nodes.forEach(diagnosis::checkNode);
     diagnosis.checkZooKeeper();
     diagnosis.addLocalProblems();
@@ -69,13 +72,12 @@ final class Diagnosis {
     diagnosis.checkReleases();
     diagnosis.checkTasks();
     diagnosis.checkArchives();
+    StopCheck stop =
+        new StopCheck(seen, nodes, diagnosis.status.getRangesToMove(), diagnosis.impaired());
     return diagnosis
         .conclude()
         .setCluster(cluster)
-        .addAllNodes(
-            nodes.stream()
-                .map(new StopCheck(seen, nodes, diagnosis.status.getRangesToMove())::decide)
-                .toList())
+        .addAllNodes(nodes.stream().map(stop::decide).toList())
         .build();
   }
 
@@ -83,6 +85,20 @@ final class Diagnosis {
     problems
         .computeIfAbsent(problem.toBuilder().clearNodes().build(), absent -> new TreeSet<>())
         .addAll(problem.getNodesList());
+  }
+
+  /** The processes that run, but that the cluster cannot rely on. */
+  private Set<String> impaired() {
+    Set<String> impaired = new TreeSet<>(links.impaired());
+    impaired.addAll(nodesWith(Problem.DISK_SLOW));
+    return impaired;
+  }
+
+  private List<String> nodesWith(Problem kind) {
+    return problems.entrySet().stream()
+        .filter(problem -> kindOf(problem.getKey()) == kind)
+        .flatMap(problem -> problem.getValue().stream())
+        .toList();
   }
 
   private boolean has(Problem kind) {
@@ -106,7 +122,8 @@ final class Diagnosis {
 
   private void checkNode(NodeStatus node) {
     String id = node.getId();
-    if (node.getState().equals(NodeRows.UNREACHABLE)) {
+    if (node.getState().equals(NodeRows.UNREACHABLE)
+        && !nodesWith(Problem.LINK_BROKEN).contains(id)) {
       add(Problem.NODE_UNREACHABLE.of("no response", id));
     } else if (node.getState().equals(NodeRows.DOWN)
         && node.getRolesList().contains(NodeRows.BOOKIE)) {

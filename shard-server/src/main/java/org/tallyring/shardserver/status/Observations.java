@@ -20,6 +20,7 @@ import org.tallyring.shardserver.coordination.ClusterView;
  * @param bookies empty if they cannot be listed
  * @param disks of the bookies that respond, by id
  * @param zooKeeper by address, whether a server is in a quorum
+ * @param probation the number of recent failures of each shard that is on probation
  */
 record Observations(
     String observer,
@@ -30,7 +31,8 @@ record Observations(
     Map<String, GetStatusResponse> reports,
     List<Bookie> bookies,
     Map<String, DiskUsage> disks,
-    Map<String, Boolean> zooKeeper) {
+    Map<String, Boolean> zooKeeper,
+    Map<String, Integer> probation) {
 
   /** The id under which a shard's process is listed. */
   String nodeOf(String shardId) {

@@ -19,9 +19,14 @@ public enum Problem {
   NODE_DOWN(
       Severity.WARNING,
       "Start it. If its disk is lost, run `tally node remove`, or `tally bookie remove` for a separate bookie"),
+  LINK_BROKEN(
+      Severity.WARNING,
+      "Check the network between them: firewalls, packet loss and the MTU. Ranges return automatically"),
   NODE_UNREACHABLE(
       Severity.WARNING,
-      "Check its machine and the network, and restart it if it has ended or hangs"),
+      "Check its machine, the network and the MTU, and restart it if it has ended or hangs"),
+  NODE_FLAPPING(
+      Severity.WARNING, "Wait. If it fails again, check its log, its machine and the network"),
   ZOOKEEPER_DOWN(
       Severity.WARNING,
       "Start the node or ZooKeeper server at that address, or check its network and log"),
@@ -29,6 +34,8 @@ public enum Problem {
   DISK_FULL(Severity.WARNING, "Free space or enlarge the disk. It resumes without a restart"),
   DISK_LOW(
       Severity.WARNING, "Free space, enlarge the disk, or shorten a retention; see `tally usage`"),
+  DISK_SLOW(
+      Severity.WARNING, "Check the disk and its other users, or replace the node. Stop no other"),
   DISK_DAMAGED(
       Severity.WARNING,
       "Stop no other node, and see \"Stale or damaged disks\" in docs/guides/bookies.md"),

@@ -39,7 +39,8 @@ public final class StatusReports {
       String cluster,
       String shardId,
       boolean standalone,
-      Supplier<GetStatusResponse> localStatus) {}
+      Supplier<GetStatusResponse> localStatus,
+      Supplier<Map<String, Integer>> probation) {}
 
   private final Observer observer;
   private final Coordination coordination;
@@ -85,7 +86,8 @@ public final class StatusReports {
                         disks.join().stream()
                             .filter(DiskUsage::hasTotalBytes)
                             .collect(Collectors.toMap(DiskUsage::getBookie, disk -> disk)),
-                        zooKeeper.join())));
+                        zooKeeper.join(),
+                        observer.probation.get())));
   }
 
   private boolean isConnected() {

@@ -8,8 +8,13 @@ import java.util.Set;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.NodeStatus;
 
-/** Decides whether the cluster survives the stop of one more process. In doubt, it does not. */
-record StopCheck(Observations seen, List<NodeStatus> nodes, int rangesToMove) {
+/**
+ * Decides whether the cluster survives the stop of one more process. In doubt, it does not.
+ *
+ * @param impaired the processes that have a broken link or a slow disk, or keep failing
+ */
+record StopCheck(
+    Observations seen, List<NodeStatus> nodes, int rangesToMove, Set<String> impaired) {
 
   /** Returns the row with the decision. */
   NodeStatus decide(NodeStatus node) {
@@ -39,6 +44,9 @@ record StopCheck(Observations seen, List<NodeStatus> nodes, int rangesToMove) {
         && !seen.bookies().isEmpty()) {
       // None of its roles responds, so a stop changes nothing.
       return Optional.empty();
+    }
+    if (!Set.of(node.getId()).containsAll(impaired)) {
+      return Optional.of("another node is impaired");
     }
     if (votes && 2 * (seen.zooKeeperServing() - 1) <= seen.zooKeeper().size()) {
       return Optional.of("ZooKeeper needs its vote");

@@ -46,6 +46,7 @@ final class ControllerTest {
   private final InMemoryCluster cluster = new InMemoryCluster();
   private long incarnations;
   private int movesAtOnce = RANGES;
+  private Duration probationStep = Duration.ZERO;
   private Optional<RangeLoads> loads = Optional.empty();
 
   /** A shard process, optionally with a controller. */
@@ -93,6 +94,7 @@ final class ControllerTest {
         coordination,
         new ControllerSettings(GRACE, expectedMembers, movesAtOnce),
         () -> CompletableFuture.completedFuture(loads),
+        new ShardProbation(probationStep, time::nanoTime, shard -> false),
         () -> DECIDED_AT,
         time);
   }
@@ -110,6 +112,53 @@ final class ControllerTest {
     time.advance(GRACE);
     assertThat(version()).isZero();
     return shards;
+  }
+
+  @Test
+  void aShardThatFailsAgainGetsItsRangesBackLaterEachTime() {
+    probationStep = ShardProbation.STEP;
+    Process flapping = threeStableShards().get(2);
+    List<Long> waits = new ArrayList<>();
+
+    for (int i = 0; i < 6; i++) {
+      flapping.coordination.membership().leave();
+      time.advance(MOMENT);
+      flapping.join();
+      waits.add(secondsUntilAssigned(flapping));
+    }
+    time.advance(Duration.ofMinutes(6));
+    flapping.coordination.membership().leave();
+    time.advance(MOMENT);
+    flapping.join();
+
+    assertThat(waits).containsExactly(0L, 5L, 10L, 15L, 20L, 20L);
+    assertThat(secondsUntilAssigned(flapping)).isZero();
+  }
+
+  @Test
+  void aProbationEndsWhenTheOthersAreNoMajority() {
+    probationStep = ShardProbation.STEP;
+    List<Process> shards = threeStableShards();
+    shards.get(0).suspect(shards.get(2));
+    shards.get(1).suspect(shards.get(2));
+    time.advance(MOMENT);
+    shards.get(0).suspect();
+    shards.get(1).suspect();
+    time.advance(MOMENT);
+    assertThat(load()).containsOnlyKeys("shard-1", "shard-2");
+
+    shards.get(1).coordination.membership().leave();
+    time.advance(MOMENT);
+
+    assertThat(load()).containsOnlyKeys("shard-1", "shard-3");
+  }
+
+  private long secondsUntilAssigned(Process shard) {
+    long seconds = 0;
+    for (time.advance(MOMENT); !owners().contains(shard.id) && seconds < 60; seconds++) {
+      time.advance(Duration.ofSeconds(1));
+    }
+    return seconds;
   }
 
   private int version() {

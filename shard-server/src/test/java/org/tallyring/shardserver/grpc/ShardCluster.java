@@ -205,7 +205,7 @@ final class ShardCluster {
                 dryRun -> rebalance(id, dryRun),
                 RegisteredBookies.NONE,
                 new StatusReports.Observer(
-                    "test", id, false, GetStatusResponse::getDefaultInstance)),
+                    "test", id, false, GetStatusResponse::getDefaultInstance, Map::of)),
             archive,
             Runnable::run,
             ServerSecurity.NONE,

@@ -6,6 +6,7 @@ import static java.time.Duration.ofSeconds;
 import java.time.Duration;
 import java.util.List;
 import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.controller.ShardProbation;
 import org.tallyring.shardserver.coordination.ClusterView;
 
 /** One seed's run: rounds of overlapping faults under load, each followed by a full check. */
@@ -17,6 +18,12 @@ final class FaultRun {
 
   /** Covers a session timeout, a call's timeout, the grace period and the longest backoff. */
   private static final Duration RECOVERY_BOUND = ofSeconds(25);
+
+  /** Also covers the time until a link's score has decayed, and the longest probation. */
+  static final Duration BALANCE_BOUND =
+      RECOVERY_BOUND
+          .plusSeconds(11)
+          .plus(ShardProbation.STEP.multipliedBy(ShardProbation.MAX_STEPS));
 
   private final Timeline timeline;
   private final SimulatedCluster cluster;
@@ -71,7 +78,7 @@ final class FaultRun {
     cluster.awaitSettled(RECOVERY_BOUND);
     if (timeline.random.nextInt(4) > 0) {
       // Failure detectors use their longest timeout at first.
-      timeline.runFor(ofSeconds(11));
+      timeline.runFor(ofSeconds(timeline.oneOf(List.of(11, 31))));
     }
     if (clocksStep) {
       // A cluster without any stored time has to believe its clocks.
@@ -91,7 +98,8 @@ final class FaultRun {
     timeline.runUntil(faults::haveEnded, ofSeconds(90), () -> "a shard has not stopped");
     timeline.setStallProbability(0);
     timeline.trace.note("all faults have ended");
-    cluster.awaitSettled(RECOVERY_BOUND);
+    cluster.awaitWritable(RECOVERY_BOUND);
+    cluster.awaitSettled(BALANCE_BOUND);
     workload.stop();
     workload.verify(RECOVERY_BOUND);
     timeline.runUntil(

@@ -14,6 +14,9 @@ final class Link {
   private long refusedUntil;
   private long slowUntil;
   private long slowNanos;
+  private long lossyUntil;
+  private double lossProbability;
+  private long retransmissionNanos;
   private long lastArrival;
 
   Link(Timeline timeline) {
@@ -30,6 +33,13 @@ final class Link {
   void slow(Duration latency, Duration time) {
     slowNanos = latency.toNanos();
     slowUntil = timeline.nanos() + time.toNanos();
+  }
+
+  /** For a while, loses each transmission with a probability, and repeats it after a delay. */
+  void lose(double probability, Duration retransmission, Duration time) {
+    lossProbability = probability;
+    retransmissionNanos = retransmission.toNanos();
+    lossyUntil = timeline.nanos() + time.toNanos();
   }
 
   /** Refuses the sender's calls for a while, as a firewall would. Its responses still pass. */
@@ -49,6 +59,9 @@ final class Link {
     synchronized (timeline) {
       long now = timeline.nanos();
       long departure = Math.max(Math.max(now, cutUntil), Math.min(now + slowNanos, slowUntil));
+      while (departure < lossyUntil && timeline.random.nextDouble() < lossProbability) {
+        departure += retransmissionNanos;
+      }
       lastArrival = Math.max(lastArrival, departure + timeline.delay(MAX_LATENCY_NANOS));
       timeline.at(lastArrival, arrival);
     }

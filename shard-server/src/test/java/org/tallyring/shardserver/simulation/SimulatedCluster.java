@@ -138,6 +138,11 @@ final class SimulatedCluster {
     return timeline.runUntil(() -> unsettled().isEmpty(), bound, () -> unsettled().orElseThrow());
   }
 
+  /** Runs until each range is writable at the shard that it is assigned to. */
+  void awaitWritable(Duration bound) {
+    timeline.runUntil(() -> unwritable().isEmpty(), bound, () -> unwritable().orElseThrow());
+  }
+
   /** How far the time of any range is ahead of the true time. */
   long journalLeadMillis() {
     return running().stream()
@@ -148,6 +153,10 @@ final class SimulatedCluster {
   }
 
   private Optional<String> unsettled() {
+    return unwritable().or(this::unbalanced);
+  }
+
+  private Optional<String> unwritable() {
     ClusterView view = zooKeeper.view();
     for (int rangeId = 0; rangeId < rangeCount; rangeId++) {
       SimulatedShard owner = shards.get(view.assigned(rangeId));
@@ -164,6 +173,11 @@ final class SimulatedCluster {
         return Optional.of("range " + rangeId + " is not served by " + view.assigned(rangeId));
       }
     }
+    return Optional.empty();
+  }
+
+  private Optional<String> unbalanced() {
+    ClusterView view = zooKeeper.view();
     List<SimulatedShard> running = running();
     for (SimulatedShard each : running) {
       if (each.isStopping()) {

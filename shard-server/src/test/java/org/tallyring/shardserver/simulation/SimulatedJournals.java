@@ -108,6 +108,17 @@ final class SimulatedJournals implements RangeJournals {
   }
 
   @Override
+  public boolean isCutOffFromBookies() {
+    return !reachesBookies();
+  }
+
+  @Override
+  public boolean reachesBookies() {
+    return thread.process.linkTo(bookies.process).isOpen()
+        && bookies.process.linkTo(thread.process).isOpen();
+  }
+
+  @Override
   public void allowFormat(int format) {
     stored.allowFormat(format);
   }

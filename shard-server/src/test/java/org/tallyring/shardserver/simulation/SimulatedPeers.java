@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.tallyring.proto.internal.v1.Member;
@@ -56,6 +57,12 @@ final class SimulatedPeers implements Peers, HandOffRequests {
         HEARTBEATS,
         peer.getId(),
         shard -> completedFuture(cluster.shard(peer.getId()).process.clock().wall().millis()));
+  }
+
+  /** The simulation has no connection that could stall while the heartbeats pass. */
+  @Override
+  public Set<String> checkCalls(Set<String> addresses) {
+    return Set.of();
   }
 
   @Override

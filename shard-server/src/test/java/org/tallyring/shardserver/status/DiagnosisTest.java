@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
+import org.tallyring.proto.internal.v1.LinkFault;
 import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
@@ -44,6 +45,7 @@ final class DiagnosisTest {
   private final AssignmentTarget.Builder assignment =
       AssignmentTarget.newBuilder().addAllOwners(IDS);
   private final Maintenance.Builder maintenance = Maintenance.newBuilder();
+  private final Map<String, Integer> probation = new HashMap<>();
   private long backupMillis = NOW;
 
   @BeforeEach
@@ -52,6 +54,7 @@ final class DiagnosisTest {
       members.add(
           Member.newBuilder()
               .setId(id)
+              .setIncarnation(IDS.indexOf(id))
               .setAddress(id + ":7071")
               .setBookieId("disk-" + id)
               .setVoter(!id.equals("d"))
@@ -101,7 +104,8 @@ final class DiagnosisTest {
             reports,
             bookies.stream().map(Bookie.Builder::build).toList(),
             disks,
-            zooKeeper));
+            zooKeeper,
+            probation));
   }
 
   private void assertStatus(String verdict, String stoppable, String... problems) {
@@ -130,6 +134,32 @@ final class DiagnosisTest {
     reports.remove("d");
     disks.remove("disk-d");
     assertStatus("unavailable", "d", "RANGES_UNAVAILABLE[d]", "NODE_UNREACHABLE[d]");
+  }
+
+  private void report(int reporter, int peer, LinkFault.Kind kind) {
+    members.get(reporter).addLinkFaultsBuilder().setIncarnation(peer).setKind(kind);
+  }
+
+  @Test
+  void aLinkIsNamedOnceBothEndsReportIt() {
+    report(1, 2, LinkFault.Kind.KIND_SILENT);
+    assertStatus("healthy", "abcd");
+    report(2, 1, LinkFault.Kind.KIND_SILENT);
+    assertStatus("degraded", "", "LINK_BROKEN[b, c]");
+    assertThat(status().getProblems(0).getMessage()).isEqualTo("b and c cannot reach each other");
+  }
+
+  @Test
+  void onlyAnImpairedNodeCanStop() {
+    reports.put(
+        "b", GetStatusResponse.newBuilder().addProblems(Problem.DISK_SLOW.of("slow")).build());
+    assertStatus("degraded", "b", "DISK_SLOW[b]");
+    useHeap("b", 10);
+    probation.put("c", 2);
+    assertStatus("degraded", "c", "NODE_FLAPPING[c]");
+    probation.clear();
+    members.get(3).setCutOffFromBookies(true);
+    assertStatus("degraded", "d", "LINK_BROKEN[d]");
   }
 
   @Test
@@ -182,7 +212,7 @@ final class DiagnosisTest {
 
   @Test
   void aRebalanceCountsTheMovesThatHaveNotStarted() {
-    assignment.addDrainsBuilder().setShardId("d");
+    assignment.addDrainsBuilder().setShardId("d").setIncarnation(IDS.indexOf("d"));
     assertStatus("healthy", "", "REBALANCING[]");
     assertThat(status().getRangesToMove()).isEqualTo(1);
   }

@@ -100,7 +100,7 @@ public final class ChaosRun implements AutoCloseable {
   }
 
   /**
-   * Sets the time by which a write gap may exceed the duration of its fault.
+   * Sets the longest write gap for a fault of one machine. Other faults add their duration.
    *
    * @param afterRestart applies instead if the fault restarts most machines
    */
@@ -140,7 +140,8 @@ public final class ChaosRun implements AutoCloseable {
     WriteGaps.Gap gap = load.gaps().takeWorst();
     faultStats.computeIfAbsent(fault, first -> new FaultStats()).gapsMillis.add(gap.millis());
     Duration margin = fault.restartsMostMachines() ? restartGapMargin : gapMargin;
-    long bound = stage.takeFaultDuration().plus(margin).toMillis();
+    Duration excused = fault.affectsOneMachine() ? Duration.ZERO : stage.takeFaultDuration();
+    long bound = excused.plus(margin).toMillis();
     if (gap.millis() > bound) {
       report(
           "%s at %s: write gap of %s (expected: at most %d ms)"

@@ -153,12 +153,12 @@ public enum Fault {
         stage.links().betweenZookeepers().cutOff(stage.zookeeperLeader());
         stage.hold(stage.randomDuration(Duration.ofSeconds(6), Duration.ofSeconds(12)));
       }),
-  /** Partitions a shard from all bookies. It still reaches ZooKeeper, so it remains the owner. */
+  /** Partitions a shard from all bookies. It still reaches ZooKeeper and its peers. */
   CUT_SHARD_FROM_BOOKIES(
       5,
       stage -> {
         stage.links().bookies(stage.anyShard()).forEach(Link::cut);
-        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+        stage.outlast(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
       }),
   /** Partitions a shard from one bookie. */
   CUT_SHARD_FROM_BOOKIE(
@@ -172,7 +172,7 @@ public enum Fault {
       5,
       stage -> {
         stage.links().clients(stage.anyShard()).cut();
-        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+        stage.outlast(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
       }),
   /**
    * Partitions a shard from the other shards. It keeps its ZooKeeper session, its bookies and its
@@ -288,6 +288,42 @@ public enum Fault {
           KILL_BOOKIES_BUT_ONE,
           KILL_BOOKIES_BUT_ONE_20S,
           DISK_FULL ->
+          true;
+      default -> false;
+    };
+  }
+
+  /** Whether the other machines stay sound, so that no write gap may depend on its duration. */
+  boolean affectsOneMachine() {
+    return switch (this) {
+      case KILL_SHARD,
+          KILL_CONTROLLER,
+          BOUNCE_SHARD,
+          KILL_AGGREGATOR,
+          KILL_BOOKIE,
+          KILL_ZOOKEEPER_LEADER,
+          PAUSE_SHARD,
+          PAUSE_SHARD_40S,
+          PAUSE_SHARD_BRIEFLY,
+          PAUSE_SHARD_PAST_LEASE,
+          PAUSE_SHARD_PAST_DETECTION,
+          PAUSE_BOOKIE,
+          CUT_SHARD_FROM_ZOOKEEPER,
+          CUT_FOLLOWER_FROM_LEADER,
+          CUT_LEADER_FROM_FOLLOWERS,
+          CUT_SHARD_FROM_BOOKIES,
+          CUT_SHARD_FROM_BOOKIE,
+          CUT_CLIENTS_FROM_SHARD,
+          CUT_SHARD_FROM_PEERS,
+          CUT_SHARDS_ONE_WAY,
+          STALE_DISK,
+          CUT_OFF_FILE,
+          FLIP_BYTE,
+          ROLLING_RESTART,
+          ROLLING_RESTART_OF_BOOKIES,
+          KILL_MACHINE,
+          FREEZE_MACHINE,
+          PARTITION_MACHINE ->
           true;
       default -> false;
     };

@@ -136,9 +136,14 @@ final class Stage {
         "failing the node of %s; ZooKeeper's leader is with %s, the controller is %s",
         victim, leader, controller());
     failure.accept(victim);
-    hold(randomDuration(Duration.ofSeconds(4), Duration.ofSeconds(15)));
+    outlast(randomDuration(Duration.ofSeconds(4), Duration.ofSeconds(15)));
+  }
+
+  /** Keeps the fault in effect for the given time, and then until all ranges acknowledge writes. */
+  void outlast(Duration time) {
+    hold(time);
     long held = load.now();
-    await("writes to all ranges without the node of " + victim)
+    await("writes to all ranges during the fault")
         .atMost(TIMEOUT)
         .until(() -> load.gaps().allAcknowledgedSince(held));
   }

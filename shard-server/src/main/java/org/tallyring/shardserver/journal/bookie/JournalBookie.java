@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static java.util.Objects.requireNonNull;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.File;
 import java.io.IOException;
@@ -65,6 +66,9 @@ public final class JournalBookie implements AutoCloseable {
 
   /** Null until started, and in a standalone, which has no other replicas. */
   private volatile @Nullable ReplicaCheck replicas;
+
+  /** Null until started. */
+  private volatile @Nullable DiskProbe probe;
 
   private JournalBookie(BookieSettings settings) {
     this.settings = settings;
@@ -131,21 +135,31 @@ public final class JournalBookie implements AutoCloseable {
             running.isReadOnly(),
             requireNonNull(guard).isConnected(),
             (int) (100 * (total - disk.getUsableSpace()) / total));
+    BookieStatus withDisk = slowDisk().map(status::with).orElse(status);
     return Optional.ofNullable(replicas)
         .flatMap(ReplicaCheck::problem)
-        .map(status::with)
-        .orElse(status);
+        .map(withDisk::with)
+        .orElse(withDisk);
   }
 
-  /** Registers the metrics of the replica check. */
+  /** Describes a disk that is slow or hangs. Does not block. */
+  public Optional<String> slowDisk() {
+    return Optional.ofNullable(probe).flatMap(DiskProbe::problem);
+  }
+
+  /** Registers the metrics of the disk and of the replica check. */
   public void register(MeterRegistry registry) {
+    Gauge.builder("tallyring.bookie.fsync", requireNonNull(probe)::latencySeconds)
+        .baseUnit("seconds")
+        .description("Duration of the last probing fsync, or the age of one that has not returned")
+        .register(registry);
     Optional.ofNullable(replicas).ifPresent(check -> check.register(registry));
   }
 
   private void run() throws Exception {
     boolean used = Files.exists(settings.directory().resolve("ledgers/current/VERSION"));
     Files.createDirectories(settings.directory());
-    lock(settings.directory().resolve(LOCK_FILE));
+    FileChannel lockFile = lock(settings.directory().resolve(LOCK_FILE));
     ServerConfiguration conf = BookieConfigurationKeys.of(settings);
     MetadataBookieDriver metadata = closeOnStop(connect(conf));
     RegistrationManager registration =
@@ -198,6 +212,7 @@ public final class JournalBookie implements AutoCloseable {
     // After a crash, the newest ledgers are known only now that the journal has been replayed.
     retryWhileDisconnected(() -> checkLedgerIds(checks, built));
     bookie = built;
+    probe = closeOnStop(DiskProbe.start(lockFile));
     closeOnStop(GenerationUpdater.start(checks, built.getJournals().get(0), this::onFailure));
     if (check != null) {
       replicas = closeOnStop(check);
@@ -303,7 +318,7 @@ public final class JournalBookie implements AutoCloseable {
     return resource;
   }
 
-  private void lock(Path file) throws IOException {
+  private FileChannel lock(Path file) throws IOException {
     FileChannel channel =
         closeOnStop(FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE));
     try {
@@ -313,6 +328,7 @@ public final class JournalBookie implements AutoCloseable {
     } catch (OverlappingFileLockException e) {
       throw new IllegalStateException("another bookie in this process is using the directory", e);
     }
+    return channel;
   }
 
   /**

@@ -17,6 +17,7 @@ import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.apache.bookkeeper.proto.BookieClient;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.clock.ShardClock;
@@ -67,6 +68,9 @@ public final class BookKeeperJournals implements RangeJournals {
   private final LongAdder appendedBytes = new LongAdder();
 
   private final ScheduledExecutorService watch = LoggingScheduler.daemon("journal-watch");
+
+  /** Null in a standalone, which has only its own bookie. */
+  private volatile @Nullable FailFastBookieClient failFast;
 
   // Confined to the watch thread.
   private long seenBookieChanges;
@@ -137,6 +141,18 @@ public final class BookKeeperJournals implements RangeJournals {
     bookieListeners.add(listener);
   }
 
+  @Override
+  public boolean isCutOffFromBookies() {
+    FailFastBookieClient transport = failFast;
+    return transport != null && transport.isCutOff();
+  }
+
+  @Override
+  public boolean reachesBookies() {
+    FailFastBookieClient transport = failFast;
+    return transport == null || transport.reachesBookies();
+  }
+
   private void evacuate(Predicate<WriteHandle> affected) {
     sharedLedgers.evacuate(affected);
     journals.forEach(journal -> journal.evacuate(affected));
@@ -192,7 +208,7 @@ public final class BookKeeperJournals implements RangeJournals {
   static BookKeeperJournals connect(
       JournalSettings settings, RangeStore store, ShardClock clock, ReroutedBookKeeper client) {
     BookKeeperJournals journals = new BookKeeperJournals(settings, store, clock, client);
-    FailFastBookieClient.install(client, journals.watch, journals::evacuate);
+    journals.failFast = FailFastBookieClient.install(client, journals.watch, journals::evacuate);
 
     return journals.start();
   }

@@ -96,11 +96,22 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
    * @param evacuate moves the open ledgers that match a predicate to other bookies. It is called
    *     periodically while a bookie is suspect and ZooKeeper responds, and must not block
    */
-  public static void install(
+  public static FailFastBookieClient install(
       ReroutedBookKeeper client,
       ScheduledExecutorService timer,
       Consumer<Predicate<WriteHandle>> evacuate) {
-    client.reroute(delegate -> new FailFastBookieClient(delegate, client, timer, evacuate));
+    return client.reroute(delegate -> new FailFastBookieClient(delegate, client, timer, evacuate));
+  }
+
+  /** Whether enough bookies are writable, but too few of them respond. */
+  public boolean isCutOff() {
+    return !detector.suspects().isEmpty() && detector.isCutOff(placement.writable());
+  }
+
+  /** Whether enough bookies have just responded. Schedules probes for the next call. */
+  public boolean reachesBookies() {
+    schedule(heartbeatScheduled, this::heartbeat, 0);
+    return detector.hasReached(placement.writable());
   }
 
   /** A write of one replica. */

@@ -38,6 +38,14 @@ final class SlowBookieDetector {
   /** A shorter suspicion is normal while a process warms up. */
   static final long WARNING_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** A suspect that has ignored a probe this long is unreachable, and not only slow to write. */
+  static final long UNREACHABLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** How long a response to a probe shows that this process can reach a bookie. */
+  static final long REACHED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private static final int ACK_QUORUM = 2;
+
   private final LongSupplier nanoTime;
   private final Map<BookieId, Integer> stalledChecks = new HashMap<>();
   private final Map<BookieId, Long> suspectSince = new HashMap<>();
@@ -151,6 +159,26 @@ final class SlowBookieDetector {
   synchronized Set<BookieId> lastingSuspects() {
     return Set.copyOf(
         Sets.filter(withWriteResult, bookie -> isSuspectFor(bookie, WARNING_DELAY_NANOS)));
+  }
+
+  /** Whether there are enough writable bookies, but too many of them are unreachable. */
+  synchronized boolean isCutOff(Set<BookieId> writable) {
+    return writable.size() >= ACK_QUORUM
+        && writable.stream().filter(bookie -> !isUnreachable(bookie)).count() < ACK_QUORUM;
+  }
+
+  private boolean isUnreachable(BookieId bookie) {
+    Long since = unansweredProbeSince.get(bookie);
+    return since != null && isSuspect(bookie) && nanoTime.getAsLong() - since >= UNREACHABLE_NANOS;
+  }
+
+  /** Whether enough bookies for a write have just responded to probes. */
+  synchronized boolean hasReached(Set<BookieId> writable) {
+    long now = nanoTime.getAsLong();
+    return probedAt.entrySet().stream()
+            .filter(at -> writable.contains(at.getKey()) && now - at.getValue() < REACHED_NANOS)
+            .count()
+        >= ACK_QUORUM;
   }
 
   /** Drops the state of the bookies that can get no new replicas anyway. */

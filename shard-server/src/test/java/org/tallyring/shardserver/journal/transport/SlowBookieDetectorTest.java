@@ -32,6 +32,27 @@ final class SlowBookieDetectorTest {
     return checks;
   }
 
+  @Test
+  void aProcessIsCutOffOnceAllButOneBookieIgnoreItsProbes() {
+    for (BookieId silent : List.of(SLOW, PEER)) {
+      detector.probing(silent);
+      detector.unreachable(silent);
+    }
+    assertThat(detector.isCutOff(ALL)).isFalse();
+
+    nanos.addAndGet(SlowBookieDetector.UNREACHABLE_NANOS);
+    detector.probed(SPARE);
+    assertThat(detector.isCutOff(ALL)).isTrue();
+    assertThat(detector.isCutOff(Set.of(SPARE))).as("if the others have left").isFalse();
+    assertThat(detector.hasReached(ALL)).isFalse();
+
+    detector.probed(PEER);
+    assertThat(detector.isCutOff(ALL)).isFalse();
+    assertThat(detector.hasReached(ALL)).isTrue();
+    nanos.addAndGet(SlowBookieDetector.REACHED_NANOS);
+    assertThat(detector.hasReached(ALL)).isFalse();
+  }
+
   private void probeAll() {
     detector.zooKeeperProbed();
     detector.probed(PEER);
