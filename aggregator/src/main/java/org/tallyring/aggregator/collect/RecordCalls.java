@@ -15,8 +15,9 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 
 /**
- * Routes unary writes. A shard in this process comes first: it is called directly, and forwards the
- * parts of all requests on one stream per owner. Without one, a single increment goes to its owner.
+ * Routes writes. For a unary one, a shard in this process comes first: it is called directly, and
+ * forwards the parts of all requests on one stream per owner. Without one, a single increment goes
+ * to its owner.
  *
  * <p>While an owner is silent, its writes rotate over the other shards, because only the link from
  * this machine may be down. Thread-safe and never blocking.
@@ -44,6 +45,23 @@ public final class RecordCalls {
           return calls.to(
               address, CounterServiceGrpc.getRecordMethod(), sent, Duration.ofNanos(nanos));
         });
+  }
+
+  /**
+   * Returns the shard for a stream of batches, or null if no live shard is known. The owner comes
+   * first, because any other shard forwards only one batch of a range at a time.
+   *
+   * @param rangeId the range of the first batch; the Java client sends one owner's ranges per
+   *     stream
+   */
+  public @Nullable String streamAddress(int rangeId) {
+    TopologySnapshot topology = cluster.topology();
+    String owner = rangeId < 0 ? null : topology.ownerAddress(rangeId);
+    if (owner != null && !calls.isSilent(owner)) {
+      return owner;
+    }
+    return Iterables.find(
+        calls.inProcessAddresses(), topology.addresses()::containsValue, calls.anyAddress());
   }
 
   /** Returns the live shards in the order in which to try them. */

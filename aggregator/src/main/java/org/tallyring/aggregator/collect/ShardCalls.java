@@ -207,11 +207,12 @@ public final class ShardCalls {
   }
 
   /**
-   * Returns the address of a live shard, round-robin, or null if none is known. An unreachable
-   * shard is returned only if all are unreachable.
+   * Returns the address of a live shard, round-robin, or null if none is known. A silent shard is
+   * returned only if all are silent.
    */
   public @Nullable String anyAddress() {
     List<String> addresses = rotatedAddresses();
+    addresses.sort(Comparator.comparing(this::isSilent));
     return addresses.isEmpty() ? null : addresses.get(0);
   }
 

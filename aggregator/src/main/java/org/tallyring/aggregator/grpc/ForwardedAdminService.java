@@ -154,7 +154,7 @@ public final class ForwardedAdminService implements BindableService {
               ServerCalls.asyncBidiStreamingCall(
                   observer ->
                       new ForwardedStream<>(cluster, calls, method, observer, response -> {})
-                          .start());
+                          .startBidirectional(first -> calls.anyAddress()));
         };
     service.addMethod(method, handler);
   }

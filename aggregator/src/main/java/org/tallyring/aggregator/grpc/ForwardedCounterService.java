@@ -92,6 +92,6 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
       StreamObserver<RecordStreamResponse> observer) {
     return new ForwardedStream<>(
             cluster, calls, CounterServiceGrpc.getRecordStreamMethod(), observer, response -> {})
-        .start();
+        .startBidirectional(first -> writes.streamAddress(first.getBatch().getRangeId()));
   }
 }

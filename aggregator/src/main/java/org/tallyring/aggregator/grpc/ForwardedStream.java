@@ -10,6 +10,7 @@ import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -40,7 +41,7 @@ final class ForwardedStream<Q, R> {
   private final Object lock = new Object();
   private @Nullable ClientCallStreamObserver<Q> shard;
   // Whether a message was requested from that side and has not arrived yet.
-  private boolean awaitingProducer;
+  private boolean awaitingProducer = true;
   private boolean awaitingShard;
   private boolean ended;
 
@@ -59,29 +60,31 @@ final class ForwardedStream<Q, R> {
     producer.disableAutoRequest();
     producer.setOnReadyHandler(this::requestFromShard);
     producer.setOnCancelHandler(this::onProducerDisconnect);
-  }
-
-  /** Starts a server-streaming call, whose only request was already received. */
-  void start(Q request) {
-    synchronized (lock) {
-      awaitingProducer = true;
-    }
-    connect(call -> ClientCalls.asyncServerStreamingCall(call, request, shardSide()));
-  }
-
-  /** Starts a bidirectional call, and returns the observer of its requests. */
-  StreamObserver<Q> start() {
-    connect(call -> ClientCalls.asyncBidiStreamingCall(call, shardSide()));
-    return producerSide();
-  }
-
-  private void connect(Consumer<ClientCall<Q, R>> start) {
     ServiceRequestContext context = ServiceRequestContext.currentOrNull();
     if (context != null) {
       // A stream stays open as long as its caller does.
       context.clearRequestTimeout();
     }
-    String address = calls.anyAddress();
+  }
+
+  /** Starts a server-streaming call, whose only request was already received. */
+  void start(Q request) {
+    connect(
+        calls.anyAddress(),
+        call -> ClientCalls.asyncServerStreamingCall(call, request, shardSide()));
+  }
+
+  /**
+   * Starts a bidirectional call, and returns the observer of its requests.
+   *
+   * @param route chooses the shard from the first request; returns null if there is none
+   */
+  StreamObserver<Q> startBidirectional(Function<Q, @Nullable String> route) {
+    producer.request(1);
+    return producerSide(route);
+  }
+
+  private void connect(@Nullable String address, Consumer<ClientCall<Q, R>> start) {
     if (address == null) {
       fail(ShardCalls.noShard());
       return;
@@ -130,10 +133,20 @@ final class ForwardedStream<Q, R> {
     }
   }
 
-  private StreamObserver<Q> producerSide() {
+  private StreamObserver<Q> producerSide(Function<Q, @Nullable String> route) {
     return new StreamObserver<>() {
+      private boolean connected;
+
+      private void connectTo(@Nullable String address) {
+        connected = true;
+        connect(address, call -> ClientCalls.asyncBidiStreamingCall(call, shardSide()));
+      }
+
       @Override
       public void onNext(Q message) {
+        if (!connected) {
+          connectTo(route.apply(message));
+        }
         synchronized (lock) {
           awaitingProducer = false;
           if (shard != null && !ended) {
@@ -150,6 +163,10 @@ final class ForwardedStream<Q, R> {
 
       @Override
       public void onCompleted() {
+        if (!connected) {
+          // The shard decides whether a call without requests is an error.
+          connectTo(calls.anyAddress());
+        }
         synchronized (lock) {
           if (shard != null && !ended) {
             shard.onCompleted();

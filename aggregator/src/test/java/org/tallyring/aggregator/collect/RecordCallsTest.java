@@ -139,6 +139,29 @@ final class RecordCallsTest {
   }
 
   @Test
+  void aStreamGoesToTheOwnerThenToThisProcessThenToAnyShardThatResponds() {
+    inProcess(CompletableFuture.completedFuture(APPLIED));
+    assertThat(streamRoutesOf(1)).containsOnly(address("b"));
+    assertThat(streamRoutesOf(-1)).containsOnly(address("a"));
+
+    assertThat(
+            calls.to(address("b"), CounterServiceGrpc.getRecordMethod(), click(1), Duration.ZERO))
+        .failsWithin(TIMEOUT);
+    assertThat(streamRoutesOf(1)).containsOnly(address("a"));
+
+    shards.leave("a");
+    cluster.publish();
+    assertThat(streamRoutesOf(0)).containsOnly(address("c"));
+    assertThat(streamRoutesOf(1)).containsOnly(address("c"));
+  }
+
+  private List<String> streamRoutesOf(int range) {
+    return IntStream.range(0, 6)
+        .mapToObj(i -> Objects.requireNonNull(writes.streamAddress(range)))
+        .toList();
+  }
+
+  @Test
   void whenTheShardDropsOutOnlyARequestWithAnIdIsSentAgain() {
     inProcess(new CompletableFuture<>());
     CompletableFuture<RecordResponse> withId = writes.record(clickWithId(), TIMEOUT);

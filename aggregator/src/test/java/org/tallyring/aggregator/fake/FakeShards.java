@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.tallyring.proto.error.Errors;
@@ -128,6 +129,9 @@ public final class FakeShards {
 
   /** The rankings pinned by first pages, by shard and reading id. */
   private final Map<String, Map<RangeVersion, RankedView>> pinned = new HashMap<>();
+
+  /** The shard that received each batch of a stream. */
+  public final List<String> batchReceivers = new CopyOnWriteArrayList<>();
 
   /** Whether scans get no response. */
   public volatile boolean holdsScans;
@@ -344,7 +348,7 @@ public final class FakeShards {
     return List.of(
         new Ranges(shardId),
         new Scans(shardId),
-        new Counters(),
+        new Counters(shardId),
         new Admin(),
         new TopologyWatches());
   }
@@ -457,6 +461,12 @@ public final class FakeShards {
 
   private final class Counters extends CounterServiceGrpc.CounterServiceImplBase {
 
+    private final String shardId;
+
+    Counters(String shardId) {
+      this.shardId = shardId;
+    }
+
     @Override
     public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
       if (request.getIncrementsList().stream().anyMatch(each -> each.getKey().isEmpty())) {
@@ -476,6 +486,7 @@ public final class FakeShards {
       return new StreamObserver<>() {
         @Override
         public void onNext(RecordStreamRequest request) {
+          batchReceivers.add(shardId);
           call.onNext(
               RecordStreamResponse.newBuilder()
                   .setSessionId(request.getSessionId())

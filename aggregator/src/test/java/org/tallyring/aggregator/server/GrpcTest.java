@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.grpc.Context;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -576,6 +578,42 @@ final class GrpcTest {
     for (int i = 0; i < 200; i++) {
       assertThat(responses.get(i).getSequence()).isEqualTo(i + 1);
     }
+  }
+
+  @Test
+  void aStreamGoesToTheOwnerOfItsFirstBatch() {
+    // A collection that times out on a slow host makes the owner silent for a moment.
+    await()
+        .untilAsserted(
+            () -> {
+              running.shards.batchReceivers.clear();
+              stream(1, 0);
+              stream(1);
+              stream(0);
+              assertThat(running.shards.batchReceivers)
+                  .containsExactly("shard-2", "shard-2", "shard-2", "shard-1");
+            });
+  }
+
+  @Test
+  void aStreamWithoutBatchesEnds() throws InterruptedException, StatusException, TimeoutException {
+    stream();
+
+    assertThat(running.shards.batchReceivers).isEmpty();
+  }
+
+  private void stream(int... ranges)
+      throws InterruptedException, StatusException, TimeoutException {
+    var call = CounterServiceGrpc.newBlockingV2Stub(running.channel).recordStream();
+    for (int range : ranges) {
+      call.write(
+          RecordStreamRequest.newBuilder()
+              .setBatch(RecordBatch.newBuilder().setRangeId(range))
+              .build());
+      assertThat(call.read(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
+    }
+    call.halfClose();
+    assertThat(call.read(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNull();
   }
 
   @Test
