@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
@@ -92,6 +93,13 @@ final class ClientRuntime implements AutoCloseable {
   /** The log of the quota calls that failed open, or of those that failed closed. */
   FailureLog undecided(boolean open) {
     return open ? failedOpen : failedClosed;
+  }
+
+  /** The ids of the ranges to which a recorder cannot write. */
+  Set<Integer> stalledRanges() {
+    return Stream.concat(Stream.of(recorder), sources.stream())
+        .flatMap(each -> each.stalledRanges().stream())
+        .collect(Collectors.toSet());
   }
 
   Recorder openSource() {

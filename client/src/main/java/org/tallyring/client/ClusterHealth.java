@@ -1,5 +1,7 @@
 package org.tallyring.client;
 
+import java.util.List;
+import java.util.Set;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.RangeOwnership;
 
@@ -7,7 +9,7 @@ import org.tallyring.proto.v1.RangeOwnership;
  * The result of {@link TallyringClient#health()}.
  *
  * @param state the overall status
- * @param rangesServed the number of ranges that accept writes and serve reads
+ * @param rangesServed the number of ranges that serve reads and accept the writes of this client
  * @param rangesTotal the number of ranges in the cluster; 0 if no server responded
  * @param reason a human-readable explanation of the status
  */
@@ -18,16 +20,21 @@ public record ClusterHealth(State state, int rangesServed, int rangesTotal, Stri
     /** All ranges accept writes and serve reads. */
     UP,
     /**
-     * Some operations are delayed, for example during a failover. The client buffers increments and
-     * retries them, so the application can keep accepting requests.
+     * Some operations are delayed, for example during a failover, or because this client's writes
+     * get no acknowledgement. The client buffers increments and retries them, so the application
+     * can keep accepting requests.
      */
     DEGRADED,
     /** Writes and reads are unavailable: no server responds, or no range is served. */
     DOWN
   }
 
-  /** Derives the health from the topology that a server returned. */
-  static ClusterHealth of(GetTopologyResponse response) {
+  /**
+   * Derives the health from the topology that a server returned.
+   *
+   * @param stalled the ids of the ranges that do not acknowledge this client's writes
+   */
+  static ClusterHealth of(GetTopologyResponse response, Set<Integer> stalled) {
     int total = response.getTopology().getRangesCount();
     int served =
         (int)
@@ -38,17 +45,19 @@ public record ClusterHealth(State state, int rangesServed, int rangesTotal, Stri
     if (served == 0) {
       return new ClusterHealth(State.DOWN, served, total, summary);
     }
-    int writable =
-        (int)
-            response.getTopology().getRangesList().stream()
-                .filter(range -> range.getServing() && !range.getUnwritable())
-                .count();
-    if (writable < served) {
+    List<RangeOwnership> writable =
+        response.getTopology().getRangesList().stream()
+            .filter(range -> range.getServing() && !range.getUnwritable())
+            .toList();
+    int working =
+        (int) writable.stream().filter(range -> !stalled.contains(range.getRangeId())).count();
+    if (working < served) {
+      String problem =
+          writable.size() < served
+              ? " of them accept no writes"
+              : " of them do not acknowledge this client's writes";
       return new ClusterHealth(
-          State.DEGRADED,
-          writable,
-          total,
-          summary + ", but " + (served - writable) + " of them accept no writes");
+          State.DEGRADED, working, total, summary + ", but " + (served - working) + problem);
     }
     if (response.getTopology().getOutOfTouch()) {
       return new ClusterHealth(

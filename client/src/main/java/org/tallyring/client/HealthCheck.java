@@ -8,11 +8,12 @@ import org.tallyring.proto.v1.TopologyServiceGrpc.TopologyServiceStub;
 
 /**
  * Checks the cluster's health with one small call. Any server can respond from its own copy of the
- * topology.
+ * topology. Every server forwards writes, so one response means that the client can write, unless
+ * its recorders report otherwise.
  */
 final class HealthCheck {
 
-  private static final ReadRequest<GetTopologyResponse, ClusterHealth> REQUEST =
+  private static final ReadRequest<GetTopologyResponse, GetTopologyResponse> REQUEST =
       new ReadRequest<>(
           "health",
           null,
@@ -20,14 +21,15 @@ final class HealthCheck {
               TopologyServiceGrpc::newStub,
               TopologyServiceStub::getTopology,
               GetTopologyRequest.getDefaultInstance()),
-          ClusterHealth::of);
+          response -> response);
 
   private HealthCheck() {}
 
   /** Returns the health, which is DOWN if no server responds within the timeout. */
-  static ClusterHealth run(Reader reader, Duration timeout) {
+  static ClusterHealth run(ClientRuntime runtime, Duration timeout) {
     try {
-      return reader.sendToAny(REQUEST, timeout);
+      return ClusterHealth.of(
+          runtime.reader().sendToAny(REQUEST, timeout), runtime.stalledRanges());
     } catch (TallyringException failure) {
       return ClusterHealth.unknown(String.valueOf(failure.getMessage()));
     }

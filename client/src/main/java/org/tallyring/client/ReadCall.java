@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
@@ -34,7 +35,7 @@ final class ReadCall<A> {
 
   private final ShardChannels channels;
   private final EventLoop loop;
-  private final StallDetector stalls;
+  private final Reachability reachability;
   private final Consumer<String> demote;
   private final Backoff backoff;
   private final Supplier<List<String>> candidates;
@@ -58,7 +59,7 @@ final class ReadCall<A> {
   ReadCall(
       ShardChannels channels,
       EventLoop loop,
-      StallDetector stalls,
+      Reachability reachability,
       Consumer<String> demote,
       Backoff backoff,
       Supplier<List<String>> candidates,
@@ -67,7 +68,7 @@ final class ReadCall<A> {
       Attempt<A> attempt) {
     this.channels = channels;
     this.loop = loop;
-    this.stalls = stalls;
+    this.reachability = reachability;
     this.demote = demote;
     this.backoff = backoff;
     this.candidates = candidates;
@@ -109,13 +110,15 @@ final class ReadCall<A> {
       return;
     }
     String address = addresses.get(attempts++ % addresses.size());
-    // Only the first round skips stalled servers, because the others may be unable to serve.
-    if ((attempts <= addresses.size() && stalls.isStalled(address)) || !inFlight.add(address)) {
+    // Only the first round skips avoided servers, because the others may be unable to serve.
+    if ((attempts <= addresses.size() && reachability.hasBetter(address, addresses))
+        || !inFlight.add(address)) {
       next();
       return;
     }
     int number = attempts;
-    stalls.monitor(address, addresses, () -> !result.isDone() && attempts == number, this::next);
+    reachability.monitor(
+        address, addresses, () -> !result.isDone() && attempts == number, this::next);
     Duration remaining = Duration.ofNanos(Math.max(1, deadlineAt - loop.nanoTime()));
     Duration timeout = remaining.compareTo(attemptTimeout) < 0 ? remaining : attemptTimeout;
     StreamObserver<A> observer =
@@ -165,6 +168,10 @@ final class ReadCall<A> {
       return;
     }
     demote.accept(address);
+    if (addresses.size() > 1) {
+      // Later calls skip the server if the probe fails too.
+      reachability.probe(address);
+    }
     // An attempt just before the deadline times out whatever is wrong, and would hide the cause.
     if (lastError == null || code != Status.Code.DEADLINE_EXCEEDED) {
       lastError = address + ": " + ShardChannels.textOf(failure);

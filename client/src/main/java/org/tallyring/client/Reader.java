@@ -56,7 +56,6 @@ final class Reader implements AutoCloseable {
   private final TopologyFeed feed;
   private final ShardChannels channels;
   private final EventLoop loop;
-  private final StallDetector stalls;
   private final ServerOrder order = new ServerOrder();
   private final Executor callbacks;
   private final RandomGenerator random;
@@ -79,7 +78,6 @@ final class Reader implements AutoCloseable {
     this.loop = loop;
     this.callbacks = callbacks;
     this.random = random;
-    stalls = new StallDetector(channels, loop);
   }
 
   String namespace() {
@@ -154,12 +152,7 @@ final class Reader implements AutoCloseable {
   }
 
   private <R> ReadCall<R> toAnyServer(ReadCall.Attempt<R> attempt, Duration timeout) {
-    Set<String> known = new LinkedHashSet<>(feed.seeds());
-    ClusterTopology topology = feed.current();
-    if (topology != null) {
-      topology.shards().stream().map(ShardMember::getAddress).forEach(known::add);
-    }
-    List<String> candidates = List.copyOf(known);
+    List<String> candidates = feed.servers();
     Duration attemptTimeout = timeout.dividedBy(Math.min(candidates.size(), MAX_TIMEOUT_SHARES));
     return call(() -> candidates, timeout, attemptTimeout, attempt);
   }
@@ -172,7 +165,7 @@ final class Reader implements AutoCloseable {
     return new ReadCall<>(
         channels,
         loop,
-        stalls,
+        feed.reachability(),
         this::demote,
         new Backoff(FIRST_DELAY, MAX_DELAY, random),
         candidates,
@@ -229,7 +222,7 @@ final class Reader implements AutoCloseable {
             listener,
             channels,
             loop,
-            stalls,
+            feed.reachability(),
             callbacks,
             new Backoff(FIRST_DELAY, MAX_DELAY, random));
     register(watch::close, watch.ended());

@@ -209,8 +209,8 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * Checks the cluster's health with one small call. Returns within 1 second, even if no server is
-   * reachable.
+   * Checks the cluster's health with one small call, and whether this client's writes are
+   * acknowledged. Returns within 1 second, even if no server is reachable.
    *
    * @throws IllegalStateException if the client is closed
    */
@@ -227,7 +227,7 @@ public final class TallyringClient implements AutoCloseable {
    */
   public ClusterHealth health(Duration limit) {
     Arguments.requirePositive("limit", limit);
-    return HealthCheck.run(reader, limit);
+    return HealthCheck.run(runtime, limit);
   }
 
   ClientRuntime runtime() {

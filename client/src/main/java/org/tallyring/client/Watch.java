@@ -15,6 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
@@ -47,7 +48,7 @@ final class Watch<R, A> {
   private final Consumer<A> listener;
   private final ShardChannels channels;
   private final EventLoop loop;
-  private final StallDetector stalls;
+  private final Reachability reachability;
   private final Executor callbacks;
   private final Backoff backoff;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -62,7 +63,7 @@ final class Watch<R, A> {
       Consumer<A> listener,
       ShardChannels channels,
       EventLoop loop,
-      StallDetector stalls,
+      Reachability reachability,
       Executor callbacks,
       Backoff backoff) {
     this.subscription = subscription;
@@ -70,7 +71,7 @@ final class Watch<R, A> {
     this.listener = listener;
     this.channels = channels;
     this.loop = loop;
-    this.stalls = stalls;
+    this.reachability = reachability;
     this.callbacks = callbacks;
     this.backoff = backoff;
   }
@@ -105,7 +106,8 @@ final class Watch<R, A> {
     String address = servers.get(attempts++ % servers.size());
     CancellableContext context = Context.ROOT.withCancellation();
     call = context;
-    stalls.monitor(address, servers, () -> !ended.isDone() && !context.isCancelled(), this::cancel);
+    reachability.monitor(
+        address, servers, () -> !ended.isDone() && !context.isCancelled(), this::cancel);
     try {
       context.run(
           () ->

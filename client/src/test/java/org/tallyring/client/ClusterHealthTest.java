@@ -2,6 +2,7 @@ package org.tallyring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.RangeOwnership;
@@ -15,7 +16,7 @@ final class ClusterHealthTest {
         .getTopologyBuilder()
         .addRanges(RangeOwnership.newBuilder().setServing(true).setUnwritable(true));
 
-    assertThat(ClusterHealth.of(response.build()))
+    assertThat(ClusterHealth.of(response.build(), Set.of()))
         .isEqualTo(
             new ClusterHealth(
                 ClusterHealth.State.DEGRADED,

@@ -2,6 +2,7 @@ package org.tallyring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.ClusterHealth.State;
 import org.tallyring.client.fake.FakeCluster;
+import org.tallyring.client.fake.Fault;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.testkit.Seed;
@@ -56,6 +58,31 @@ final class HealthCheckTest {
       assertThat(health.state()).isEqualTo(State.DEGRADED);
       assertThat(health.rangesServed()).isEqualTo(4);
       assertThat(health.reason()).contains("disconnected from ZooKeeper");
+    }
+  }
+
+  @Test
+  void reportsDegradedWhileItsOwnWritesAreNotAcknowledged() {
+    cluster.start();
+    cluster.faults(request -> Fault.OVERLOADED);
+    try (TallyringClient client = connect()) {
+      client.record("clicks", "a");
+      try {
+        await()
+            .untilAsserted(
+                () ->
+                    assertThat(client.health(LONG_TIMEOUT))
+                        .isEqualTo(
+                            new ClusterHealth(
+                                State.DEGRADED,
+                                3,
+                                4,
+                                "4 of 4 ranges are served, but 1 of them do not acknowledge this client's writes")));
+      } finally {
+        cluster.faults(request -> Fault.NONE);
+      }
+
+      await().until(() -> client.health(LONG_TIMEOUT).state() == State.UP);
     }
   }
 

@@ -47,14 +47,16 @@ final class StalledServerTest {
   }
 
   @Test
-  void readsAvoidAFrozenServerUntilItReturns() {
+  void readsAvoidAFrozenServerUntilTheEndOfItsProbation() {
     first.frozen = true;
     readFor(2);
     readFor(0);
     first.thaw();
+    readFor(5);
+    readFor(0);
     readFor(0);
 
-    assertThat(results).containsExactly("second", "second", "first");
+    assertThat(results).containsExactly("second", "second", "second", "second", "first");
   }
 
   @Test

@@ -73,6 +73,9 @@ final class Lane {
   private boolean blocked;
   private long blockedSince;
 
+  /** When a batch was last acknowledged, or the lane last became busy. */
+  private long progressAt;
+
   /** Whether the lane has no queued or in-flight batches. Read by other threads. */
   private volatile boolean idle = true;
 
@@ -116,6 +119,11 @@ final class Lane {
     return backedUp;
   }
 
+  /** Whether batches have waited for {@link RecordingSettings#STALLED_AFTER} without progress. */
+  boolean isStalled(long now) {
+    return !batches.isEmpty() && now - progressAt >= RecordingSettings.STALLED_AFTER.toNanos();
+  }
+
   private void publishLoad() {
     idle = batches.isEmpty();
     backedUp = batches.hasUnsent();
@@ -138,6 +146,9 @@ final class Lane {
     Batch batch = sealed.poll();
     if (batch == null || failures.rejectIfStopped(batch)) {
       return;
+    }
+    if (batches.isEmpty()) {
+      progressAt = loop.nanoTime();
     }
     batches.add(batch);
     pump();
@@ -296,6 +307,7 @@ final class Lane {
         now - batch.startedAt);
     retries.resetBackoff();
     retries.markProgress();
+    progressAt = now;
     probing = false;
   }
 
@@ -438,7 +450,7 @@ final class Lane {
     if (state == LaneState.WAITING) {
       return;
     }
-    if (batches.isEmpty()) {
+    if (batches.isEmpty() || ended.wasRerouted()) {
       flow();
     } else {
       await(null);

@@ -281,11 +281,22 @@ final class Lanes implements ShardStream.Listener {
 
   /** Checks the timeouts of the lanes, and returns whether the topology may be stale. */
   boolean tick() {
+    streams.leaveRelays();
     boolean topologyMayBeStale = false;
     for (Lane lane : ring.lanes) {
       topologyMayBeStale |= lane.tick();
     }
     return topologyMayBeStale;
+  }
+
+  /** The ids of the ranges whose lanes are stalled. */
+  List<Integer> stalledRanges() {
+    long now = loop.nanoTime();
+    List<Lane> lanes = ring.lanes;
+    return IntStream.range(0, lanes.size())
+        .filter(range -> lanes.get(range).isStalled(now))
+        .boxed()
+        .toList();
   }
 
   /** Rejects further rows. */

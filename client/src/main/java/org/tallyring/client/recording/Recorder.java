@@ -1,5 +1,6 @@
 package org.tallyring.client.recording;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -44,6 +45,8 @@ public final class Recorder implements AutoCloseable {
 
   /** Null until the first topology snapshot gives the number of ranges. */
   private volatile @Nullable Lanes lanes;
+
+  private volatile List<Integer> stalledRanges = List.of();
 
   /**
    * Creates a recorder that listens to the feed. The caller starts and closes the feed.
@@ -274,6 +277,11 @@ public final class Recorder implements AutoCloseable {
     return open == null ? 0 : open.connections();
   }
 
+  /** The ids of the ranges whose batches waited without progress at the last timeout check. */
+  public List<Integer> stalledRanges() {
+    return stalledRanges;
+  }
+
   /** The number of batch retries. */
   public long repeatedBatches() {
     return counts.repeatedBatches();
@@ -348,9 +356,13 @@ public final class Recorder implements AutoCloseable {
     loop.schedule(this::tick, settings.tick());
     expire(loop.nanoTime() - settings.deadline().toNanos(), "within " + settings.deadline());
     Lanes open = lanes;
-    if (open != null && open.tick()) {
+    if (open == null) {
+      return;
+    }
+    if (open.tick()) {
       feed.resubscribe();
     }
+    stalledRanges = open.stalledRanges();
   }
 
   private void expire(long recordedBy, String limit) {

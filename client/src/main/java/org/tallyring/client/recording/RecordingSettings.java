@@ -72,6 +72,9 @@ public record RecordingSettings(
   /** After this long without progress, the topology is requested from another server. */
   static final Duration STALE_TOPOLOGY_AFTER = Duration.ofSeconds(2);
 
+  /** After this long without an acknowledgement, health counts a range as not writable. */
+  static final Duration STALLED_AFTER = Duration.ofSeconds(3);
+
   /** The interval at which this many open batches are sealed, if no caller awaits them. */
   static long lingerNanos(int batches) {
     return Math.min(MAX_LINGER.toNanos(), LINGER.toNanos() * batches / BATCHES_PER_LINGER);

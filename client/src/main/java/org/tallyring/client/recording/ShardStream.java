@@ -6,14 +6,17 @@ import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
 /**
- * One RecordStream call to a shard, shared by the lanes of its ranges. gRPC callbacks may arrive on
- * any thread and are passed to the loop. Everything else is confined to the loop.
+ * One RecordStream call for a shard, shared by the lanes of its ranges. It goes to that shard, or
+ * to a relay: another server, which forwards the batches. gRPC callbacks may arrive on any thread
+ * and are passed to the loop. Everything else is confined to the loop.
  */
 final class ShardStream
     implements ClientResponseObserver<EncodedStreamRequest, RecordStreamResponse> {
@@ -39,7 +42,12 @@ final class ShardStream
 
   private static final int MAX_COALESCED_BYTES = 64 << 10;
 
+  /** How long {@link #rerouteWhenDrained} waits for the responses in flight. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
+
   private final String address;
+  private final String server;
+  private final BooleanSupplier shouldLeave;
   private final EventLoop loop;
   private final Listener listener;
 
@@ -62,11 +70,31 @@ final class ShardStream
   private boolean verified;
   private long respondedAt;
 
-  ShardStream(String address, EventLoop loop, Listener listener) {
+  /** When the stream last became busy. */
+  private long busySince;
+
+  private boolean monitored;
+  private boolean draining;
+  private boolean rerouted;
+
+  /**
+   * @param address the shard's address
+   * @param server the address that the call goes to
+   * @param shouldLeave asked periodically while the stream waits for that server
+   */
+  ShardStream(
+      String address,
+      String server,
+      BooleanSupplier shouldLeave,
+      EventLoop loop,
+      Listener listener) {
     this.address = address;
+    this.server = server;
+    this.shouldLeave = shouldLeave;
     this.loop = loop;
     this.listener = listener;
     respondedAt = loop.nanoTime();
+    busySince = respondedAt;
     round = new Round(respondedAt);
   }
 
@@ -76,6 +104,58 @@ final class ShardStream
 
   String address() {
     return address;
+  }
+
+  String server() {
+    return server;
+  }
+
+  boolean isRelayed() {
+    return !server.equals(address);
+  }
+
+  /** Whether the stream was ended in favor of another route, and not by a failure. */
+  boolean wasRerouted() {
+    return rerouted;
+  }
+
+  /** Checks the server for as long as the stream waits for its verification or a response. */
+  void monitor() {
+    if (!monitored) {
+      monitored = true;
+      loop.schedule(this::checkServer, Reachability.CHECK_INTERVAL);
+    }
+  }
+
+  private void checkServer() {
+    monitored = false;
+    if (ended || (verified && idle)) {
+      return;
+    }
+    long now = loop.nanoTime();
+    long silentNanos = Math.min(now - busySince, now - respondedAt);
+    if (silentNanos >= Reachability.CHECK_INTERVAL.toNanos() && shouldLeave.getAsBoolean()) {
+      reroute();
+    } else {
+      monitor();
+    }
+  }
+
+  /** Stops sending, and ends the stream after its last response, so that no batch is in doubt. */
+  void rerouteWhenDrained() {
+    if (idle) {
+      reroute();
+    } else if (!draining) {
+      draining = true;
+      loop.schedule(this::reroute, DRAIN_TIMEOUT);
+    }
+  }
+
+  private void reroute() {
+    if (!ended) {
+      rerouted = true;
+      abort("the batches take another route");
+    }
   }
 
   /** Allows sending, once the shard is known to belong to the expected cluster. */
@@ -89,7 +169,7 @@ final class ShardStream
   /** Whether the stream is connected and verified, and flow control allows sending. */
   boolean isReady() {
     ClientCallStreamObserver<EncodedStreamRequest> open = call;
-    return verified && !ended && open != null && open.isReady();
+    return verified && !draining && !ended && open != null && open.isReady();
   }
 
   /** Aborts the stream if a batch that has waited this long needs a new one. */
@@ -112,7 +192,10 @@ final class ShardStream
    * memory.
    */
   void send(EncodedStreamRequest request, Batch batch) {
-    inFlight++;
+    if (inFlight++ == 0) {
+      busySince = batch.pendingSince;
+      monitor();
+    }
     idle = false;
     int bytes = request.getBatch().size();
     if (batch.futures != null && bytes <= SMALL_BYTES) {
@@ -198,6 +281,9 @@ final class ShardStream
             listener.onResponse(this, response);
             response.getTogetherList().forEach(each -> listener.onResponse(this, each));
             if (isIdle()) {
+              if (draining) {
+                reroute();
+              }
               listener.drained(this);
             }
           }

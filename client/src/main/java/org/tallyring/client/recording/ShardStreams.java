@@ -5,12 +5,14 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.TopologyFeed;
@@ -21,7 +23,13 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
-/** The open streams, one per shard. Confined to the loop. */
+/**
+ * The open streams, one per shard. Confined to the loop.
+ *
+ * <p>While a shard is avoided, its stream goes to a relay, because every server forwards batches to
+ * their owners. The stream still carries only that shard's ranges. If the shard is down, its
+ * batches therefore block no others in the relay, and leave the stream when their ranges move.
+ */
 final class ShardStreams implements ShardStream.Listener {
 
   private static final Logger logger = LoggerFactory.getLogger(ShardStreams.class);
@@ -34,11 +42,18 @@ final class ShardStreams implements ShardStream.Listener {
 
   private final TopologyFeed feed;
   private final ShardChannels channels;
+  private final Reachability reachability;
   private final EventLoop loop;
   private final ShardStream.Listener lanes;
   private final Map<String, ShardStream> streams = new HashMap<>();
   private final Set<String> warned = new HashSet<>();
   private final Set<ShardStream> connected = new HashSet<>();
+
+  /** The shards whose last stream went to a relay. */
+  private final Set<String> relayed = new HashSet<>();
+
+  /** Rotates the relays, so that one that fails is not chosen again and again. */
+  private int nextRelay;
 
   /** The size of {@code connected}, for other threads. */
   private volatile int connections;
@@ -52,10 +67,11 @@ final class ShardStreams implements ShardStream.Listener {
     this.channels = channels;
     this.loop = loop;
     this.lanes = lanes;
+    reachability = feed.reachability();
   }
 
   /**
-   * Returns the stream to a shard, opening it if necessary. A failure to open is reported
+   * Returns the stream for a shard, opening it if necessary. A failure to open is reported
    * asynchronously as a lost stream.
    */
   ShardStream to(String address) {
@@ -64,13 +80,18 @@ final class ShardStreams implements ShardStream.Listener {
       return open;
     }
     feed.watchShards();
-    ShardStream stream = new ShardStream(address, loop, this);
+    String server = chooseServer(address);
+    ShardStream stream =
+        new ShardStream(
+            address, server, () -> reachability.shouldLeave(server, feed.servers()), loop, this);
     streams.put(address, stream);
+    reachability.probe(server);
+    stream.monitor();
     try {
       var unused =
           ClientCalls.asyncBidiStreamingCall(
               channels
-                  .channel(address)
+                  .channel(server)
                   .newCall(
                       EncodedStream.METHOD,
                       CallOptions.DEFAULT.withOnReadyThreshold(READY_BELOW_BYTES)),
@@ -82,12 +103,26 @@ final class ShardStreams implements ShardStream.Listener {
     return stream;
   }
 
+  private String chooseServer(String shard) {
+    List<String> relays = reachability.alternatives(shard, feed.servers());
+    return relays.isEmpty() ? shard : relays.get(Math.floorMod(nextRelay++, relays.size()));
+  }
+
+  /** Ends the relayed streams of the shards that are no longer avoided. Call it periodically. */
+  void leaveRelays() {
+    for (ShardStream stream : List.copyOf(streams.values())) {
+      if (stream.isRelayed() && !reachability.isAvoided(stream.address())) {
+        stream.rerouteWhenDrained();
+      }
+    }
+  }
+
   /**
    * Checks the shard's cluster, because a stream can reach a new one before the feed does. A
    * restored cluster has the counts but not the sessions, so it could count a retry twice.
    */
   private void verify(ShardStream stream) {
-    TopologyServiceGrpc.newStub(channels.channel(stream.address()))
+    TopologyServiceGrpc.newStub(channels.channel(stream.server()))
         .getTopology(
             GetTopologyRequest.getDefaultInstance(),
             new StreamObserver<>() {
@@ -110,7 +145,20 @@ final class ShardStreams implements ShardStream.Listener {
     if (Objects.requireNonNull(feed.current()).isReplacedBy(ofShard)) {
       stream.abort("the shard belongs to another cluster");
     } else {
+      reachability.responded(stream.server());
+      logRoute(stream);
       stream.markVerified();
+    }
+  }
+
+  private void logRoute(ShardStream stream) {
+    if (stream.isRelayed() && relayed.add(stream.address())) {
+      logger.info(
+          "The shard at {} does not respond, so its batches go through {}.",
+          stream.address(),
+          stream.server());
+    } else if (!stream.isRelayed() && relayed.remove(stream.address())) {
+      logger.info("Batches go directly to the shard at {} again.", stream.address());
     }
   }
 
@@ -162,10 +210,10 @@ final class ShardStreams implements ShardStream.Listener {
     streams.remove(stream.address(), stream);
     connected.remove(stream);
     connections = connected.size();
-    if (warned.add(stream.address())) {
+    if (!stream.wasRerouted() && warned.add(stream.address())) {
       logger.warn(
-          "Lost the stream to {}: {}. Unacknowledged batches are retried; no action is needed unless this persists.",
-          stream.address(),
+          "Lost the stream to {}: {}. Unacknowledged batches are retried, through another server if necessary; no action is needed unless writes fail.",
+          stream.server(),
           failure == null ? "the server ended it" : failure.getMessage());
     }
     lanes.lost(stream, failure);

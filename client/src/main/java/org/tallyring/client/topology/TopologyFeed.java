@@ -16,6 +16,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
@@ -71,6 +72,7 @@ public final class TopologyFeed implements AutoCloseable {
   private final List<String> seeds;
   private final ShardChannels channels;
   private final EventLoop loop;
+  private final Reachability reachability;
   private final Backoff backoff;
   private final Backoff backupBackoff;
   private final Subscription.Listener events = new Events();
@@ -123,6 +125,7 @@ public final class TopologyFeed implements AutoCloseable {
     this.seeds = List.copyOf(seeds);
     this.channels = channels;
     this.loop = loop;
+    reachability = new Reachability(channels, loop);
     backoff = new Backoff(FIRST_DELAY, MAX_DELAY, random);
     backupBackoff = new Backoff(FIRST_DELAY, MAX_BACKUP_DELAY, random);
     nextCandidate = random.nextInt(seeds.size());
@@ -152,6 +155,16 @@ public final class TopologyFeed implements AutoCloseable {
     }
     Set<String> departed = Set.copyOf(departedSeeds);
     return seeds.stream().sorted(Comparator.comparing(departed::contains)).toList();
+  }
+
+  /** The addresses of the {@link #seeds()}, and then of the live shards. */
+  public List<String> servers() {
+    return List.copyOf(withShards(seeds()));
+  }
+
+  /** Tracks which of the {@link #servers()} can be reached. Use it only on the loop. */
+  public Reachability reachability() {
+    return reachability;
   }
 
   /** The latest snapshot; null before the first. */
@@ -230,7 +243,11 @@ public final class TopologyFeed implements AutoCloseable {
     if (closed) {
       return;
     }
-    List<String> candidates = List.copyOf(seedsAndShards());
+    // Behind a single port, every shard would cost a timeout before the seed's next turn.
+    List<String> candidates =
+        withShards(seeds).stream()
+            .filter(address -> seeds.contains(address) || !reachability.isAvoided(address))
+            .toList();
     main = open(candidates.get(Math.floorMod(nextCandidate++, candidates.size())));
     loop.schedule(
         () -> {
@@ -248,8 +265,8 @@ public final class TopologyFeed implements AutoCloseable {
     return subscription;
   }
 
-  private Set<String> seedsAndShards() {
-    Set<String> addresses = new LinkedHashSet<>(seeds);
+  private Set<String> withShards(List<String> others) {
+    Set<String> addresses = new LinkedHashSet<>(others);
     ClusterTopology known = current;
     if (known != null) {
       addresses.addAll(known.addresses());
@@ -345,7 +362,9 @@ public final class TopologyFeed implements AutoCloseable {
         }
       }
     }
-    channels.retainOnly(seedsAndShards());
+    Set<String> servers = withShards(seeds);
+    channels.retainOnly(servers);
+    reachability.retainOnly(servers);
   }
 
   private void replaceMain(Subscription ended, @Nullable Throwable failure) {

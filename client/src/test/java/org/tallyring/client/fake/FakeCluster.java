@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +73,7 @@ public final class FakeCluster implements AutoCloseable {
   private volatile boolean outOfTouch;
   private volatile boolean readsCompactBatches;
   private volatile boolean oneProcess;
+  private volatile boolean forwards;
 
   private final String prefix = "fake-" + UUID.randomUUID();
   private String clusterId = "first";
@@ -85,6 +88,12 @@ public final class FakeCluster implements AutoCloseable {
   private final @Nullable Server[] servers;
   private final Set<Integer> paused = new HashSet<>();
   private final Set<Integer> dropped = new HashSet<>();
+
+  /** The tasks of the shards that the client cannot reach, which run when the link is healed. */
+  private final Map<Integer, List<Runnable>> blackHoles = new ConcurrentHashMap<>();
+
+  private final Set<String> refusing = ConcurrentHashMap.newKeySet();
+  private final List<Integer> receivers = new ArrayList<>();
   private final List<Server> extraServers = new ArrayList<>();
   private final List<Set<ServerCallStreamObserver<WatchTopologyResponse>>> watchers =
       new ArrayList<>();
@@ -149,7 +158,7 @@ public final class FakeCluster implements AutoCloseable {
     try {
       servers[shard] =
           InProcessServerBuilder.forName(address(shard))
-              .executor(loop)
+              .executor(task -> deliver(shard, task))
               .addService(new FakeCounterService(this, shard))
               .addService(new FakeAdminService())
               .addService(new FakeTopologyService(shard))
@@ -159,6 +168,49 @@ public final class FakeCluster implements AutoCloseable {
       throw new UncheckedIOException(failure);
     }
     publish();
+  }
+
+  private void deliver(int shard, Runnable task) {
+    List<Runnable> held = blackHoles.get(shard);
+    if (held == null) {
+      loop.execute(task);
+    } else {
+      held.add(task);
+    }
+  }
+
+  /** Holds back everything that the client sends to a shard. The other shards still reach it. */
+  public void blackHole(int shard) {
+    blackHoles.putIfAbsent(shard, new CopyOnWriteArrayList<>());
+  }
+
+  /** Ends a black hole. What was held back arrives late. */
+  public void heal(int shard) {
+    List<Runnable> held = blackHoles.remove(shard);
+    if (held != null) {
+      held.forEach(loop::execute);
+    }
+  }
+
+  /** Makes the client's new connections to a shard fail. The other shards still reach it. */
+  public void refuse(int shard) {
+    refusing.add(address(shard));
+  }
+
+  /** Makes each shard pass a batch to its owner, instead of rejecting it with NOT_OWNER. */
+  public void forwardBatches() {
+    forwards = true;
+  }
+
+  synchronized void received(int shard) {
+    receivers.add(shard);
+  }
+
+  /** The shard that each batch or count request has arrived at since the last call. */
+  public synchronized List<Integer> takeReceivers() {
+    List<Integer> taken = List.copyOf(receivers);
+    receivers.clear();
+    return taken;
   }
 
   /** Starts an aggregator that runs until the cluster is closed, and returns its address. */
@@ -214,7 +266,10 @@ public final class FakeCluster implements AutoCloseable {
 
   /** Creates in-process channels to these shards. */
   public ShardChannels channels() {
-    return new ShardChannels(InProcessChannelBuilder::forName);
+    return new ShardChannels(
+        address ->
+            InProcessChannelBuilder.forName(
+                refusing.contains(address) ? "closed-" + address : address));
   }
 
   public String address(int shard) {
@@ -326,7 +381,7 @@ public final class FakeCluster implements AutoCloseable {
   }
 
   boolean owns(int shard, int range) {
-    return oneProcess || owners[range].equals(id(shard));
+    return oneProcess || forwards || owners[range].equals(id(shard));
   }
 
   Map<String, String> ownerOf(int range) {

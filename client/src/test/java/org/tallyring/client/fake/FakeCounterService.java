@@ -56,6 +56,7 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
 
       @Override
       public void onNext(RecordStreamRequest request) {
+        cluster.received(shard);
         if (cluster.isPaused(shard)) {
           return;
         }
@@ -108,6 +109,7 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
 
   @Override
   public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> reply) {
+    cluster.received(shard);
     GetCountsResponse.Builder response =
         GetCountsResponse.newBuilder()
             .setLabel(

@@ -58,6 +58,13 @@ final class ExactlyOnceTest {
     }
   }
 
+  @Test
+  void everyIncrementCountsOnceAndInOrderWhileLinksFail() {
+    for (long seed = Seed.get(); seed < Seed.get() + RUNS / 4; seed++) {
+      new Run(seed, false, false).withFailingLinks().check();
+    }
+  }
+
   private static void runAll(boolean expireSessions) {
     long first = Seed.get();
     for (long seed = first; seed < first + RUNS; seed++) {
@@ -79,11 +86,18 @@ final class ExactlyOnceTest {
     /** The number of identical fire-and-forget increments per key. */
     private final Map<String, Integer> fireAndForget = new HashMap<>();
 
+    private boolean linksFail;
+
     Run(long seed, boolean expireSessions, boolean restores) {
       this.restores = restores;
       this.seed = seed;
       this.expireSessions = expireSessions;
       random = new Random(seed);
+    }
+
+    Run withFailingLinks() {
+      linksFail = true;
+      return this;
     }
 
     void check() {
@@ -101,7 +115,12 @@ final class ExactlyOnceTest {
             harness.advance(Duration.ofMillis(random.nextInt(60)));
           }
           injectClusterFaults(harness);
+          if (linksFail) {
+            injectLinkFaults(harness);
+          }
         }
+        // The other links stay as they are.
+        harness.cluster.heal(0);
         harness.cluster.faults(request -> Fault.NONE);
         harness.cluster.publish();
         harness.advance(Duration.ofMinutes(5));
@@ -168,6 +187,16 @@ final class ExactlyOnceTest {
                 .isBetween(max - inDoubt.getOrDefault(key, 0), max);
           });
       assertThat(expireSessions || inDoubt.isEmpty()).as("seed %d: in doubt", seed).isTrue();
+    }
+
+    private void injectLinkFaults(RecorderHarness harness) {
+      harness.cluster.forwardBatches();
+      switch (random.nextInt(40)) {
+        case 0 -> harness.cluster.blackHole(random.nextInt(3));
+        case 1, 2 -> harness.cluster.heal(random.nextInt(3));
+        case 3, 4, 5 -> harness.advance(Duration.ofMillis(random.nextInt(3_000)));
+        default -> {}
+      }
     }
 
     private void injectClusterFaults(RecorderHarness harness) {
