@@ -1,6 +1,7 @@
 package org.tallyring.benchmarks.scaling;
 
 import java.io.IOException;
+import java.net.ProxySelector;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -43,6 +44,18 @@ public final class CallersRun implements Callable<Integer> {
       description = "Then restart one node, and measure N intervals from its ready line.")
   private int rejoin;
 
+  @Option(
+      names = "--one-port",
+      description =
+          "Block the client's connections to the shards, so that node 1 forwards all writes.")
+  private boolean onePort;
+
+  @Option(
+      names = "--unawaited",
+      paramLabel = "N",
+      description = "Record N more increments before each awaited one, to measure full batches.")
+  private int unawaited;
+
   @Mixin private ScalingCluster.Options options = new ScalingCluster.Options();
 
   private final Recorder latencies = new Recorder(2);
@@ -68,6 +81,9 @@ public final class CallersRun implements Callable<Integer> {
                 }));
     cluster.start("--ranges=" + options.ranges);
     cluster.awaitBalanced();
+    if (onePort) {
+      ProxySelector.setDefault(new OnePort(options.port));
+    }
     try (TallyringClient client =
         TallyringClient.builder().servers("127.0.0.1:" + options.port).build()) {
       for (int caller = 0; caller < CALLERS; caller++) {
@@ -90,6 +106,9 @@ public final class CallersRun implements Callable<Integer> {
   private void callUntilFailure(TallyringClient client, Random random) {
     try {
       while (failure.get() == null) {
+        for (int i = 0; i < unawaited; i++) {
+          client.record("clicks", ZipfKeys.key(KEYS.choose(random)));
+        }
         Increment increment =
             Increment.builder("clicks", ZipfKeys.key(KEYS.choose(random))).build();
         long started = System.nanoTime();
@@ -112,6 +131,7 @@ public final class CallersRun implements Callable<Integer> {
       if (failure.get() != null) {
         throw new IOException("an increment failed", failure.get());
       }
+      long increments = calls.getTotalCount() * (1 + unawaited);
       Map<Path, ThreadWork> after = ThreadWork.read(cluster.pids());
       List<ThreadWork> all = ThreadWork.between(before, after);
       List<ThreadWork> others = all.stream().filter(thread -> !thread.compiler()).toList();
@@ -120,13 +140,13 @@ public final class CallersRun implements Callable<Integer> {
           "| %s %d | %,d | %.1f | %.2f | %.0f | %.2f |%n",
           phase,
           i,
-          calls.getTotalCount() / INTERVAL_SECONDS,
+          increments / INTERVAL_SECONDS,
           calls.getValueAtPercentile(99) / 1e6,
           all.stream().filter(ThreadWork::compiler).mapToDouble(ThreadWork::cpuNanos).sum()
               / 1e9
               / INTERVAL_SECONDS,
-          others.stream().mapToDouble(ThreadWork::cpuNanos).sum() / 1e3 / calls.getTotalCount(),
-          others.stream().mapToDouble(ThreadWork::switches).sum() / calls.getTotalCount());
+          others.stream().mapToDouble(ThreadWork::cpuNanos).sum() / 1e3 / increments,
+          others.stream().mapToDouble(ThreadWork::switches).sum() / increments);
       before = after;
     }
   }
