@@ -206,11 +206,26 @@ abstract class TopicCases {
   @Test
   void recordsAtTheOffsetsOfATruncatedLogAreCountedOnce() throws Exception {
     createTopic("cut", 1);
-    send("cut", 0, 1_000);
-    try (Reader reader = new Reader("cut", TopicStart.BEGINNING, Map.of())) {
-      awaitTotal("cut", "clicks", 1_000);
-      broker().truncate("cut");
-      send("cut", 0, 300);
+    send("cut", 0, 1_000, i -> i == 999 ? "last" : KEYS.get(i % KEYS.size()));
+    // Holds the reader at its last record. It then loses its partition before it has committed.
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+    try (Reader reader =
+        new Reader(
+            "cut",
+            TopicStart.BEGINNING,
+            Map.of("max.poll.interval.ms", "5000"),
+            key -> Increment.of("clicks", key.equals("last") && released.join() ? "p0" : key))) {
+      try (Admin admin = broker().admin()) {
+        awaitTotal("cut", "clicks", 999);
+        until(
+            () ->
+                admin.describeConsumerGroups(List.of("cut")).all().get().values().stream()
+                    .allMatch(group -> group.members().isEmpty()));
+        broker().truncate("cut");
+        send("cut", 0, 300);
+      } finally {
+        released.complete(true);
+      }
 
       awaitTotal("cut", "clicks", 1_300);
       assertThat(reader.topic.duplicates()).isZero();

@@ -1,6 +1,7 @@
 package org.tallyring.kafka;
 
 import java.util.Collection;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -144,6 +145,20 @@ final class PartitionCursor {
   void rewind() {
     read = settled;
     recorded = settled;
+  }
+
+  /**
+   * Returns the cursor for a partition that was assigned to this reader again. A commit that has
+   * failed would hide a truncation, which Kafka detects only from a position after it.
+   */
+  PartitionCursor resume(Checkpoint committed) {
+    if (settled.next() <= committed.next()
+        || !Objects.equals(settled.topicId(), committed.topicId())
+        || committed.isInvalidatedBy(settled.countsId())) {
+      return new PartitionCursor(partition, committed);
+    }
+    rewind();
+    return this;
   }
 
   /** Marks everything recorded as counted. Returns what to commit, or null if nothing is new. */

@@ -1,5 +1,6 @@
 package org.tallyring.kafka;
 
+import com.google.common.collect.Maps;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -68,6 +69,9 @@ public final class TopicReader implements AutoCloseable {
 
   /** The assigned partitions, except those whose position is yet to be decided. */
   private final Map<TopicPartition, PartitionCursor> cursors = new HashMap<>();
+
+  /** The cursors of the partitions that the current rebalance has taken. */
+  private final Map<TopicPartition, PartitionCursor> revoked = new HashMap<>();
 
   private final LongAdder leftOut = new LongAdder();
   private final LongAdder lost = new LongAdder();
@@ -271,8 +275,14 @@ public final class TopicReader implements AutoCloseable {
       start
           .of(consumer, added)
           .forEach(
-              (partition, checkpoint) ->
-                  cursors.put(partition, new PartitionCursor(partition.partition(), checkpoint)));
+              (partition, checkpoint) -> {
+                PartitionCursor previous = revoked.remove(partition);
+                cursors.put(
+                    partition,
+                    previous == null
+                        ? new PartitionCursor(partition.partition(), checkpoint)
+                        : previous.resume(checkpoint));
+              });
     }
     return !added.isEmpty();
   }
@@ -493,6 +503,7 @@ public final class TopicReader implements AutoCloseable {
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
       onPartitionsLost(partitions);
+      revoked.keySet().retainAll(consumer.assignment());
     }
 
     @Override
@@ -512,6 +523,7 @@ public final class TopicReader implements AutoCloseable {
 
     @Override
     public void onPartitionsLost(Collection<TopicPartition> partitions) {
+      revoked.putAll(Maps.filterKeys(cursors, partitions::contains));
       partitions.forEach(cursors::remove);
     }
   }
