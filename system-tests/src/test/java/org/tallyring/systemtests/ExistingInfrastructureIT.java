@@ -1,10 +1,13 @@
 package org.tallyring.systemtests;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.StringReader;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -131,6 +134,16 @@ final class ExistingInfrastructureIT {
         ZOOKEEPER.toString(),
         "org.apache.zookeeper.server.quorum.QuorumPeerMain",
         config.toString());
+    // ZooKeeper 3.8 accepts connections before it has loaded its database, and then ignores them.
+    await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(IOException.class).until(this::isServing);
+  }
+
+  private boolean isServing() throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port + 2)) {
+      socket.setSoTimeout(2_000);
+      socket.getOutputStream().write("srvr".getBytes(US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), US_ASCII).contains("Mode:");
+    }
   }
 
   private String bookieConfig(int offset) throws IOException {
