@@ -186,6 +186,7 @@ final class RecorderTest {
   @Test
   void incrementsThatWaitOutAnOutageKeepTheirTime() {
     harness.cluster.stop(0);
+    harness.cluster.stop(1);
     harness.loop.runAll();
     List<Long> recordedAt = new ArrayList<>();
     List<Long> errors = new ArrayList<>();
