@@ -187,7 +187,7 @@ final class ReplayRowsTest {
         "--delta n | k,n~a,1~,~\"e\",count~x,9~~k,n~b,2~        | a 1;b 2     | f: line 4 starts another table (e, count), whose rows are skipped; name its columns to import it",
         "``        | k,n~a,1~~e,count~x,9~                      | a 1;e 1;x 1 | f: line 4 may start another table (e, count), but the rows below it are read as part of the first; if it does, split the file there",
         "--delta n | k,n~a,1~~b,2~                              | a 1;b 2     |",
-        "--delta n | k,n~~a,1~~b,many~~c,2~                     | a 1;c 2     | f:5: rejected: delta: many (expected: a 64-bit integer)",
+        "--delta n | k,n~~a,1~~b,many~~c,2~                     | a 1;c 2     | f:5: rejected: delta: many (expected: a 64-bit integer; if the word means no value, add --null many and --default n=0)",
         "--delta n | k,n~Total,3~a,1~b,2~                       | a 1;b 2     | f: line 2 is a total row (Total), and is skipped; --total-rows count counts it",
         "--delta n | k,n~Total,4~a,1~b,2~                       | a 1;b 2;Total 4 | f: line 2 may be a total row (Total), but is counted as the key Total; --total-rows skip skips such rows",
         "--time t  | t,k~2024-03-01,a~Grand total,~             | a 1         | f: line 3 is a summary row without a key or a time, and is skipped",
@@ -262,6 +262,14 @@ final class ReplayRowsTest {
           k,n~a,1~Subtotal,9 # --source s # a 1 # line 3 is a total row
           k,n~a,1~b,2~Total,3 # --total-rows count # a 1;b 2;Total 3 #
           k,n~a,1~b,2~Total,9 # --total-rows skip # a 1;b 2 # line 4 is a total row
+          k,n~k total,3~a,1~b,2 # `` # a 1;b 2 # line 2 is a total row (k total)
+          k,Account name,n~x,Account Total,3~a,y,3 # `` # a 3 # line 2 is a total row
+          k,n~k total,3~a,1~b,2 # --source s # a 1;b 2 # line 2 is a total row
+          k,n~k total,9~a,1~b,2 # --total-rows skip # a 1;b 2 # line 2 is a total row
+          k,n~k total,9~a,1~b,2 # --total-rows skip --source s # a 1;b 2 # line 2 is a total row
+          k,n~k total,9~a,1~b,2 # `` # a 1;b 2;k total 9 # line 2 may be a total row
+          k,n~k total,9~a,1~b,2 # --source s # k total 9;a 1;b 2 # line 2 may be a total row
+          k,n~Colgate Total,3~a,1~b,2~Total,6 # `` # Colgate Total 3;a 1;b 2 # line 5 is a total row
           """)
   void aTotalNeedsANameAndASum(String text, String options, String events, @Nullable String note)
       throws IOException {
@@ -289,6 +297,62 @@ final class ReplayRowsTest {
   void keysJoinAndConditionsCompareNumbers(
       String text, String options, String events, @Nullable String note) throws IOException {
     assertPreview(text, "--key k " + options, events, note);
+  }
+
+  @Test
+  void theTotalOfACostReportIsSkippedInItsTimeColumn() throws IOException {
+    assertPreview(
+        "Service,k,n~Service total,a,3~2026-03-01,a,1~2026-03-02,a,2",
+        "--key k --time Service --delta n",
+        "a 1;a 2",
+        "line 2 is a total row (Service total)");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          k,n~a,02:09:10~b,26:00:00~c,-0:00:13 # `` # a 7750;b 93600;c -13 # n has durations, which count as seconds: 02:09:10 is 7750
+          {'k':'a','n':'0:01:00'} # `` # a 60 # count as seconds
+          k,n~a,0:00:01.250 # --scale 3 --decimal-mark comma # a 1.250 # count as seconds
+          k,n~a,0:00:29~b,0:00:30 # --where n>=30 # b 30 # skipped 1 row
+          k,n~a,1~b,09:10 # `` # a 1 # a duration of two parts is ambiguous
+          k,n~a,1~b,1:60:00 # `` # a 1 # 1:60:00 (expected: a 64-bit integer)
+          """)
+  void aDurationCountsAsSeconds(String text, String options, String events, String note)
+      throws IOException {
+    assertPreview(text, "--key k --delta n " + options, events, note);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          k,n~a,1~b,Included # --default n=5 # a 1 # no value, add --null Included)
+          k,n~a,1~b, Included~c,Free # --default n=5 --null Included --null Free # a 1;b 5;c 5 #
+          k,n~a,1~b,included # --default n=5 --null Included # a 1 # add --null included
+          k,n~a,1~b,Included # --null Included # a 1 # delta: empty
+          k,n~a,1~NULL,2 # --null NULL --fill-down k # a 1;a 2 #
+          k,n~a,1~b,none # --null none --where n>0 # a 1 # skipped 1 row
+          k,n~a,1~b,2~~c,Free~d,3 # --null Free --default n=5 # a 1;b 2;c 5;d 3 # may start another table
+          {'k':'a','n':'Free'}~{'k':'b','n':-9} # --null Free --null=-9 --default n=5 # a 5;b 5 # JSON
+          k,n~a,1 # --null= # `` # --null: empty
+          """)
+  void aNullWordIsAnEmptyCell(String text, String options, String events, @Nullable String note)
+      throws IOException {
+    assertPreview(text, "--key k --delta n " + options, events, note);
+  }
+
+  @Test
+  void aNullWordAppliesToAnAccessLog() throws IOException {
+    String log =
+        request("10.0.0.1 -", "/a", 200, BROWSER) + request("10.0.0.1 -", "/b", 404, BROWSER);
+
+    assertPreview(log, "--null 404 --where status!=", "/a 1", "skipped 1 row");
   }
 
   @ParameterizedTest

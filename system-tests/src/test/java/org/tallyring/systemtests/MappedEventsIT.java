@@ -89,6 +89,18 @@ final class MappedEventsIT {
   }
 
   @Test
+  void aNullWordAndADurationAreReadAsInAFile() {
+    String event = "{'key':'tea','n':'Included'}";
+
+    assertThat(post("metric=calls&delta=n", event).path("message").asText())
+        .contains("add null=Included and default=n=0");
+    post("metric=calls&delta=n&null=Free&null=Included&default=n=2", event);
+    post("metric=calls&delta=n", "{'key':'tea','n':'0:01:00'}");
+
+    assertThat(count("calls", "tea")).isEqualTo(62);
+  }
+
+  @Test
   void aMissingAmountCountsAsOneOnlyWithoutAScale() {
     for (String event :
         List.of("{'key':'salt'}", "{'key':'salt','n':null}", "{'key':'salt','n':''}")) {

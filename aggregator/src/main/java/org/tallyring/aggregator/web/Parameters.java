@@ -27,7 +27,8 @@ import org.tallyring.query.text.QueryForm;
 final class Parameters {
 
   private static final Set<String> LISTS =
-      Sets.union(QueryForm.REPEATABLE, Set.of("kinds", "amount", "label", "time", "default"));
+      Sets.union(
+          QueryForm.REPEATABLE, Set.of("kinds", "amount", "label", "time", "null", "default"));
 
   /** Accepted by every GET request. */
   private static final String NUMBERS = "numbers";

@@ -113,6 +113,13 @@ final class ReplayColumns {
   private @Nullable String decimalMark;
 
   @Option(
+      names = "--null",
+      paramLabel = "WORD",
+      description =
+          "Read a cell with this word as empty, in every column: N/A. It is case-sensitive. Repeatable.")
+  private List<String> nulls = new ArrayList<>();
+
+  @Option(
       names = "--default",
       paramLabel = "COLUMN=VALUE",
       description =
@@ -138,6 +145,7 @@ final class ReplayColumns {
     single.accept("event_id", eventId);
     single.accept("changes", changes);
     single.accept("decimal_mark", decimalMark);
+    values.put("null", nulls);
     values.put("default", defaults);
     return MappingOptions.parse(values, name -> "--" + name.replace('_', '-'));
   }

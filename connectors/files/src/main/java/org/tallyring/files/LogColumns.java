@@ -45,12 +45,12 @@ record LogColumns(
    * @param name in lower case
    * @param common null for a declared field
    */
-  record Field(String name, @Nullable LogField common, ColumnRef column) {
+  record Field(String name, @Nullable LogField common, ColumnRef column, Columns mapping) {
 
     /** The field's value in an entry; empty if it is absent. */
     String in(LogEntry entry) {
       String value = common == null ? entry.declared(name) : entry.get(common);
-      return column.orDefault(value == null ? "" : value);
+      return column.orDefault(value == null ? "" : mapping.withoutNull(value));
     }
   }
 
@@ -62,19 +62,23 @@ record LogColumns(
    */
   static LogColumns of(Columns columns, List<String> declared) {
     // The request time is always used, so these columns are only validated.
-    optional(columns.time(), declared);
-    declaredOnly(columns.clock(), declared);
+    optional(columns.time(), columns, declared);
+    declaredOnly(columns.clock(), columns, declared);
     Map<String, Field> labels = new TreeMap<>();
-    columns.labels().forEach((label, column) -> labels.put(label, field(column, declared)));
+    columns
+        .labels()
+        .forEach((label, column) -> labels.put(label, field(column, columns, declared)));
     return new LogColumns(
-        columns.keys().stream().map(each -> field(each, declared)).toList(),
-        optional(columns.metric(), declared),
-        declaredOnly(columns.delta(), declared),
-        declaredOnly(columns.eventId(), declared),
-        optional(columns.user(), declared),
+        columns.keys().stream().map(each -> field(each, columns, declared)).toList(),
+        optional(columns.metric(), columns, declared),
+        declaredOnly(columns.delta(), columns, declared),
+        declaredOnly(columns.eventId(), columns, declared),
+        optional(columns.user(), columns, declared),
         labels,
-        columns.rows().where().stream().map(each -> field(each.column(), declared)).toList(),
-        columns.amounts().operands().stream().map(each -> field(each, declared)).toList(),
+        columns.rows().where().stream()
+            .map(each -> field(each.column(), columns, declared))
+            .toList(),
+        columns.amounts().operands().stream().map(each -> field(each, columns, declared)).toList(),
         columns.rows().withConditions(each -> each.withDefaultMark(DecimalMark.POINT)));
   }
 
@@ -95,17 +99,18 @@ record LogColumns(
                     || FieldsForm.meaning(field.name()) == LogField.HOST);
   }
 
-  private static @Nullable Field optional(@Nullable ColumnRef column, List<String> declared) {
-    return column == null ? null : field(column, declared);
+  private static @Nullable Field optional(
+      @Nullable ColumnRef column, Columns columns, List<String> declared) {
+    return column == null ? null : field(column, columns, declared);
   }
 
-  private static Field field(ColumnRef column, List<String> declared) {
+  private static Field field(ColumnRef column, Columns columns, List<String> declared) {
     LogField common = LogField.of(column.text());
     if (common != null) {
-      return new Field(common.text(), common, column);
+      return new Field(common.text(), common, column, columns);
     }
     if (column.isNamedIn(declared)) {
-      return new Field(declared.get(column.positionIn(declared)), null, column);
+      return new Field(declared.get(column.positionIn(declared)), null, column, columns);
     }
     throw ConnectorException.invalid(
         column.option(),
@@ -115,11 +120,12 @@ record LogColumns(
             + (declared.isEmpty() ? "" : ", or of #Fields: " + ColumnRef.list(declared)));
   }
 
-  private static @Nullable Field declaredOnly(@Nullable ColumnRef column, List<String> declared) {
+  private static @Nullable Field declaredOnly(
+      @Nullable ColumnRef column, Columns columns, List<String> declared) {
     if (column != null && declared.isEmpty()) {
       throw ConnectorException.invalid(
           column.option() + " cannot be used with this access log, which has no such field");
     }
-    return optional(column, declared);
+    return optional(column, columns, declared);
   }
 }

@@ -117,10 +117,10 @@ final class TableBoundary {
   }
 
   /** Whether a cell that should be a number or a time holds a column name instead. */
-  private static boolean isWord(List<String> row, int position) {
+  private boolean isWord(List<String> row, int position) {
     return position != Positions.ABSENT
         && position < row.size()
-        && !MISSING_VALUE.matcher(row.get(position)).matches()
+        && !MISSING_VALUE.matcher(positions.columns().withoutNull(row.get(position))).matches()
         && row.get(position).chars().noneMatch(Character::isDigit);
   }
 }

@@ -23,6 +23,7 @@ import org.tallyring.mapping.TextNormalizer;
 final class TableRows {
 
   private final Positions positions;
+  private final List<String> header;
   private final List<RowCondition> conditions;
   private final int[] conditionPositions;
   private final int[] fillPositions;
@@ -60,6 +61,7 @@ final class TableRows {
   TableRows(Columns columns, @Nullable List<String> names) {
     RowOptions options = columns.rows();
     positions = Positions.of(columns, names);
+    header = names == null ? List.of() : names;
     conditions = options.where();
     List<ColumnRef> compared = conditions.stream().map(RowCondition::column).toList();
     conditionPositions = positionsOf(compared, names);
@@ -124,13 +126,14 @@ final class TableRows {
   /** As above, for a row that may be an element of a list. */
   void emit(
       long line,
-      Positions.Fields cells,
+      Positions.Fields written,
       int width,
       @Nullable ListAmounts list,
       RowHandler handler) {
+    Positions.Fields cells = withoutNulls(written);
     // The name of a total can be in a column that no event has, and its sum includes skipped rows.
     if (handler instanceof TotalRows totals) {
-      totals.inspect(positions, cells, width);
+      totals.inspect(positions, header, cells, width);
     }
     // Checked before filling, which would turn a summary row into an event.
     if (isSummary(cells)) {
@@ -149,6 +152,14 @@ final class TableRows {
     if (positions.columns().rows().admits(line, i -> compared(fields, i), handler)) {
       positions.emit(line, fields, list, handler);
     }
+  }
+
+  private Positions.Fields withoutNulls(Positions.Fields cells) {
+    Columns columns = positions.columns();
+    return columns.nulls().isEmpty()
+        ? cells
+        : Positions.Fields.of(
+            position -> columns.withoutNull(cells.get(position)), cells::isNumber);
   }
 
   private String compared(Positions.Fields fields, int index) {

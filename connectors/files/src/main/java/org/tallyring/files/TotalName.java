@@ -2,6 +2,8 @@ package org.tallyring.files;
 
 import com.google.common.base.Splitter;
 import java.util.BitSet;
+import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** How strongly a cell suggests that its row is a total, weakest first. */
@@ -40,6 +42,7 @@ enum TotalName {
       pattern(
           "(grand |overall |report |sub[- ]?)@\\W*|@\\s*[:\uFF1A]\\s+\\p{L}.*|@ (g[e\u00E9]n[e\u00E9]ral|geral|result|(for |of )?all .*)");
   private static final Pattern PHRASE_NAME = pattern("(grand |sub-?)?@[ :\uFF1A].*|.* totals?:?");
+  private static final Pattern QUALIFIED = Pattern.compile("(.+ )totals?");
 
   private static Pattern pattern(String form) {
     return Pattern.compile("(?iU)[\\s*(\\[]*(" + form.replace("@", "(" + WORDS + ")") + ")");
@@ -50,6 +53,14 @@ enum TotalName {
     return !cell.isEmpty()
         && "TtSsGg ".indexOf(cell.charAt(0)) >= 0
         && BASIC.matcher(cell).matches();
+  }
+
+  /** Whether a cell is the total of its own column, as {@code Service total} is in AWS reports. */
+  static boolean isOfColumn(String cell, String column) {
+    Matcher name = QUALIFIED.matcher(cell.strip().toLowerCase(Locale.ROOT));
+    // The column of "Linked account total" is "Linked account name".
+    return name.matches()
+        && (column.strip().toLowerCase(Locale.ROOT) + " ").startsWith(name.group(1));
   }
 
   static TotalName of(String cell) {

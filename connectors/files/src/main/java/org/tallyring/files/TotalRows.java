@@ -71,7 +71,11 @@ final class TotalRows implements RowHandler {
   private boolean isTotal;
   private boolean isLeading = true;
 
+  /** Whether it is named like a leading total, but the dialect counts it. */
+  private boolean isSuspect;
+
   private @Nullable LineSpan releasedSpan;
+  private boolean hasColumnTotal;
   private boolean warned;
   private long skipped;
 
@@ -113,8 +117,12 @@ final class TotalRows implements RowHandler {
   }
 
   /** Receives each row before it is filled, filtered and mapped. */
-  void inspect(Positions positions, Positions.Fields cells, int width) {
+  void inspect(Positions positions, List<String> header, Positions.Fields cells, int width) {
     readName(positions, cells, width);
+    isSuspect = false;
+    if (isLeading && leadingAmounts.isEmpty() && name == TotalName.PHRASE) {
+      readColumnTotal(header, cells, width);
+    }
     for (int i = 0; i < amounts.length; i++) {
       int position =
           positions.operands().isEmpty() ? positions.delta() : positions.operands().get(i);
@@ -176,6 +184,22 @@ final class TotalRows implements RowHandler {
     }
   }
 
+  /**
+   * Recognizes a first row that is named after its column. Release 0.6.0 took it for data, so it
+   * stays in the sums of a source whose dialect has no leading total.
+   */
+  private void readColumnTotal(List<String> header, Positions.Fields cells, int width) {
+    for (int i = 0; i < Math.min(width, header.size()); i++) {
+      if (TotalName.isOfColumn(cells.get(i), header.get(i))) {
+        cell = cells.get(i).strip();
+        hasColumnTotal = true;
+        isSuspect = keepsOrder && !dialect.startsWithTotal();
+        name = isSuspect ? name : TotalName.CERTAIN;
+        return;
+      }
+    }
+  }
+
   private boolean isNamed() {
     return name == TotalName.WORD || name == TotalName.CERTAIN;
   }
@@ -196,12 +220,12 @@ final class TotalRows implements RowHandler {
         release(leading, /* areTotals= */ false);
       }
     }
-    if (!isTotal && !isNamed()) {
+    if (!isTotal && !isNamed() && !isSuspect) {
       next.row(row);
       return;
     }
     Held held = new Held(row, spans.get(), cell);
-    if (dialect.isOld()) {
+    if (dialect.isOld() || isSuspect) {
       count(held);
     } else if (isTotal || skipsAll || (isLeading && dialect.startsWithTotal()) || lacksKey(row)) {
       skip(held);
@@ -239,7 +263,7 @@ final class TotalRows implements RowHandler {
     if (skipped > MAX_NOTES) {
       next.note(skipped + " total rows are skipped in all");
     }
-    return startsWithTotal;
+    return startsWithTotal || (skipsAll && hasColumnTotal);
   }
 
   private void release(List<Held> rows, boolean areTotals) {

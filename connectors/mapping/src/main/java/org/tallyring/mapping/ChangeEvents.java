@@ -91,7 +91,8 @@ final class ChangeEvents implements JsonEvents {
       String path = condition.column().text();
       String value = envelopeValue(path);
       // An event that is excluded need not be countable.
-      if (value != null && condition.test(value) == RowCondition.Outcome.NOT_MET) {
+      if (value != null
+          && condition.test(columns.withoutNull(value)) == RowCondition.Outcome.NOT_MET) {
         handler.skipped(line, condition.option());
         return;
       }

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param amounts replace {@code metric} and {@code delta}, unless they are empty
  * @param changes whether the records are Debezium's change events
  * @param decimalMark that of all numbers in strings; null if it is not given
+ * @param nulls the words that stand for an empty cell
  * @param legacy whether to compute amounts as release 0.4.0 did, which undoing its imports needs
  */
 public record Columns(
@@ -42,6 +44,7 @@ public record Columns(
     AmountColumns amounts,
     boolean changes,
     @Nullable DecimalMark decimalMark,
+    Set<String> nulls,
     boolean legacy) {
 
   /** Creates a mapping without row options. */
@@ -67,6 +70,7 @@ public record Columns(
         AmountColumns.NONE,
         /* changes= */ false,
         /* decimalMark= */ null,
+        /* nulls= */ Set.of(),
         /* legacy= */ false);
   }
 
@@ -85,6 +89,7 @@ public record Columns(
         amounts,
         changes,
         decimalMark,
+        nulls,
         legacy);
   }
 
@@ -104,6 +109,7 @@ public record Columns(
         AmountColumns.NONE,
         changes,
         decimalMark,
+        nulls,
         legacy);
   }
 
@@ -111,7 +117,7 @@ public record Columns(
   public Columns with(@Nullable DecimalMark mark, boolean asLegacy) {
     return new Columns(
         keys, time, clock, metric, delta, eventId, user, labels, rows, amounts, changes, mark,
-        asLegacy);
+        nulls, asLegacy);
   }
 
   /** The same mapping, with the columns as the input spells them. */
@@ -131,7 +137,13 @@ public record Columns(
         amounts.spelled(spelling),
         changes,
         decimalMark,
+        nulls,
         legacy);
+  }
+
+  /** A cell, or the empty string if it has one of the {@link #nulls}. */
+  public String withoutNull(String cell) {
+    return !nulls.isEmpty() && nulls.contains(cell.strip()) ? "" : cell;
   }
 
   /** Whether the records have numbers, and do not only count 1 each. */

@@ -282,7 +282,7 @@ final class JsonObjectReader implements JsonEvents {
         String empty = expectsChanges ? "" : null;
         set(
             path,
-            token == JsonToken.VALUE_NULL ? empty : parser.getText(),
+            token == JsonToken.VALUE_NULL ? empty : columns.withoutNull(parser.getText()),
             token == JsonToken.VALUE_NUMBER_FLOAT);
       }
       return null;

@@ -3,8 +3,10 @@ package org.tallyring.mapping;
 import com.google.common.collect.ImmutableList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.name.NameRules;
 
@@ -30,6 +32,7 @@ public final class MappingOptions {
           "where",
           "changes",
           "decimal_mark",
+          "null",
           "default");
 
   private final Map<String, List<String>> values;
@@ -89,6 +92,7 @@ public final class MappingOptions {
             amounts(),
             !all("changes").isEmpty(),
             decimalMark(),
+            nulls(),
             /* legacy= */ false);
     for (String value : all("default")) {
       columns = withDefault(columns, value);
@@ -121,6 +125,13 @@ public final class MappingOptions {
       default ->
           throw new MappingException(spelling.apply("decimal_mark"), given, "point or comma");
     };
+  }
+
+  private Set<String> nulls() {
+    if (all("null").stream().anyMatch(String::isBlank)) {
+      throw new MappingException(spelling.apply("null"), "empty", "a word, such as N/A");
+    }
+    return all("null").stream().map(String::strip).collect(Collectors.toUnmodifiableSet());
   }
 
   private Columns withDefault(Columns columns, String value) {

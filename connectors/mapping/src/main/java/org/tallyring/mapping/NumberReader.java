@@ -23,6 +23,9 @@ public final class NumberReader {
   private static final Pattern DEBIT_OR_CREDIT =
       Pattern.compile("(?is)[CD]R\\.? ?\\d.*|.*\\d ?[CD]R\\.?");
 
+  private static final Pattern SHORT_DURATION = Pattern.compile("\\d+:\\d\\d([.,]\\d+)?");
+  private static final Pattern WORD = Pattern.compile("\\P{Nd}{1,40}");
+
   private final Columns columns;
   private final boolean isBasic;
   private final List<ColumnRef> numbers;
@@ -31,6 +34,7 @@ public final class NumberReader {
   private String currency = "";
   private boolean sawComma;
   private boolean notedPoint;
+  private boolean notedDuration;
 
   /** Creates a reader for messages, which must not affect each other. */
   NumberReader(Columns columns) {
@@ -128,16 +132,38 @@ public final class NumberReader {
         .doubleValue();
   }
 
-  private String advice(String cell) {
+  private String advice(ColumnRef column, String cell) {
     if (BASE64.matcher(cell).matches()) {
       return BASE64_ADVICE;
     }
     if (!columns.changes() && Quantity.parse(cell) != null) {
       return "; this file keeps the notations of the release that began to import it";
     }
+    if (!isBasic && SHORT_DURATION.matcher(cell.strip()).matches()) {
+      return "; a duration of two parts is ambiguous, so write it as H:MM:SS";
+    }
+    if (WORD.matcher(cell.strip()).matches()) {
+      return nullAdvice(column, cell.strip());
+    }
     return DEBIT_OR_CREDIT.matcher(cell.strip()).matches()
         ? "; the sign of DR and CR depends on the account, so replace them with - and +"
         : "";
+  }
+
+  private static String nullAdvice(ColumnRef column, String word) {
+    String advice = "; if the word means no value, add " + given(column, "null", word);
+    return column.fallback() == null
+        ? advice + " and " + given(column, "default", column.text() + "=0")
+        : advice;
+  }
+
+  /** An option with its value, for the surface that gave a column. */
+  private static String given(ColumnRef column, String option, String value) {
+    String name = spelled(column, option);
+    if (name.equals(option)) {
+      return name + "=" + value;
+    }
+    return name + " " + (value.matches("[\\p{L}\\d_./=-]+") ? value : "'" + value + "'");
   }
 
   private BigDecimal read(int index, String cell, String metric, int scale) {
@@ -151,9 +177,15 @@ public final class NumberReader {
           column,
           TextNormalizer.isBlank(cell)
               ? "empty" + expected + defaultAdvice(column) + ")"
-              : cell + expected + advice(cell) + ")");
+              : cell + expected + advice(column, cell) + ")");
     }
     noteCurrency(number.currency());
+    if (notes != null && !notedDuration && number.isFormatted() && cell.indexOf(':') >= 0) {
+      notedDuration = true;
+      notes.accept(
+          "%s has durations, which count as seconds: %s is %s"
+              .formatted(column.text(), cell.strip(), number.value().toPlainString()));
+    }
     DecimalMark given = columns.decimalMark();
     if (!number.isAmbiguous()) {
       if (given != null && number.mark() == given.other()) {

@@ -11,12 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A number as programs, shops and spreadsheets write it: {@code 4E+00}, {@code 1 250}, {@code
- * 1.250,50 EUR} or {@code ($19.99)}.
+ * 1.250,50 EUR} or {@code ($19.99)}. A duration such as {@code 02:09:10} is its seconds.
  *
  * @param value the number if its decimal mark is {@code mark}
  * @param mark null if it reads the same with both marks
  * @param isAmbiguous whether the mark may be a grouping separator instead, as in {@code 1.250}
- * @param isFormatted whether it has a currency, an accounting sign or Indian grouping
+ * @param isFormatted whether it has a currency, an accounting sign or Indian grouping, or is a
+ *     duration
  * @param currency its sign or code; empty for none
  */
 public record Quantity(
@@ -66,6 +67,10 @@ public record Quantity(
   /** With a currency, a trailing minus needs decimals, because Fr. 5- may mean Fr. 5.- */
   private static final Pattern NEGATIVE = Pattern.compile("\\((.*)\\)|-(.*)|(.*[.,]\\d+) ?-");
 
+  /** Needs all three parts, because 09:10 may be minutes and seconds, or hours and minutes. */
+  private static final Pattern DURATION =
+      Pattern.compile("(-?)(\\d{1,9}):([0-5]\\d):([0-5]\\d(?:[.,]\\d+)?)");
+
   private static final Pattern DIGIT = Pattern.compile("\\d");
   private static final Pattern NO_CENTS = Pattern.compile("(?<=\\d[.,])--?$");
 
@@ -74,6 +79,10 @@ public record Quantity(
     Quantity number = parseBasic(cell);
     if (number != null || cell.strip().length() > MAX_LENGTH) {
       return number;
+    }
+    Matcher duration = DURATION.matcher(cell.strip());
+    if (duration.matches()) {
+      return seconds(duration);
     }
     String text = normalized(cell).replace('\u2013', '-');
     Matcher currency = LOCAL_CURRENCY.matcher(text);
@@ -134,6 +143,15 @@ public record Quantity(
   /** The number with a given decimal mark, which matters only if it is ambiguous. */
   BigDecimal with(DecimalMark decimalMark) {
     return isAmbiguous && decimalMark != mark ? value.movePointRight(DIGITS_PER_GROUP) : value;
+  }
+
+  /** The fraction of a second is never ambiguous, and says nothing about other cells. */
+  private static Quantity seconds(MatchResult duration) {
+    long minutes = Long.parseLong(duration.group(2)) * 60 + Long.parseLong(duration.group(3));
+    BigDecimal seconds =
+        new BigDecimal(duration.group(4).replace(',', '.')).add(BigDecimal.valueOf(minutes * 60));
+    return new Quantity(
+        duration.group(1).isEmpty() ? seconds : seconds.negate(), null, false, true, "");
   }
 
   private static @Nullable Quantity unformatted(String text) {

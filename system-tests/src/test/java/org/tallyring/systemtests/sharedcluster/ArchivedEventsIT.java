@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -223,15 +224,45 @@ final class ArchivedEventsIT {
                         .collect(Collectors.joining())));
     shop.record("{'key':'d','metric':'cart','time':%d}".formatted(now - 3_600_000));
     export();
-    String guide = Files.readString(BuildPaths.root().resolve("docs/guides/archive.md"));
-    int start = guide.indexOf("WITH steps");
 
-    assertThat(ArchiveSql.rows(archive, guide.substring(start, guide.indexOf("```", start))))
-        .containsExactly("4\t2\t1");
+    assertThat(ArchiveSql.rows(archive, sqlOfTheGuide("WITH steps"))).containsExactly("4\t2\t1");
     for (String time : List.of("", "&last=2d")) {
       JsonNode funnel = shop.get("funnel?steps=views,cart,purchase&order=any" + time);
       assertThat(funnel.findValuesAsText("users")).containsExactly("4", "4", "4");
       assertThat(funnel.get("exact").asBoolean()).isTrue();
     }
+  }
+
+  @Test
+  void theViewOfTheGuideHasNumericHoursAndTheSameDaysInEveryTimeZone()
+      throws IOException, SQLException {
+    shop.record("{'key':'acme','metric':'cart','time':'2026-03-01T02:00:00Z'}");
+    export();
+    // DuckDB takes only an hour before 10 for a string.
+    Path lake = processes.directory().resolve("lake");
+    Path hour = Files.createDirectories(lake.resolve("date=2026-03-01/hour=05"));
+    try (Stream<Path> files = Files.walk(archive)) {
+      for (Path file : files.filter(each -> each.toString().endsWith(".parquet")).toList()) {
+        Files.copy(file, hour.resolve(file.getFileName()));
+      }
+    }
+    String view =
+        sqlOfTheGuide("CREATE VIEW")
+            .replace("CREATE", "SET TimeZone = 'America/Los_Angeles'; CREATE OR REPLACE")
+            .replace("'lake/", "'" + lake + "/");
+
+    assertThat(ArchiveSql.rows(lake, view + sqlOfTheGuide("SELECT").replace("tokens", "cart")))
+        .singleElement()
+        .asString()
+        .startsWith("2026-03-01\t1");
+    assertThat(ArchiveSql.rows(lake, view + "SELECT hour FROM events WHERE hour < 12"))
+        .containsExactly("5");
+  }
+
+  /** The first statement that starts with the given words. */
+  private static String sqlOfTheGuide(String words) throws IOException {
+    String guide = Files.readString(BuildPaths.root().resolve("docs/guides/archive.md"));
+    int start = guide.indexOf(words);
+    return guide.substring(start, guide.indexOf(';', start) + 1);
   }
 }
