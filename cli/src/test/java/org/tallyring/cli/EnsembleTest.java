@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,8 @@ import org.tallyring.standalone.LocalZooKeeper;
 import org.tallyring.standalone.QuorumTls;
 import org.tallyring.standalone.ZooKeeperPeer;
 import org.tallyring.standalone.ZooKeeperPort;
+import org.tallyring.testkit.Prerequisites;
+import org.tallyring.testkit.Waits;
 
 /** Tests the start of a ZooKeeper ensemble, and the migration from a single server. */
 final class EnsembleTest {
@@ -54,6 +57,7 @@ final class EnsembleTest {
         servers.add(
             EnsembleZooKeeper.start(
                 data,
+                HOST,
                 HOST,
                 ports.get(id - 1),
                 TICK_MILLIS,
@@ -89,6 +93,7 @@ final class EnsembleTest {
                 EnsembleZooKeeper.start(
                     directory,
                     HOST,
+                    HOST,
                     ports.get(0),
                     TICK_MILLIS,
                     1,
@@ -111,6 +116,7 @@ final class EnsembleTest {
                   EnsembleZooKeeper.start(
                       directory,
                       HOST,
+                      HOST,
                       port,
                       TICK_MILLIS,
                       1,
@@ -118,6 +124,40 @@ final class EnsembleTest {
                       ZooKeeperPort.PLAIN,
                       QuorumTls.PLAIN))
           .hasMessageStartingWith(HOST + ":" + port + ": ");
+    }
+  }
+
+  @Test
+  void aServerTellsItsPeersItsAdvertisedAddressAndListensOnAnother() throws IOException {
+    Prerequisites.loopbackNetwork();
+    List<Integer> ports = freePorts(4);
+    try (ServerSocket second = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      second.setSoTimeout((int) Waits.TIMEOUT.toMillis());
+      List<ZooKeeperPeer> peers =
+          List.of(
+              new ZooKeeperPeer(1, "localhost", ports.get(1), ports.get(2)),
+              new ZooKeeperPeer(2, HOST, ports.get(3), second.getLocalPort()));
+      EnsembleZooKeeper first =
+          EnsembleZooKeeper.start(
+              directory,
+              HOST,
+              "127.0.0.2",
+              ports.get(0),
+              TICK_MILLIS,
+              1,
+              peers,
+              ZooKeeperPort.PLAIN,
+              QuorumTls.PLAIN);
+
+      // The first server closes the connection, and waits for the second to connect back.
+      try (first;
+          Socket election = second.accept()) {
+        assertThat(new String(election.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+            .endsWith("localhost:" + ports.get(2));
+        Awaitility.await()
+            .ignoreExceptions()
+            .untilAsserted(() -> new Socket("127.0.0.2", ports.get(2)).close());
+      }
     }
   }
 

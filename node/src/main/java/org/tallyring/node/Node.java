@@ -3,15 +3,19 @@ package org.tallyring.node;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.apache.zookeeper.client.ConnectStringParser;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.aggregator.server.AggregatorConfig;
+import org.tallyring.node.PeerProbe.Peer;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
@@ -64,11 +68,18 @@ public final class Node implements AutoCloseable {
     this.drainTimeout = drainTimeout;
     servers.startAggregator(aggregator, () -> ready.isDone() && !stopping);
     log.info("Waiting for a ZooKeeper quorum at {}", bookie.zooKeeper());
+    PeerProbe probe = servers.closeOnStop(new PeerProbe());
+    servers.addCheck(probe::health);
     if (voter.isPresent()) {
-      awaitUnlessFailed(servers.startZooKeeper(voter.get())::isDone);
+      CompletableFuture<Void> quorum = servers.startZooKeeper(voter.get());
+      probe.watch(quorum, () -> electionPorts(voter.get()));
+      awaitUnlessFailed(quorum::isDone);
     }
     storage = servers.closeOnStop(new StorageProbe(shardSettings.coordination()));
+    CompletableFuture<Void> connected = new CompletableFuture<>();
+    probe.watch(connected, () -> clientPorts(bookie.zooKeeper()));
     awaitUnlessFailed(storage::isConnected);
+    connected.complete(null);
     servers.closeOnStop(this::awaitStoppingBookies);
     servers.startBookie(bookie);
     await(storage::allBookiesRun, START_GRACE);
@@ -76,7 +87,36 @@ public final class Node implements AutoCloseable {
     shard = servers.startShard(shardSettings, coordination);
     servers.closeOnStop(
         () -> awaitStoppingShards(coordination.watch(), shardSettings.server().shardId()));
+    probe.watch(ready, () -> shardsAndBookies(coordination.watch()));
+    var unusedClose = ready.thenRun(probe::close);
     var unused = servers.connectAggregator().thenRun(this::checkReady);
+  }
+
+  private static List<Peer> electionPorts(ZooKeeperSettings voter) {
+    return voter.peers().stream()
+        .filter(peer -> peer.id() != voter.id())
+        .map(peer -> new Peer("voter " + peer.id(), peer.host(), peer.electionPort()))
+        .toList();
+  }
+
+  private static List<Peer> clientPorts(String connectString) {
+    return new ConnectStringParser(connectString)
+        .getServerAddresses().stream()
+            .map(server -> new Peer("ZooKeeper", server.getHostString(), server.getPort()))
+            .toList();
+  }
+
+  /** Includes this node's own, which it reaches at their advertised addresses too. */
+  private List<Peer> shardsAndBookies(ClusterWatch cluster) {
+    List<Peer> peers = new ArrayList<>();
+    cluster
+        .view()
+        .registered()
+        .forEach((id, member) -> peers.add(Peer.at("shard " + id, member.getAddress())));
+    servers.bookies().list().exceptionally(disconnected -> List.of()).join().stream()
+        .filter(bookie -> !bookie.getAddress().isEmpty())
+        .forEach(bookie -> peers.add(Peer.at("bookie " + bookie.getId(), bookie.getAddress())));
+    return peers;
   }
 
   private void checkReady() {

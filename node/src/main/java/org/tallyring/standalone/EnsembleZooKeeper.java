@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
 import org.apache.zookeeper.server.quorum.Election;
 import org.apache.zookeeper.server.quorum.FastLeaderElection;
+import org.apache.zookeeper.server.quorum.MultipleAddresses;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
@@ -67,6 +68,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final Main main = new Main();
   private final ZooKeeperFiles files;
+  private final String quorumHost;
   private volatile boolean closing;
   private volatile boolean inQuorum;
 
@@ -87,6 +89,28 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     public synchronized void start() {
       super.start();
       started.complete(null);
+    }
+
+    /** Only a leader reads this, to bind it. */
+    @Override
+    public MultipleAddresses getQuorumAddress() {
+      return listenAddress(super.getQuorumAddress());
+    }
+
+    /**
+     * The listener binds this address. Other threads send it to a server with a higher id, which
+     * connects back to it, and so needs the advertised one.
+     */
+    @Override
+    public MultipleAddresses getElectionAddress() {
+      return Thread.currentThread() instanceof QuorumCnxManager.Listener
+          ? listenAddress(super.getElectionAddress())
+          : super.getElectionAddress();
+    }
+
+    private MultipleAddresses listenAddress(MultipleAddresses advertised) {
+      return new MultipleAddresses(
+          new InetSocketAddress(quorumHost, advertised.getOne().getPort()));
     }
 
     @Override
@@ -139,8 +163,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
   }
 
-  private EnsembleZooKeeper(Path dataDir) {
+  private EnsembleZooKeeper(Path dataDir, String quorumHost) {
     files = new ZooKeeperFiles(dataDir);
+    this.quorumHost = quorumHost;
   }
 
   /**
@@ -148,6 +173,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
    *
    * @param dataDir holds the snapshots and the transaction log; may come from a single server
    * @param host the listen address for clients
+   * @param quorumHost the listen address for the other servers
    * @param port the client port
    * @param tickMillis ZooKeeper's tickTime, as for {@link LocalZooKeeper}
    * @param id this server's id among the peers
@@ -160,6 +186,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   public static EnsembleZooKeeper start(
       Path dataDir,
       String host,
+      String quorumHost,
       int port,
       int tickMillis,
       int id,
@@ -179,14 +206,14 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     System.setProperty(FastLeaderElection.MAX_NOTIFICATION_INTERVAL, "300");
     for (ZooKeeperPeer peer : peers) {
       if (peer.id() == id) {
-        requireFree(peer.host(), peer.quorumPort());
-        requireFree(peer.host(), peer.electionPort());
+        requireFree(quorumHost, peer.quorumPort());
+        requireFree(quorumHost, peer.electionPort());
       }
     }
     Files.createDirectories(dataDir);
     claim(dataDir, id);
     QuorumPeerConfig config = config(dataDir, host, port, tickMillis, peers, clientTls, quorumTls);
-    EnsembleZooKeeper server = new EnsembleZooKeeper(dataDir);
+    EnsembleZooKeeper server = new EnsembleZooKeeper(dataDir, quorumHost);
     ServiceUtils.setSystemExitProcedure(
         code -> server.end(new IOException("ZooKeeper exited with code " + code)));
     new ThreadFactoryBuilder()

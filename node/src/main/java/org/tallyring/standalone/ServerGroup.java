@@ -31,6 +31,7 @@ import org.tallyring.shardserver.coordination.ChrootCreation;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
 import org.tallyring.shardserver.coordination.CuratorCoordination;
+import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
@@ -66,6 +67,7 @@ public final class ServerGroup implements AutoCloseable {
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
   private final CompletableFuture<PrometheusMeterRegistry> metrics;
   private @Nullable CompletableFuture<AggregatorServer> aggregator;
+  private volatile @Nullable RegisteredBookies bookies;
   private volatile @Nullable Exception closeFailure;
   private volatile BooleanSupplier repairing = () -> false;
 
@@ -102,6 +104,7 @@ public final class ServerGroup implements AutoCloseable {
         EnsembleZooKeeper.start(
             data,
             settings.host(),
+            settings.quorumHost().orElseThrow(),
             settings.port(),
             settings.tickMillis(),
             settings.id(),
@@ -147,11 +150,17 @@ public final class ServerGroup implements AutoCloseable {
       throws IOException {
     BookKeeperJournals journals =
         closeOnStop(BookKeeperJournals.connect(settings.journal(), coordination.ranges(), clock));
+    bookies = journals.bookies();
     journals.openConnections();
     journals.register(metrics());
     ShardServer shard = startShard(settings.server(), coordination, journals);
     checks.add(shard::health);
     return shard;
+  }
+
+  /** The bookies of the cluster, once its shard has started. */
+  public RegisteredBookies bookies() {
+    return requireNonNull(bookies);
   }
 
   ShardServer startShard(
@@ -212,6 +221,11 @@ public final class ServerGroup implements AutoCloseable {
   /** See {@link JournalBookie#isRepairing}. */
   public boolean isRepairing() {
     return repairing.getAsBoolean();
+  }
+
+  /** Includes a check in the health report. */
+  public void addCheck(Supplier<Health> check) {
+    checks.add(check);
   }
 
   /** Returns the first problem in start order. */

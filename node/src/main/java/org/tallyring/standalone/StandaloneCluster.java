@@ -162,6 +162,7 @@ public final class StandaloneCluster implements AutoCloseable {
         CLUSTER,
         "shard-" + number,
         HOST,
+        /* listen= */ HOST,
         settings.port() + number,
         1,
         "",

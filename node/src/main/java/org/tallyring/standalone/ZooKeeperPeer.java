@@ -4,8 +4,7 @@ package org.tallyring.standalone;
  * The id and address of one server of a ZooKeeper ensemble.
  *
  * @param id the server id, 1 to 255
- * @param host the address on which it listens for the other servers; an IPv6 address has no
- *     brackets
+ * @param host the address at which the other servers reach it; an IPv6 address has no brackets
  * @param quorumPort the port to which followers connect while it leads
  * @param electionPort the port for leader election
  */

@@ -3,13 +3,15 @@ package org.tallyring.cli.config;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of a bookie.
  *
  * @param id its identity, by which its data is located even if its address changes
- * @param host the address that it listens on and advertises
+ * @param host the address that it advertises
+ * @param listen the address that it listens on, if that is not the host
  * @param zone its failure zone; may be empty
  * @param dataDir the directory of its journal and ledgers
  * @param sessionTimeout the ZooKeeper session timeout
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record BookieConfig(
     String id,
     String host,
+    Optional<String> listen,
     int port,
     String zone,
     Path dataDir,
@@ -30,6 +33,7 @@ public record BookieConfig(
 
   private static final Setting<String> ID = Setting.name("bookie.id", "bookie-1");
   private static final Setting<String> HOST = Setting.host("bookie.host", "127.0.0.1");
+  private static final Setting<Optional<String>> LISTEN = Setting.listen("bookie.listen");
   private static final Setting<Integer> PORT = Setting.port("bookie.port", 3181);
   private static final Setting<String> ZONE = Setting.text("bookie.zone", "");
   private static final Setting<Path> DATA_DIR =
@@ -46,6 +50,7 @@ public record BookieConfig(
           List.of(
               ID,
               HOST,
+              LISTEN,
               PORT,
               ZONE,
               DATA_DIR,
@@ -67,6 +72,7 @@ public record BookieConfig(
     return new BookieConfig(
         settings.get(ID),
         settings.get(HOST),
+        settings.get(LISTEN),
         settings.get(PORT),
         settings.get(ZONE),
         settings.get(DATA_DIR),

@@ -27,11 +27,12 @@ public record NodeConfig(
 
   private static final Setting<String> ID = Setting.name("node.id", "node-1");
   private static final Setting<String> HOST = Setting.host("node.host", "127.0.0.1");
+  private static final Setting<Optional<String>> LISTEN = Setting.listen("node.listen");
   private static final Setting<Integer> PORT = Setting.integer("node.port", 7070, 1, 65_335);
   private static final Setting<String> ZONE = Setting.text("node.zone", "");
   private static final Setting<Path> DATA_DIR = Setting.directory("node.data-dir", "data/node-1");
 
-  static final List<Setting<?>> OWN_SETTINGS = List.of(ID, HOST, PORT, ZONE, DATA_DIR);
+  static final List<Setting<?>> OWN_SETTINGS = List.of(ID, HOST, LISTEN, PORT, ZONE, DATA_DIR);
 
   /** There is no metrics port, because the aggregator reports on the whole node. */
   private static final List<Setting<?>> SETTINGS =
@@ -54,7 +55,20 @@ public record NodeConfig(
     return Configuration.read(sources, SETTINGS, NodeConfig::of);
   }
 
+  /** Whether all its ports require TLS and authenticate their clients. */
+  public boolean isSecured() {
+    return shard.security().isSecured()
+        && StorageTls.isRequired(bookie.tls())
+        && voter.map(ZooKeeperConfig::isSecured).orElse(true);
+  }
+
   private static NodeConfig of(Configuration settings) {
+    Optional<String> listen = settings.get(LISTEN);
+    // An aggregator advertises nothing, so its host is its listen address.
+    for (String key :
+        List.of("aggregator.host", "shard.listen", "bookie.listen", "zookeeper.listen")) {
+      listen.ifPresent(address -> settings.setDefault(key, address));
+    }
     PORT_OFFSETS.forEach(
         (role, offset) -> {
           settings.setDefault(role + ".host", settings.get(HOST));

@@ -67,6 +67,11 @@ public record SecurityConfig(
           ROLES,
           PREFIX);
 
+  /** Whether it has both TLS and authentication. */
+  public boolean isSecured() {
+    return certificate.isPresent() && !auth.equals(AuthSettings.NONE);
+  }
+
   /** Returns a role's own settings, followed by the security and limit settings. */
   static List<Setting<?>> with(List<Setting<?>> own) {
     List<Setting<?>> all = new ArrayList<>(own);

@@ -28,7 +28,7 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
     return new Setting<>(key, defaultText, (name, value) -> value);
   }
 
-  /** A host to listen on. */
+  /** A host name or an address. */
   static Setting<String> host(String key, String defaultText) {
     return new Setting<>(
         key,
@@ -39,6 +39,15 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
           }
           return value;
         });
+  }
+
+  /** A listen address that differs from the advertised host; empty by default. */
+  static Setting<Optional<String>> listen(String key) {
+    return new Setting<>(
+        key,
+        "",
+        (name, value) ->
+            value.isEmpty() ? Optional.empty() : Optional.of(host(name, "").read(value)));
   }
 
   /** A name that satisfies {@link NameRules}. */

@@ -15,7 +15,8 @@ import org.tallyring.topology.range.RangeTable;
  * The configuration of a shard server.
  *
  * @param id its identity in the cluster
- * @param host the address that it serves gRPC on and advertises
+ * @param host the address that it advertises
+ * @param listen the address that it serves gRPC on, if that is not the host
  * @param weight its share of the ranges, relative to the other shards
  * @param zone its failure zone; may be empty
  * @param ranges the number of ranges; used only by the shard that creates the cluster, and fixed
@@ -43,6 +44,7 @@ import org.tallyring.topology.range.RangeTable;
 public record ShardConfig(
     String id,
     String host,
+    Optional<String> listen,
     int port,
     int weight,
     String zone,
@@ -77,6 +79,7 @@ public record ShardConfig(
 
   private static final Setting<String> ID = Setting.name("shard.id", "shard-1");
   private static final Setting<String> HOST = Setting.host("shard.host", "127.0.0.1");
+  private static final Setting<Optional<String>> LISTEN = Setting.listen("shard.listen");
   private static final Setting<Integer> PORT = Setting.port("shard.port", 7071);
   private static final Setting<Integer> WEIGHT = Setting.integer("shard.weight", 1, 1, 100);
   private static final Setting<String> ZONE = Setting.text("shard.zone", "");
@@ -138,6 +141,7 @@ public record ShardConfig(
           List.of(
               ID,
               HOST,
+              LISTEN,
               PORT,
               WEIGHT,
               ZONE,
@@ -181,6 +185,7 @@ public record ShardConfig(
     return new ShardConfig(
         settings.get(ID),
         settings.get(HOST),
+        settings.get(LISTEN),
         settings.get(PORT),
         settings.get(WEIGHT),
         settings.get(ZONE),

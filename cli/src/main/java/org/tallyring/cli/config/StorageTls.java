@@ -24,6 +24,11 @@ public record StorageTls(Path certificate, Path key, Path authorities, boolean a
   private static final List<Setting<Optional<Path>>> FILES =
       List.of(SecurityConfig.CERTIFICATE, SecurityConfig.KEY, SecurityConfig.AUTHORITIES);
 
+  /** Whether a server with these files accepts only clients that have a certificate. */
+  public static boolean isRequired(@Nullable StorageTls tls) {
+    return tls != null && !tls.allowsPlaintext();
+  }
+
   /** Returns a storage server's own settings, followed by the TLS settings. */
   static List<Setting<?>> with(List<Setting<?>> own) {
     List<Setting<?>> all = new ArrayList<>(own);

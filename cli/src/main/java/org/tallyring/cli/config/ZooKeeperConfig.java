@@ -17,6 +17,7 @@ import org.tallyring.standalone.ZooKeeperPeer;
  *
  * @param dataDir the directory of its transaction log and snapshots
  * @param seedDir the data to start with if that directory is empty
+ * @param listen the address of all its ports, in place of the host and its entry in {@code servers}
  * @param tick its tick time; a session lasts at least 2 ticks, and its expiry is detected up to 1
  *     tick late
  * @param id its id in {@code servers}
@@ -29,6 +30,7 @@ public record ZooKeeperConfig(
     Path dataDir,
     Optional<Path> seedDir,
     String host,
+    Optional<String> listen,
     int port,
     Duration tick,
     int id,
@@ -42,6 +44,7 @@ public record ZooKeeperConfig(
       Setting.directory("zookeeper.data-dir", "data/zookeeper");
   private static final Setting<Optional<Path>> SEED_DIR = Setting.file("zookeeper.seed-dir");
   private static final Setting<String> HOST = Setting.host("zookeeper.host", "127.0.0.1");
+  private static final Setting<Optional<String>> LISTEN = Setting.listen("zookeeper.listen");
   private static final Setting<Integer> PORT = Setting.port("zookeeper.port", 7090);
   private static final Setting<Integer> TICK_MILLIS =
       Setting.integer("zookeeper.tick-millis", 200, 100, 60_000);
@@ -62,6 +65,7 @@ public record ZooKeeperConfig(
               DATA_DIR,
               SEED_DIR,
               HOST,
+              LISTEN,
               PORT,
               TICK_MILLIS,
               ID,
@@ -85,6 +89,7 @@ public record ZooKeeperConfig(
             settings.get(DATA_DIR),
             settings.get(SEED_DIR),
             settings.get(HOST),
+            settings.get(LISTEN),
             settings.get(PORT),
             Duration.ofMillis(settings.get(TICK_MILLIS)),
             settings.get(ID),
@@ -100,6 +105,11 @@ public record ZooKeeperConfig(
       settings.reject(QUORUM_TLS, config.quorumTls, "with tls.cert, tls.key and tls.ca");
     }
     return config;
+  }
+
+  /** Whether all its ports require a certificate. */
+  public boolean isSecured() {
+    return StorageTls.isRequired(tls) && (servers.size() < 2 || quorumTls == QuorumTls.REQUIRED);
   }
 
   /** Rejects duplicate ids, port conflicts, and an own id that is not in the ensemble. */

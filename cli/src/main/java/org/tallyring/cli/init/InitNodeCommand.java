@@ -36,7 +36,7 @@ final class InitNodeCommand implements Callable<Integer> {
 
   /** The settings that describe one machine or a voter. */
   private static final Pattern NOT_INHERITED =
-      Pattern.compile(".*\\.(id|host|zone|data-dir)|zookeeper\\.(servers|seed-dir)");
+      Pattern.compile(".*\\.(id|host|listen|zone|data-dir)|zookeeper\\.(servers|seed-dir)");
 
   private final Console console;
 

@@ -26,11 +26,18 @@ final class RoleSettings {
 
   private RoleSettings() {}
 
-  static ZooKeeperSettings of(ZooKeeperConfig config, ZooKeeperPort clientTls) {
+  static ZooKeeperSettings of(
+      ZooKeeperConfig config, ListenAddresses addresses, ZooKeeperPort clientTls) {
+    Optional<String> quorumListen =
+        config.servers().stream()
+            .filter(server -> server.id() == config.id())
+            .findFirst()
+            .map(server -> addresses.of(server.host(), config.listen()));
     return new ZooKeeperSettings(
         config.dataDir(),
         config.seedDir(),
-        config.host(),
+        addresses.of(config.host(), config.listen()),
+        quorumListen,
         config.port(),
         Math.toIntExact(config.tick().toMillis()),
         config.id(),
@@ -39,19 +46,21 @@ final class RoleSettings {
         config.quorumTls());
   }
 
-  static BookieSettings of(BookieConfig config) {
+  static BookieSettings of(BookieConfig config, String listen) {
     return new BookieSettings(
         config.id(),
         config.dataDir(),
         config.zookeeper().toString(),
         config.sessionTimeout(),
-        Optional.of(new InetSocketAddress(config.host(), config.port())),
+        Optional.of(new InetSocketAddress(listen, config.port())),
+        config.host(),
         true,
         true,
         config.zone());
   }
 
-  static ShardSettings of(ShardConfig config, ServerSecurity security, NodeRoles node) {
+  static ShardSettings of(
+      ShardConfig config, String listen, ServerSecurity security, NodeRoles node) {
     return new ShardSettings(
         new CoordinationSettings(
             config.zookeeper().toString(),
@@ -68,6 +77,7 @@ final class RoleSettings {
             config.clusterName(),
             config.id(),
             config.host(),
+            listen,
             config.port(),
             config.weight(),
             config.zone(),
@@ -92,11 +102,12 @@ final class RoleSettings {
 
   static AggregatorConfig of(
       AggregatorRoleConfig config,
+      String listen,
       ServerSecurity security,
       InstantSource clock,
       PrometheusMeterRegistry metrics) {
     return new AggregatorConfig(
-        config.host(),
+        listen,
         config.port(),
         config.seeds().stream().map(HostPort::toString).toList(),
         clock,

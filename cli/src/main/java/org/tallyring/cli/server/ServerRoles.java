@@ -11,18 +11,21 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.cli.config.AggregatorRoleConfig;
 import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.config.NodeConfig;
 import org.tallyring.cli.config.ShardConfig;
+import org.tallyring.cli.config.StorageTls;
 import org.tallyring.cli.config.ZooKeeperConfig;
 import org.tallyring.cli.logging.KnownNoise;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.cli.process.StartedParts;
 import org.tallyring.cli.security.SecurityDirectory;
+import org.tallyring.connection.HostPort;
 import org.tallyring.connection.Login;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.node.Node;
@@ -36,6 +39,7 @@ import org.tallyring.standalone.ServerGroup;
 import org.tallyring.standalone.ShardSettings;
 import org.tallyring.standalone.StandaloneCluster;
 import org.tallyring.standalone.StandaloneSettings;
+import org.tallyring.standalone.ZooKeeperPeer;
 import org.tallyring.standalone.ZooKeeperSettings;
 
 /** Runs servers in the foreground, and reports their start and their failures. */
@@ -104,15 +108,18 @@ public final class ServerRoles implements Roles {
   public void node(NodeConfig config) {
     ShardConfig shard = config.shard();
     AggregatorRoleConfig aggregator = config.aggregator();
+    BookieConfig bookie = config.bookie();
+    ListenAddresses addresses =
+        addresses("node.listen", hosts(shard.zookeeper().servers()), config.isSecured());
+    String aggregatorListen = addresses.of(aggregator.host(), Optional.empty());
+    String shardListen = addresses.of(shard.host(), shard.listen());
+    String bookieListen = addresses.of(bookie.host(), bookie.listen());
     List<ListeningPort> ports = new ArrayList<>();
-    ports.add(new ListeningPort("node.port", aggregator.host(), aggregator.port()));
-    ports.add(new ListeningPort("shard.port", shard.host(), shard.port()));
-    ports.add(new ListeningPort("bookie.port", config.bookie().host(), config.bookie().port()));
-    config
-        .voter()
-        .ifPresent(
-            voter -> ports.add(new ListeningPort("zookeeper.port", voter.host(), voter.port())));
-    ServerGroup servers = new ServerGroup(() -> ProcessMetrics.registry(config.bookie().dataDir()));
+    ports.add(new ListeningPort("node.port", aggregatorListen, aggregator.port()));
+    ports.add(new ListeningPort("shard.port", shardListen, shard.port()));
+    ports.add(new ListeningPort("bookie.port", bookieListen, bookie.port()));
+    config.voter().ifPresent(voter -> ports.add(clientPort(voter, addresses)));
+    ServerGroup servers = new ServerGroup(() -> ProcessMetrics.registry(bookie.dataDir()));
     KnownNoise.expectAbsentVoters(true);
     CompletableFuture<Boolean> quiet = new CompletableFuture<>();
     var unused =
@@ -126,16 +133,18 @@ public final class ServerRoles implements Roles {
         () -> {
           servers.closeOnStop(DirectoryLock.take("node.data-dir", config.dataDir(), "lock"));
           ServerSecurity security = SecuritySetup.of(shard.security());
-          Optional<ZooKeeperSettings> voter = config.voter().map(this::prepare);
-          StorageTlsSetup.ofClients(config.bookie().tls());
+          Optional<ZooKeeperSettings> voter = config.voter().map(each -> prepare(each, addresses));
+          StorageTlsSetup.ofClients(bookie.tls());
           Node node =
               new Node(
                   servers,
                   voter,
-                  RoleSettings.of(config.bookie()),
+                  RoleSettings.of(bookie, bookieListen),
                   RoleSettings.of(
-                      shard, security, new NodeRoles(config.bookie().id(), voter.isPresent())),
-                  metrics -> RoleSettings.of(aggregator, security, servers.clock(), metrics),
+                      shard, shardListen, security, new NodeRoles(bookie.id(), voter.isPresent())),
+                  metrics ->
+                      RoleSettings.of(
+                          aggregator, aggregatorListen, security, servers.clock(), metrics),
                   shard.drainTimeout());
           var unusedReady =
               node.ready()
@@ -156,13 +165,18 @@ public final class ServerRoles implements Roles {
   public void zooKeeper(ZooKeeperConfig config) {
     int voters = config.servers().size();
     String name = voters > 1 ? "zookeeper " + config.id() : "zookeeper";
+    ListenAddresses addresses =
+        addresses(
+            "zookeeper.listen",
+            config.servers().stream().map(ZooKeeperPeer::host),
+            config.isSecured());
     ServerGroup servers = new ServerGroup(() -> ProcessMetrics.registry(config.dataDir()));
     run(
         name,
         servers,
         Duration.ZERO,
         () -> {
-          CompletableFuture<Void> serving = servers.startZooKeeper(prepare(config));
+          CompletableFuture<Void> serving = servers.startZooKeeper(prepare(config, addresses));
           serveMetrics(servers, config.metricsHost(), config.metricsPort());
           if (voters > 1) {
             println(
@@ -172,12 +186,26 @@ public final class ServerRoles implements Roles {
           var unused = serving.thenRun(() -> printReady("zookeeper", config.host(), config.port()));
           return servers;
         },
-        new ListeningPort("zookeeper.port", config.host(), config.port()),
+        clientPort(config, addresses),
         new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
   }
 
+  private static ListeningPort clientPort(ZooKeeperConfig config, ListenAddresses addresses) {
+    return new ListeningPort(
+        "zookeeper.port", addresses.of(config.host(), config.listen()), config.port());
+  }
+
+  private ListenAddresses addresses(String setting, Stream<String> peers, boolean secured) {
+    return new ListenAddresses(
+        setting, peers.toList(), secured, console::note, ListenAddresses::resolve);
+  }
+
+  private static Stream<String> hosts(List<HostPort> servers) {
+    return servers.stream().map(HostPort::host);
+  }
+
   /** Sets up TLS, and points out a weak ensemble. */
-  private ZooKeeperSettings prepare(ZooKeeperConfig config) {
+  private ZooKeeperSettings prepare(ZooKeeperConfig config, ListenAddresses addresses) {
     int voters = config.servers().size();
     if (voters > 1 && voters % 2 == 0) {
       console.note(
@@ -190,11 +218,17 @@ public final class ServerRoles implements Roles {
           "tls.servers is plain, so the ZooKeeper servers do not use TLS with each"
               + " other; set it to optional on all of them, then to required");
     }
-    return RoleSettings.of(config, StorageTlsSetup.ofZooKeeper(config.tls()));
+    return RoleSettings.of(config, addresses, StorageTlsSetup.ofZooKeeper(config.tls()));
   }
 
   @Override
   public void bookie(BookieConfig config) {
+    String listen =
+        addresses(
+                "bookie.listen",
+                hosts(config.zookeeper().servers()),
+                StorageTls.isRequired(config.tls()))
+            .of(config.host(), config.listen());
     ServerGroup servers = new ServerGroup(() -> ProcessMetrics.registry(config.dataDir()));
     run(
         "bookie",
@@ -202,12 +236,12 @@ public final class ServerRoles implements Roles {
         Duration.ZERO,
         () -> {
           StorageTlsSetup.ofClients(config.tls());
-          servers.startBookie(RoleSettings.of(config));
+          servers.startBookie(RoleSettings.of(config, listen));
           serveMetrics(servers, config.metricsHost(), config.metricsPort());
           printReady("bookie " + config.id(), config.host(), config.port());
           return servers;
         },
-        new ListeningPort("bookie.port", config.host(), config.port()),
+        new ListeningPort("bookie.port", listen, config.port()),
         new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
   }
 
@@ -221,6 +255,10 @@ public final class ServerRoles implements Roles {
 
   @Override
   public void shardServer(ShardConfig config) {
+    String listen =
+        addresses(
+                "shard.listen", hosts(config.zookeeper().servers()), config.security().isSecured())
+            .of(config.host(), config.listen());
     ServerGroup servers = new ServerGroup(ProcessMetrics::registry);
     run(
         config.id(),
@@ -229,7 +267,7 @@ public final class ServerRoles implements Roles {
         () -> {
           ServerSecurity security = SecuritySetup.of(config.security());
           StorageTlsSetup.ofClients(config.storageTls());
-          ShardSettings settings = RoleSettings.of(config, security, NodeRoles.NONE);
+          ShardSettings settings = RoleSettings.of(config, listen, security, NodeRoles.NONE);
           ShardServer shard =
               servers.startShard(settings, servers.connect(settings.coordination()));
           StartedParts started = new StartedParts();
@@ -251,22 +289,26 @@ public final class ServerRoles implements Roles {
           printReady(config.id(), config.host(), shard.port());
           return started;
         },
-        new ListeningPort("shard.port", config.host(), config.port()),
+        new ListeningPort("shard.port", listen, config.port()),
         new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
   }
 
   @Override
   public void aggregator(AggregatorRoleConfig config) {
+    String listen =
+        addresses("aggregator.host", hosts(config.seeds()), config.security().isSecured())
+            .of(config.host(), Optional.empty());
     try {
       ServerSecurity security = SecuritySetup.of(config.security());
       AggregatorServer aggregator =
           AggregatorServer.start(
-              RoleSettings.of(config, security, InstantSource.system(), ProcessMetrics.registry()));
+              RoleSettings.of(
+                  config, listen, security, InstantSource.system(), ProcessMetrics.registry()));
       printReady("aggregator", scheme(security) + config.host(), aggregator.port());
       Foreground.run(aggregator::closeGracefully);
     } catch (RuntimeException e) {
       throw notStarted(
-          "aggregator", e, new ListeningPort("aggregator.port", config.host(), config.port()));
+          "aggregator", e, new ListeningPort("aggregator.port", listen, config.port()));
     }
   }
 

@@ -52,6 +52,31 @@ final class NodeConfigTest {
   }
 
   @Test
+  void theListenAddressAppliesToEveryRoleAndIsNotAdvertised() {
+    NodeConfig node = NodeConfig.read(flags("node.host=h node.listen=10.0.0.1 zookeeper.id=1"));
+
+    assertThat(node.shard().listen()).contains("10.0.0.1");
+    assertThat(node.bookie().listen()).contains("10.0.0.1");
+    assertThat(node.voter().orElseThrow().listen()).contains("10.0.0.1");
+    assertThat(node.aggregator().host()).isEqualTo("10.0.0.1");
+    assertThat(List.of(node.shard().host(), node.bookie().host())).containsOnly("h");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "auth.callers=f, true",
+    "node.id=n, false",
+    "auth.callers=f tls.optional=true, false",
+    "auth.callers=f tls.servers=optional, false",
+  })
+  void aNodeIsSecuredOnlyIfEveryPortIs(String settings, boolean secured) {
+    String voter =
+        "tls.cert=c tls.key=k tls.ca=a zookeeper.id=1 zookeeper.servers=1@a:1:2,2@b:1:2 ";
+
+    assertThat(NodeConfig.read(flags(voter + settings)).isSecured()).isEqualTo(secured);
+  }
+
+  @Test
   void aSettingOfARoleOverridesThatOfTheNode() {
     NodeConfig node =
         NodeConfig.read(

@@ -105,7 +105,7 @@ public final class ShardServer implements AutoCloseable {
             threads.others(),
             settings.security(),
             calls);
-    var address = new InetSocketAddress(settings.host(), settings.port());
+    var address = new InetSocketAddress(settings.listen(), settings.port());
     this.endpoint =
         new ShardEndpoint(
             address, services, threads, settings.security(), settings.limits(), clock);
@@ -119,7 +119,7 @@ public final class ShardServer implements AutoCloseable {
             scheduler,
             clock,
             registry);
-    SecurityMeters.register(registry, settings.security(), settings.host());
+    SecurityMeters.register(registry, settings.security(), settings.listen());
     LoadMeters.register(
         registry, settings.shardId(), settings.limits(), calls, endpoint::connections);
     ShardGauges.register(registry, settings.shardId(), settings.zone(), shard, endpoint, clock);
@@ -195,7 +195,7 @@ public final class ShardServer implements AutoCloseable {
             .setVersion(VERSION)
             .setBookieId(settings.node().bookieId())
             .setVoter(settings.node().voter())
-            .setWarning(settings.security().warning(settings.host()).orElse(""))
+            .setWarning(settings.security().warning(settings.listen()).orElse(""))
             .build();
     shard.start(() -> withCurrentState(fixed));
     coordination.watch().listen(this::changed);
@@ -228,7 +228,7 @@ public final class ShardServer implements AutoCloseable {
   private void watchSecurityFiles() {
     ServerSecurity security = settings.security();
     security
-        .warning(settings.host())
+        .warning(settings.listen())
         .ifPresent(warning -> log.warn("{}: {}", settings.shardId(), warning));
     if (security.isFromFiles()) {
       shard.repeat(this::reloadSecurityFiles, Credentials.READ_EVERY);

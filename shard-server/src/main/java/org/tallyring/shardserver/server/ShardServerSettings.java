@@ -11,7 +11,8 @@ import org.tallyring.shardserver.ownership.RangeSettings;
  *
  * @param cluster the cluster's name
  * @param shardId unique in the cluster, and stable across restarts
- * @param host the bind and advertised address
+ * @param host the advertised address
+ * @param listen the bind address
  * @param port 0 for any free port
  * @param weight its share of ranges relative to other shards
  * @param zone its failure zone; may be empty
@@ -33,6 +34,7 @@ public record ShardServerSettings(
     String cluster,
     String shardId,
     String host,
+    String listen,
     int port,
     int weight,
     String zone,
@@ -74,6 +76,7 @@ public record ShardServerSettings(
         cluster,
         shardId,
         host,
+        /* listen= */ host,
         port,
         weight,
         zone,

@@ -56,6 +56,7 @@ final class BookieConfigurationKeys {
     InetSocketAddress listen = settings.listen().orElse(null);
     conf.setAllowLoopback(true);
     // Naming an interface makes the bookie listen on the advertised address only, not on all.
+    // BookKeeper has no other bind address, so BookieRegistration advertises the host instead.
     conf.setListeningInterface("lo");
     conf.setAdvertisedAddress(listen == null ? "127.0.0.1" : listen.getHostString());
     if (listen == null) {

@@ -15,8 +15,8 @@ import org.tallyring.shardserver.journal.placement.BookieZone;
  * @param zooKeeper the connect string
  * @param zooKeeperSessionTimeout how long without contact until the bookie counts as dead; also how
  *     long a restart after a crash waits for the old registration to expire
- * @param listen the bind and advertised address, with port 0 for any; empty for in-process access
- *     only
+ * @param listen the bind address, with port 0 for any; empty for in-process access only
+ * @param host the advertised address
  * @param autoRecovery whether it helps to re-replicate ledgers; recommended with more than one
  *     bookie
  * @param replaceStaleRegistration whether to remove the registration of a previous process on the
@@ -30,6 +30,7 @@ public record BookieSettings(
     String zooKeeper,
     Duration zooKeeperSessionTimeout,
     Optional<InetSocketAddress> listen,
+    String host,
     boolean autoRecovery,
     boolean replaceStaleRegistration,
     String zone) {
@@ -49,6 +50,28 @@ public record BookieSettings(
       throw new IllegalArgumentException(
           "zooKeeperSessionTimeout: " + zooKeeperSessionTimeout + " (expected: positive)");
     }
+  }
+
+  /** Settings for a bookie that advertises its bind address. */
+  public BookieSettings(
+      String id,
+      Path directory,
+      String zooKeeper,
+      Duration zooKeeperSessionTimeout,
+      Optional<InetSocketAddress> listen,
+      boolean autoRecovery,
+      boolean replaceStaleRegistration,
+      String zone) {
+    this(
+        id,
+        directory,
+        zooKeeper,
+        zooKeeperSessionTimeout,
+        listen,
+        listen.map(InetSocketAddress::getHostString).orElse("127.0.0.1"),
+        autoRecovery,
+        replaceStaleRegistration,
+        zone);
   }
 
   /**

@@ -149,7 +149,9 @@ public final class JournalBookie implements AutoCloseable {
     ServerConfiguration conf = BookieConfigurationKeys.of(settings);
     MetadataBookieDriver metadata = closeOnStop(connect(conf));
     RegistrationManager registration =
-        closeOnStop(new BookieRegistration(conf, ((ZKMetadataDriverBase) metadata).getZk()));
+        closeOnStop(
+            new BookieRegistration(
+                conf, ((ZKMetadataDriverBase) metadata).getZk(), settings.host()));
     setUpMetadata(metadata.getLayoutManager(), registration);
     BookieDirectory directory = BookieDirectory.check(conf, registration);
     MetadataGuard checks = closeOnStop(new MetadataGuard(settings));

@@ -114,7 +114,9 @@ final class JournalBookieTest {
             }
           };
       try {
-        assertThat(new BookieRegistration(conf, session).checkRegNodeAndWaitExpired("/bookie-1"))
+        assertThat(
+                new BookieRegistration(conf, session, "127.0.0.1")
+                    .checkRegNodeAndWaitExpired("/bookie-1"))
             .isFalse();
       } finally {
         session.close();
