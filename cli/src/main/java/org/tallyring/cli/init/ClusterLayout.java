@@ -13,7 +13,7 @@ import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.standalone.QuorumTls;
 import org.tallyring.standalone.StandaloneCluster;
 
-/** Assigns the processes of a new cluster to its hosts, round-robin. Does no I/O. */
+/** Assigns the processes of a new cluster to its zones and hosts, round-robin. Does no I/O. */
 public final class ClusterLayout {
 
   /** The number of shards for which the layout has ports. */
@@ -26,12 +26,14 @@ public final class ClusterLayout {
 
   private final ClusterSpec spec;
   private final @Nullable StandaloneOrigin origin;
+  private final List<String> hosts;
   private final HostPorts ports;
   private final List<PlannedProcess> processes = new ArrayList<>();
 
   private ClusterLayout(ClusterSpec spec) {
     this.spec = spec;
     origin = spec.origin();
+    hosts = spec.zones().interleave(spec.hosts());
     ports = new HostPorts(spec.port());
   }
 
@@ -89,9 +91,9 @@ public final class ClusterLayout {
       settings.put("bookie.id", name("bookie", i));
       settings.put("bookie.host", address.host());
       settings.put("bookie.port", address.port());
-      if (spec.hosts().size() > 1) {
-        // Keeps two replicas of an entry off the same host, even if it runs several bookies.
-        settings.put("bookie.zone", address.host());
+      if (hosts.size() > 1 || spec.zones().of(address.host()).isPresent()) {
+        // The default keeps two replicas of an entry off a host that runs several bookies.
+        settings.put("bookie.zone", spec.zones().of(address.host()).orElse(address.host()));
       }
       settings.put("bookie.data-dir", data("bookie", i));
       if (origin != null && i == 0) {
@@ -115,6 +117,7 @@ public final class ClusterLayout {
       settings.put("shard.id", name("shard", i));
       settings.put("shard.host", address.host());
       settings.put("shard.port", address.port());
+      spec.zones().of(address.host()).ifPresent(zone -> settings.put("shard.zone", zone));
       settings.put("zookeeper.connect", zookeepers);
       settings.put("controller.expected-members", spec.shards());
       if (origin != null) {
@@ -175,12 +178,12 @@ public final class ClusterLayout {
   }
 
   private String host(int index) {
-    return spec.hosts().get(index % spec.hosts().size());
+    return hosts.get(index % hosts.size());
   }
 
   /** Returns a process's 0-based index among those of the same role on its host. */
   private int indexOnHost(int index) {
-    return index / spec.hosts().size();
+    return index / hosts.size();
   }
 
   private String data(String prefix, int index) {

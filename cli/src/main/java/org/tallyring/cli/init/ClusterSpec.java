@@ -10,6 +10,7 @@ import org.tallyring.cli.security.SecurityDirectory;
  * The hosts and process counts of a new cluster.
  *
  * @param hosts the names or addresses by which the hosts reach each other
+ * @param zones the zones of the hosts
  * @param port the aggregators' port, from which all other ports are derived
  * @param zookeepers an odd number
  * @param data the parent of the data directories, which are named after their processes
@@ -20,6 +21,7 @@ import org.tallyring.cli.security.SecurityDirectory;
  */
 public record ClusterSpec(
     List<String> hosts,
+    HostZones zones,
     int port,
     int zookeepers,
     int bookies,

@@ -36,6 +36,7 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  tally init cluster my-cluster --nodes 10.0.0.1,10.0.0.2,10.0.0.3",
+      "  tally init cluster my-cluster --nodes h1,h2,h3,h4,h5,h6 --zones a,a,b,b,c,c",
       "  tally init cluster my-cluster",
       "  tally init cluster my-cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --data"
           + " /var/lib/tallyring",
@@ -80,6 +81,14 @@ final class InitClusterCommand implements Callable<Integer> {
   private List<String> hosts = new ArrayList<>();
 
   @Option(
+      names = "--zones",
+      paramLabel = "A,B,C",
+      split = ",",
+      description =
+          "The failure zone of each host, comma-separated and in the same order. Voters and replicas are spread over the zones. Default: none.")
+  private @Nullable List<String> zones;
+
+  @Option(
       names = "--shards",
       paramLabel = "N",
       defaultValue = "3",
@@ -98,7 +107,7 @@ final class InitClusterCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "The number of ZooKeeper servers: 1, 3, 5 or 7. Default: 5 with five or more nodes, 3 with three or more"
-              + " hosts, otherwise 1.")
+              + " hosts, otherwise 1. Also 3 if only that survives the loss of any zone.")
   private @Nullable Integer zookeepers;
 
   @Option(
@@ -199,6 +208,14 @@ final class InitClusterCommand implements Callable<Integer> {
     List<PlannedProcess> processes = nodes == null ? ClusterLayout.of(spec) : NodeLayout.of(spec);
     ClusterFiles files = new ClusterFiles(directory.toAbsolutePath().normalize(), processes, spec);
     files.write();
+    spec.zones()
+        .indispensable(spec.hosts(), spec.zookeepers())
+        .map(
+            zone ->
+                "zone "
+                    + zone
+                    + " has most of the ZooKeeper servers, so the cluster does not survive its loss; spread the servers evenly over three or more zones")
+        .ifPresent(console::note);
     console.out().println("wrote " + processes.size() + " files to " + directory);
     console.out().println();
     console.out().print(files.instructions());
@@ -208,6 +225,7 @@ final class InitClusterCommand implements Callable<Integer> {
 
   private ClusterSpec spec(@Nullable StandaloneOrigin origin) {
     checkHosts(nodes == null ? "--hosts" : "--nodes", hosts);
+    HostZones hostZones = zones == null ? HostZones.NONE : HostZones.parse(hosts, zones);
     Map<String, Object> shardSettings = new LinkedHashMap<>();
     shardSettings.put("metrics.max-metrics", 200);
     if (ranges != null) {
@@ -222,8 +240,9 @@ final class InitClusterCommand implements Callable<Integer> {
     }
     return new ClusterSpec(
         hosts,
+        hostZones,
         within("--port", port, 1, ClusterLayout.MAX_BASE_PORT),
-        zookeeperCount(),
+        zookeeperCount(hostZones),
         within("--bookies", bookies, MIN_BOOKIES, MAX_PROCESSES_PER_ROLE),
         within("--shards", shards, 1, ClusterLayout.MAX_SHARDS),
         within(
@@ -240,9 +259,12 @@ final class InitClusterCommand implements Callable<Integer> {
         sites == null ? Map.of() : Map.of("aggregator.sites", sites));
   }
 
-  private int zookeeperCount() {
+  private int zookeeperCount(HostZones hostZones) {
     if (zookeepers == null) {
-      int most = nodes != null && nodes.size() >= 5 ? 5 : 3;
+      boolean onlyThreeSurviveAZone =
+          hostZones.indispensable(hosts, 5).isPresent()
+              && hostZones.indispensable(hosts, 3).isEmpty();
+      int most = nodes != null && nodes.size() >= 5 && !onlyThreeSurviveAZone ? 5 : 3;
       return hosts.size() < 3 ? 1 : most;
     }
     if (zookeepers < 1 || zookeepers > MAX_ZOOKEEPERS || zookeepers % 2 == 0) {

@@ -13,6 +13,7 @@ import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.NodeFile;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.security.SecurityDirectory;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Parameters;
     name = "node",
     description = {
       "Writes the configuration of a further node, and adds its host to the certificate.",
-      "The node gets the settings of the highest-numbered node, but has no zone and is not a ZooKeeper voter."
+      "The node gets the settings of the highest-numbered node, apart from its zone and addresses, and is not a ZooKeeper voter."
     },
     footer = {"", "Examples:", "  tally init node my-cluster --host 10.0.0.4"})
 final class InitNodeCommand implements Callable<Integer> {
@@ -51,6 +52,12 @@ final class InitNodeCommand implements Callable<Integer> {
       required = true,
       description = "The new node's host name or IP address.")
   private String host = "";
+
+  @Option(
+      names = "--zone",
+      paramLabel = "ZONE",
+      description = "The new node's failure zone. Default: none.")
+  private @Nullable String zone;
 
   InitNodeCommand(Console console) {
     this.console = console;
@@ -112,6 +119,12 @@ final class InitNodeCommand implements Callable<Integer> {
     settings.keySet().removeIf(NOT_INHERITED.asMatchPredicate());
     settings.replaceAll((key, value) -> value.toString().replace(templateData, data));
     settings.putAll(Map.of("node.id", id, "node.host", host, "node.data-dir", data));
+    if (zone != null) {
+      settings.put("node.zone", HostZones.checked("--zone", zone));
+    } else if (!template.settings().getOrDefault("node.zone", "").isEmpty()) {
+      console.note(
+          "%s has no zone, unlike %s; set node.zone in its file".formatted(id, template.id()));
+    }
     return new PlannedProcess("node", id, new HostPort(host, template.address().port()), settings);
   }
 

@@ -11,17 +11,23 @@ import org.tallyring.connection.HostPort;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.standalone.StandaloneCluster;
 
-/** Plans one node per host of a new cluster. The first nodes are the voters. Does no I/O. */
+/**
+ * Plans one node per host of a new cluster. The voters are the first nodes of each zone. Does no
+ * I/O.
+ */
 final class NodeLayout {
 
   private final ClusterSpec spec;
+  private final List<String> voters;
   private final List<String> clientAddresses = new ArrayList<>();
   private final List<String> peers = new ArrayList<>();
 
   private NodeLayout(ClusterSpec spec) {
     this.spec = spec;
     HostPorts ports = new HostPorts(spec.port());
-    for (String host : spec.hosts().subList(0, spec.zookeepers())) {
+    List<String> chosen = spec.zones().interleave(spec.hosts()).subList(0, spec.zookeepers());
+    voters = spec.hosts().stream().filter(chosen::contains).toList();
+    for (String host : voters) {
       clientAddresses.add(new HostPort(host, ports.zookeeper(host, 0)).toString());
       HostPort quorum = new HostPort(host, ports.zookeeperQuorum(host, 0));
       peers.add((peers.size() + 1) + "@" + quorum + ":" + ports.zookeeperElection(host, 0));
@@ -43,10 +49,11 @@ final class NodeLayout {
     settings.put("node.id", id);
     settings.put("node.host", host);
     settings.put("node.port", spec.port());
+    spec.zones().of(host).ifPresent(zone -> settings.put("node.zone", zone));
     settings.put("node.data-dir", data);
     settings.put("zookeeper.connect", String.join(", ", clientAddresses));
-    if (number <= peers.size()) {
-      settings.put("zookeeper.id", number);
+    if (voters.contains(host)) {
+      settings.put("zookeeper.id", voters.indexOf(host) + 1);
       settings.put("zookeeper.servers", String.join(", ", peers));
       if (origin != null) {
         settings.put("zookeeper.seed-dir", origin.seed());

@@ -19,6 +19,7 @@ final class ClusterLayoutTest {
     return ClusterLayout.of(
         new ClusterSpec(
             hosts,
+            HostZones.NONE,
             7070,
             zookeepers,
             bookies,
