@@ -17,6 +17,11 @@ public record ServerLimits(int calls, int connections, int headerBytes) {
   /** The header limit fits a JWT with many roles. */
   public static final ServerLimits DEFAULT = new ServerLimits(50_000, 0, 16 << 10);
 
+  /** The window of {@link #maxResets}. */
+  public static final int RESET_WINDOW_SECONDS = 10;
+
+  private static final int MIN_RESETS = 2_000;
+
   /** Assumed if the operating system reports no file descriptor limit. */
   private static final long DEFAULT_MAX_FILE_DESCRIPTORS = 16_384;
 
@@ -25,6 +30,15 @@ public record ServerLimits(int calls, int connections, int headerBytes) {
       throw new IllegalArgumentException(
           "limits: " + calls + ", " + connections + ", " + headerBytes + " (expected: at least 1)");
     }
+  }
+
+  /**
+   * Returns how many calls one connection may cancel in a window before it is closed. A missed
+   * deadline and a hedged call each reset their HTTP/2 stream, and the resets of a whole pause
+   * arrive at once. So the limit lets one client cancel every permitted call and its retry.
+   */
+  public int maxResets() {
+    return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_RESETS, 2L * calls));
   }
 
   /**

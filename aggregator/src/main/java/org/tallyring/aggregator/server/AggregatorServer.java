@@ -115,6 +115,7 @@ public final class AggregatorServer implements AutoCloseable {
             .http1MaxInitialLineLength(limits.headerBytes())
             .http1MaxHeaderSize(limits.headerBytes())
             .http2MaxHeaderListSize(limits.headerBytes())
+            .http2MaxResetFramesPerWindow(limits.maxResets(), ServerLimits.RESET_WINDOW_SECONDS)
             // Streams are unbounded; unary calls are limited by their message size.
             .maxRequestLength(0)
             .service(

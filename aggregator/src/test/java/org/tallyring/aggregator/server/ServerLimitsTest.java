@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
@@ -40,7 +45,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
-/** Tests the limits on calls, connections and header size. No cluster is needed. */
+/** Tests the limits on calls, resets, connections and header size. No cluster is needed. */
 final class ServerLimitsTest {
 
   private static final int CALLS = 3;
@@ -95,6 +100,7 @@ final class ServerLimitsTest {
   private final class OpenCall implements StreamObserver<ServerReflectionResponse> {
 
     private final CompletableFuture<Void> firstResponse = new CompletableFuture<>();
+    private final CompletableFuture<Status> end = new CompletableFuture<>();
     private final StreamObserver<ServerReflectionRequest> requests =
         ServerReflectionGrpc.newStub(channel).serverReflectionInfo(this);
 
@@ -110,10 +116,56 @@ final class ServerLimitsTest {
     @Override
     public void onError(Throwable failure) {
       firstResponse.completeExceptionally(failure);
+      end.complete(Status.fromThrowable(failure));
     }
 
     @Override
-    public void onCompleted() {}
+    public void onCompleted() {
+      end.complete(Status.OK);
+    }
+  }
+
+  /** Resets streams as missed deadlines do, and returns when the server has read the resets. */
+  private void cancelCalls(int count) {
+    for (int i = 0; i < count; i++) {
+      ClientCall<HealthCheckRequest, HealthCheckResponse> call =
+          channel.newCall(HealthGrpc.getCheckMethod(), CallOptions.DEFAULT);
+      call.start(new ClientCall.Listener<>() {}, new Metadata());
+      call.cancel("the deadline has passed", null);
+    }
+    var unused =
+        catchThrowable(
+            () ->
+                HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance()));
+  }
+
+  @Test
+  void cancelledCallsLeaveTheOthersOfTheirConnectionOpen() {
+    OpenCall unrelated = new OpenCall();
+    unrelated.firstResponse.join();
+
+    cancelCalls(1_500);
+
+    unrelated.requests.onCompleted();
+    assertThat(unrelated.end.join()).isEqualTo(Status.OK);
+  }
+
+  @Test
+  void closesAConnectionThatExceedsTheLimitOnResets() {
+    assertThat(ServerLimits.DEFAULT.maxResets()).isEqualTo(100_000);
+    OpenCall unrelated = new OpenCall();
+    unrelated.firstResponse.join();
+
+    await()
+        .until(
+            () -> {
+              cancelCalls(1_000);
+              return unrelated.end.isDone();
+            });
+
+    // The client sees the server's GOAWAY, unless one of its writes fails first.
+    assertThat(unrelated.end.join().getCode())
+        .isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNAVAILABLE);
   }
 
   @Test
