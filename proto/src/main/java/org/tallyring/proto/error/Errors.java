@@ -1,5 +1,7 @@
 package org.tallyring.proto.error;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.Any;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -32,11 +34,13 @@ public final class Errors {
   public static final String DOMAIN = "tallyring";
 
   /**
-   * Longer messages are truncated. A message may quote a rejected argument, and appears up to three
-   * times in the trailers (percent-encoded, in the status, and in a field violation). gRPC accepts
-   * 8 KiB of trailers, which fits 400 characters even at 3 bytes each.
+   * Messages with more bytes of UTF-8 are truncated. A message may quote a rejected argument, and
+   * appears up to three times in the trailers: percent-encoded, in the status, and in a field
+   * violation. That takes up to 6 bytes for each of its own, and nginx accepts 4 KiB of headers.
    */
-  static final int MAX_MESSAGE_CHARS = 400;
+  static final int MAX_MESSAGE_BYTES = 512;
+
+  private static final String ELLIPSIS = "…";
 
   private static final String REASON_PREFIX = "ERROR_REASON_";
 
@@ -255,15 +259,25 @@ public final class Errors {
   }
 
   private static String truncated(String message) {
-    if (message.length() <= MAX_MESSAGE_CHARS) {
+    return truncated(message, MAX_MESSAGE_BYTES);
+  }
+
+  /**
+   * Shortens a message to a number of bytes of UTF-8, including the ellipsis that then ends it.
+   *
+   * @param maxBytes at least 3
+   */
+  public static String truncated(String message, int maxBytes) {
+    byte[] bytes = message.getBytes(UTF_8);
+    if (bytes.length <= maxBytes) {
       return message;
     }
-    int end = MAX_MESSAGE_CHARS - 1;
-    // Do not split a surrogate pair: half of one cannot be encoded in UTF-8.
-    if (Character.isHighSurrogate(message.charAt(end - 1))) {
+    int end = maxBytes - ELLIPSIS.getBytes(UTF_8).length;
+    // A continuation byte is in the middle of a character.
+    while ((bytes[end] & 0xC0) == 0x80) {
       end--;
     }
-    return message.substring(0, end) + "…";
+    return new String(bytes, 0, end, UTF_8) + ELLIPSIS;
   }
 
   /** The status code with which a write is rejected for a reason. */

@@ -98,13 +98,23 @@ final class ErrorsTest {
   }
 
   @Test
+  void theLongestMessageFitsTheHeadersOfAProxy() {
+    com.google.rpc.Status status =
+        Errors.toProto(Errors.invalid(ErrorReason.ERROR_REASON_BAD_KEY, "key", "灯".repeat(1_000)));
+
+    int percentEncoded = 3 * status.getMessageBytes().size();
+    int base64 = status.getSerializedSize() * 4 / 3;
+    assertThat(percentEncoded + base64).isLessThan(3_750);
+  }
+
+  @Test
   void truncatesALongMessageWithoutSplittingASurrogatePair() {
-    String message = "x".repeat(Errors.MAX_MESSAGE_CHARS - 2) + "🙂" + "x".repeat(10_000);
+    String message = "x".repeat(Errors.MAX_MESSAGE_BYTES - 5) + "🙂" + "x".repeat(10_000);
     StatusRuntimeException error =
         Errors.of(Status.Code.INTERNAL, ErrorReason.ERROR_REASON_INTERNAL, message);
     assertThat(error.getStatus().getDescription())
-        .isEqualTo("x".repeat(Errors.MAX_MESSAGE_CHARS - 2) + "…");
-    String longest = "x".repeat(Errors.MAX_MESSAGE_CHARS);
+        .isEqualTo("x".repeat(Errors.MAX_MESSAGE_BYTES - 5) + "…");
+    String longest = "x".repeat(Errors.MAX_MESSAGE_BYTES);
     assertThat(
             Errors.of(Status.Code.INTERNAL, ErrorReason.ERROR_REASON_INTERNAL, longest)
                 .getStatus()

@@ -418,7 +418,7 @@ final class RecordTest {
     assertThat(entries()).isZero();
   }
 
-  /** gRPC clients accept 8 KiB of headers, including each header's name and length. */
+  /** By default, nginx accepts 4 KiB of headers, including each header's name and length. */
   @Test
   void theErrorOfTheLargestRequestFitsIntoItsTrailers() throws Exception {
     counters.record(request(ByteString.EMPTY, event(key(2), "known", 1)));
@@ -441,7 +441,7 @@ final class RecordTest {
         .isEqualTo(5_000);
     Status status = Objects.requireNonNull(StatusProto.fromThrowable(failure));
     int details = Base64.getEncoder().encodeToString(status.toByteArray()).length();
-    assertThat(details + status.getMessage().length()).isLessThan(7_500);
+    assertThat(details + status.getMessage().length()).isLessThanOrEqualTo(3_750);
   }
 
   @Test

@@ -9,7 +9,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -30,6 +29,7 @@ import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.systemtests.proxy.Nginx;
 import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Tier;
 import org.tallyring.testkit.Waits;
@@ -173,33 +173,8 @@ final class RateLimiterRecipesIT {
               process,
               new LinkedHashMap<>()));
     }
-    // Limits, timeouts and buffering keep their defaults. Only root evaluates "user", whose default
-    // group may not exist.
-    Path configuration =
-        Files.writeString(
-            processes.directory().resolve("nginx.conf"),
-            """
-        user root; daemon off; master_process off; pid nginx.pid; error_log stderr;
-        events {}
-        http {
-          access_log off; client_body_temp_path body; proxy_temp_path proxy;
-          fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
-          server { listen %s; %s }
-        }
-        """
-                .formatted(proxy, routes));
-    processes.startProgram(
-        "nginx",
-        List.of(
-            "nginx",
-            "-e",
-            "stderr",
-            "-p",
-            processes.directory().toString(),
-            "-c",
-            configuration.toString()),
-        Map.of());
-    await().until(() -> Files.exists(processes.directory().resolve("nginx.pid")));
+    Nginx.run(
+        processes, processes.directory(), "server { listen %s; %s }".formatted(proxy, routes));
   }
 
   private CompletableFuture<Reply> call(App app, String customer) {

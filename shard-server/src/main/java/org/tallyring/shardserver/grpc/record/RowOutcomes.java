@@ -36,13 +36,14 @@ final class RowOutcomes {
   private static final int MAX_DESCRIBED_FAILURES = 100;
 
   /**
-   * The limit on an error's message and details on the wire. gRPC clients accept 8 KiB of headers
-   * by default; the rest is left for other headers.
+   * The limit on an error's message and details on the wire. By default, nginx replaces a response
+   * with over 4 KiB of headers by a retryable 502. The rest of that is left for other headers. The
+   * two bitmaps of the largest request take 3,334 bytes.
    */
-  private static final int MAX_ERROR_BYTES = 7 << 10;
+  private static final int MAX_ERROR_BYTES = 3_750;
 
-  /** A message that leaves no room for the summary is truncated to this length. */
-  private static final int SHORT_MESSAGE_CHARS = 100;
+  /** A message is shortened to leave room for the summary, but not below this. */
+  private static final int MIN_MESSAGE_BYTES = 16;
 
   private final RowOutcome[] outcomes;
   private final ErrorReason[] reasons;
@@ -230,13 +231,11 @@ final class RowOutcomes {
                             || outcome == RowOutcome.ROW_OUTCOME_DUPLICATE))
             .setInDoubtRows(rows(RowOutcome.ROW_OUTCOME_IN_DOUBT::equals));
     Status reported = failure;
-    if (bytesOnTheWire(reported, summary) > MAX_ERROR_BYTES) {
-      String message = reported.getMessage();
-      int end = Math.min(message.length(), SHORT_MESSAGE_CHARS);
-      if (end > 0 && Character.isHighSurrogate(message.charAt(end - 1))) {
-        end--;
-      }
-      reported = reported.toBuilder().setMessage(message.substring(0, end) + "…").build();
+    for (int bytes = failure.getMessageBytes().size() / 2;
+        bytes >= MIN_MESSAGE_BYTES && bytesOnTheWire(reported, summary) > MAX_ERROR_BYTES;
+        bytes /= 2) {
+      reported =
+          failure.toBuilder().setMessage(Errors.truncated(failure.getMessage(), bytes)).build();
     }
     for (RowFailure row : failures()) {
       summary.addFailures(row);
