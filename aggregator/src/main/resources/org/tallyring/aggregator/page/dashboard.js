@@ -1,6 +1,6 @@
 // The dashboard: totals, chart, ranking and breakdowns of one namespace.
 
-import { url } from "./api/http.js";
+import { prefixedUrl } from "./api/http.js";
 import { breakdowns } from "./panels/breakdowns.js";
 import { renderEmptyState } from "./panels/empty-state.js";
 import { ranking, renderRankingControls } from "./panels/ranking.js";
@@ -25,7 +25,7 @@ explore({
     renderRankingControls(view);
     renderEmptyState(view);
     byId("firings").hidden = view.isEmpty;
-    byId("rules-link").href = url("/alerts", { namespace: view.namespace.name });
+    byId("rules-link").href = prefixedUrl("/alerts", { namespace: view.namespace.name });
     watchThresholdEvents(view.namespace, SHOWN_FIRINGS);
   },
 });

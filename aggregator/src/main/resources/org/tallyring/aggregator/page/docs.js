@@ -1,6 +1,6 @@
 // Lists the REST routes of the OpenAPI document, each with a command to copy.
 
-import { request } from "./api/http.js";
+import { PREFIX, request } from "./api/http.js";
 import { copy } from "./ui/clipboard.js";
 import { byId, element } from "./ui/dom.js";
 import { renderHeader, showWarning } from "./ui/shell.js";
@@ -11,7 +11,7 @@ function command(method, path, operation, parameters) {
     .reduce((target, { name, example }) => target.replace(`{${name}}`, encodeURIComponent(example)), path);
   const query = parameters.filter((parameter) => parameter.in === "query" && parameter.example)
     .map(({ name, example }) => [name, example]);
-  const url = `${location.origin}${filled}${query.length > 0 ? `?${new URLSearchParams(query)}` : ""}`;
+  const url = `${location.origin}${PREFIX}${filled}${query.length > 0 ? `?${new URLSearchParams(query)}` : ""}`;
   const body = operation.requestBody?.content["application/json"].example;
   return [
     `curl${operation.responses["200"].content["text/event-stream"] ? " -N" : ""}`,

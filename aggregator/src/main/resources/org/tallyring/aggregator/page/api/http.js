@@ -16,12 +16,18 @@ export const UNAUTHENTICATED = "tallyring-unauthenticated";
 /** Longer than the server's own limit on a query. */
 const TIMEOUT_MILLIS = 20_000;
 
+/** The path under which a reverse proxy serves Tallyring, such as `/tally`; otherwise empty. */
+export const PREFIX = new URL("../..", import.meta.url).pathname.slice(0, -1);
+
 /** A path with those parameters that have a value. An array repeats its parameter. */
 export function url(path, parameters = {}) {
   const pairs = Object.entries(parameters)
     .flatMap(([name, values]) => [values].flat().filter(Boolean).map((value) => [name, value]));
   return pairs.length === 0 ? path : `${path}?${new URLSearchParams(pairs)}`;
 }
+
+/** As `url`, with the prefix that the browser needs. `send` and `request` add it themselves. */
+export const prefixedUrl = (path, parameters) => PREFIX + url(path, parameters);
 
 export const namespacePath = (namespace, ...segments) =>
   `/v1/namespaces/${[namespace, ...segments].map(encodeURIComponent).join("/")}`;
@@ -32,7 +38,7 @@ export async function send(path, { body, method = body ? "POST" : "GET", signal,
   let response;
   let text;
   try {
-    response = await fetch(path, {
+    response = await fetch(PREFIX + path, {
       method,
       signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
       ...(body && { headers: { "content-type": "application/json" }, body: JSON.stringify(body) }),

@@ -1,6 +1,6 @@
 // Calls the query API. Counts arrive as strings, so that none is rounded.
 
-import { namespacePath, request, send } from "./http.js";
+import { namespacePath, PREFIX, request, send } from "./http.js";
 
 /** The server's limit on `k` and on a page. */
 export const MAX_ROWS = 1000;
@@ -25,7 +25,7 @@ export const querySpreadsheet = (namespace, parameters) => send(`${namespacePath
 /** The query as a shell command. */
 export function curlCommand(namespace, parameters) {
   const body = JSON.stringify(withoutEmpty(parameters)).replaceAll("'", "'\\''");
-  return `curl ${location.origin}${namespacePath(namespace, "query")} -H 'content-type: application/json' -d '${body}'`;
+  return `curl ${location.origin}${PREFIX}${namespacePath(namespace, "query")} -H 'content-type: application/json' -d '${body}'`;
 }
 
 /** The top key of all time. The aggregator has it in memory, so it can be polled. */

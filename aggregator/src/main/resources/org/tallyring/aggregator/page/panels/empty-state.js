@@ -1,6 +1,6 @@
 // The commands that fill an empty metric.
 
-import { namespacePath } from "../api/http.js";
+import { namespacePath, PREFIX } from "../api/http.js";
 import { keepsValues } from "../api/namespaces.js";
 import { hasToken } from "../api/session.js";
 import { byId, element, patch } from "../ui/dom.js";
@@ -15,7 +15,7 @@ export function renderEmptyState({ isEmpty, namespace, metric, session, progress
   const commands = {
     "Record an increment": `tally record oak-desk ${options}${needsUser ? " --user ada" : ""}${value ? ` --value ${value}` : ""}`,
     "Import a file": `tally replay events.csv ${options} --key product --time time${needsUser ? " --user user" : ""}${value ? " --delta value" : ""}`,
-    "Send an event over HTTP": `curl ${location.origin}${namespacePath(namespace.name, "events")}${authorization} \\\n`
+    "Send an event over HTTP": `curl ${location.origin}${PREFIX}${namespacePath(namespace.name, "events")}${authorization} \\\n`
       + `  -H 'content-type: application/json' -d '${event}'`,
   };
   patch(byId("empty"), isEmpty && [

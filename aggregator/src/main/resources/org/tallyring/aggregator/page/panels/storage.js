@@ -1,6 +1,6 @@
 // Memory and disk per namespace, metric and kind, and the rejected increments.
 
-import { ignoring, namespacePath, request, url } from "../api/http.js";
+import { ignoring, namespacePath, prefixedUrl, request, url } from "../api/http.js";
 import { describeGaps } from "../format/metadata.js";
 import { bytes, count, fraction } from "../format/numbers.js";
 import { bar, numberCell } from "../ui/cells.js";
@@ -21,7 +21,7 @@ function kindRow(usage, metrics) {
 function namespaceRow(usage) {
   const { namespace, charged_bytes: charged, max_memory_bytes: limit } = usage;
   return element("tr", { class: "group", "data-namespace": namespace },
-    element("th", { scope: "row" }, element("a", { href: url("/", { namespace }) }, namespace)),
+    element("th", { scope: "row" }, element("a", { href: prefixedUrl("/", { namespace }) }, namespace)),
     element("td", { colspan: 3 }, limit && gauge(charged, limit)), sizeCells(usage));
 }
 

@@ -1,6 +1,6 @@
 // The latest firings of a namespace's threshold rules, from the event stream.
 
-import { url } from "../api/http.js";
+import { prefixedUrl } from "../api/http.js";
 import { count } from "../format/numbers.js";
 import { formatTime } from "../format/times.js";
 import { placeholder, userText } from "../ui/cells.js";
@@ -25,7 +25,7 @@ export const alertsOf = (metric, key) =>
 
 function item(event) {
   const change = event.kind === KINDS[1] ? "recovered at " : event.drop ? "fell to " : "";
-  const target = url(event.key ? "/key" : "/", { namespace: namespace.name, metric: event.metric, key: event.key });
+  const target = prefixedUrl(event.key ? "/key" : "/", { namespace: namespace.name, metric: event.metric, key: event.key });
   return element("li", {},
     element("a", { href: target }, event.key ? userText(event.key) : "Total"),
     element("small", {}, `${event.rule} · ${change}${count(event.count)} ${event.metric}${event.usual ? `, usually ${count(event.usual)}` : ""} · ${
@@ -53,7 +53,7 @@ function receive(message) {
 function connect() {
   source?.close();
   if (namespace && !document.hidden) {
-    source = new EventSource(url("/v1/events",
+    source = new EventSource(prefixedUrl("/v1/events",
       { namespace: namespace.name, kinds: KINDS.join(), kept: EVENTS_PER_RANGE, numbers: "text" }));
     source.onmessage = receive;
   }

@@ -1,6 +1,9 @@
 // Keeps the state of a page in its URL, so that links can be shared and Back works.
 
-import { url } from "../api/http.js";
+import { PREFIX, prefixedUrl } from "../api/http.js";
+
+/** The path of this page without a proxy's prefix, such as `/key`. */
+export const PAGE = location.pathname.slice(PREFIX.length);
 
 const listeners = [];
 
@@ -11,7 +14,7 @@ export function readState() {
 }
 
 /** A link to the current state with some changes. An empty value removes a parameter. Paging restarts. */
-export const link = (changes, path = location.pathname) => url(path, { ...readState(), page: "", ...changes });
+export const link = (changes, path = PAGE) => prefixedUrl(path, { ...readState(), page: "", ...changes });
 
 export function navigate(target, { replace = false } = {}) {
   if (target !== location.pathname + location.search) {

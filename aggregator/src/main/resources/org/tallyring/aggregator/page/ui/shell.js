@@ -1,9 +1,9 @@
 // The header and the warning banner of every page.
 
-import { UNAUTHENTICATED, url } from "../api/http.js";
+import { prefixedUrl, UNAUTHENTICATED } from "../api/http.js";
 import { DEMO_USERS, fetchNames, fetchNamespaces, findNamespace, isDemo, usersNamespace } from "../api/namespaces.js";
 import { canRead, fetchSession, hasToken, signOut } from "../api/session.js";
-import { navigate, readState } from "../state/url-state.js";
+import { navigate, PAGE, readState } from "../state/url-state.js";
 import { byId, element, patch, setOptions } from "./dom.js";
 import { showLogin } from "./login.js";
 
@@ -29,8 +29,8 @@ const signOutButton = element("button", { type: "button", class: "quiet", hidden
 function renderNavigation(namespace, namespaceOfUsers = namespace) {
   const namespaces = { "/": namespace, "/users": namespaceOfUsers, "/alerts": namespace };
   patch(navigation, Object.entries(PAGES).map(([path, name]) => element("a", {
-    href: url(path, { namespace: namespaces[path] }),
-    "aria-current": path === location.pathname && "page",
+    href: prefixedUrl(path, { namespace: namespaces[path] }),
+    "aria-current": path === PAGE && "page",
   }, name)));
 }
 
@@ -41,10 +41,10 @@ export function showWarning(message, isSevere = false) {
 }
 
 function openNamespace(namespace) {
-  if (location.pathname === "/key") {
-    location.assign(url("/", { namespace }));
+  if (PAGE === "/key") {
+    location.assign(prefixedUrl("/", { namespace }));
   } else {
-    navigate(url(location.pathname, { namespace }));
+    navigate(prefixedUrl(PAGE, { namespace }));
   }
 }
 
@@ -65,7 +65,7 @@ function renderSelector(selected = "") {
 export function renderHeader() {
   renderNavigation();
   document.querySelector("header").append(
-    element("a", { class: "brand", href: "/" }, element("img", { src: "/page/icon.svg", alt: "" }), "Tallyring"),
+    element("a", { class: "brand", href: prefixedUrl("/") }, element("img", { src: "page/icon.svg", alt: "" }), "Tallyring"),
     namespaceSelect, namespaceSearch, matches, demoBadge, navigation, signOutButton);
   namespaceSelect.addEventListener("change", () => openNamespace(namespaceSelect.value));
   namespaceSearch.addEventListener("change", () => namespaceSearch.value && openNamespace(namespaceSearch.value));
@@ -86,13 +86,13 @@ export async function loadContext(signal) {
   signOutButton.hidden = !hasToken(session);
   renderSelector(state.namespace);
   const requested = findNamespace(namespaces, state.namespace);
-  const namespace = location.pathname === "/users" && !state.namespace
+  const namespace = PAGE === "/users" && !state.namespace
     ? findNamespace(namespaces, usersNamespace(namespaces, requested.name)) : requested;
   renderSelector(namespace.name);
   demoBadge.hidden = !isDemo(namespaces, namespace.name);
   const ofUsers = usersNamespace(namespaces, namespace.name);
   // The demo's users belong to its shop, so the other pages lead back there.
-  const leadsToShop = location.pathname === "/users" && !demoBadge.hidden;
+  const leadsToShop = PAGE === "/users" && !demoBadge.hidden;
   renderNavigation(leadsToShop ? undefined : namespace.name, ofUsers);
   return { state, session, namespaces, namespace };
 }
