@@ -45,7 +45,8 @@ for await (const line of createInterface({ input: process.stdin })) {
   } else if (command === "await") {
     recordAndPrint(metric, key, options);
   } else if (command === "acquire") {
-    await client.tryAcquire(metric, key, { maximum: Number(delta), per: "all", timeout: 60_000 }).then(
+    const [maximum, timeout] = line.split("\t").slice(3).map(Number);
+    await client.tryAcquire(metric, key, { maximum, per: "all", timeout }).then(
       (result) => print(result.allowed ? "allowed" : "denied", key, result.count, result.remaining),
       (error) => printFailure(key, error),
     );

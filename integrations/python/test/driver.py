@@ -49,9 +49,6 @@ def record(client, command, metric, key, delta, event_id=""):
             emit("dropped", key)
     elif command == "await":
         client.record_async(*arguments).add_done_callback(partial(emit_outcome, key))
-    elif command == "acquire":
-        result = client.try_acquire(metric, key, int(delta), per="all", timeout=60)
-        emit("allowed" if result.allowed else "denied", key, result.count, result.remaining)
     elif command == "next":
         emit("next", key, client.record_and_count(metric, key, int(delta)))
     elif command == "value":
@@ -63,6 +60,11 @@ def record(client, command, metric, key, delta, event_id=""):
         client.record_async(*arguments).add_done_callback(callback)
     else:
         raise ValueError(f"unknown command: {command}")
+
+
+def acquire(client, metric, key, maximum, timeout_ms):
+    result = client.try_acquire(metric, key, int(maximum), per="all", timeout=int(timeout_ms) / 1e3)
+    emit("allowed" if result.allowed else "denied", key, result.count, result.remaining)
 
 
 def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeout_ms):
@@ -89,6 +91,11 @@ def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeou
             emit("pong")
         elif command == "flush":
             emit("flushed" if client.flush() else "flush timed out")
+        elif command == "acquire":
+            try:
+                acquire(client, *fields)
+            except TallyringError as error:
+                emit_failure(fields[1], error)
         elif command == "count":
             try:
                 emit("count", fields[1], f"{Decimal(client.count(*fields)['count']):f}")

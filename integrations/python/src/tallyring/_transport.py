@@ -31,6 +31,8 @@ _CONNECT_TIMEOUT = 3.0
 # Detects a silent connection. An aggregator gives up on a request after the same time.
 _ATTEMPT_TIMEOUT = 10.0
 _PROBE_TIMEOUT = 1.0
+# Below the idle timeout of any NAT, which drops a connection without notice.
+_IDLE_TIMEOUT = 5.0
 # The results of a probe, worst first.
 _SILENT, _INCOMPLETE, _COMPLETE = range(3)
 _MAX_RETRY_AFTER = 60.0
@@ -115,7 +117,10 @@ class Transport:
         self._servers = servers
         self._credentials = credentials
         self._current = _random.randrange(len(servers))
-        self._idle: dict[Server, deque[HTTPConnection]] = {server: deque() for server in servers}
+        # Each idle connection, with the time of its last response.
+        self._idle: dict[Server, deque[tuple[HTTPConnection, float]]] = {
+            server: deque() for server in servers
+        }
         # Each open socket, with the address of its peer.
         self._sockets: MutableMapping[socket.socket, Address] = weakref.WeakKeyDictionary()
         self._failed: dict[Server, Address] = {}
@@ -198,7 +203,7 @@ class Transport:
             failure = self._failure(server, "UNAVAILABLE", "no response from", cause)
             return failure._replace(cluster=cluster)
         if http.sock is not None:
-            self._idle[server].append(http)
+            self._idle[server].append((http, monotonic()))
         if self._closed:
             self.close()
         delay = reply.getheader("retry-after", "")
@@ -257,13 +262,13 @@ class Transport:
     def _reuse(self, server: Server) -> HTTPConnection | None:
         while True:
             try:
-                http = self._idle[server].pop()
+                http, since = self._idle[server].pop()
             except IndexError:
                 return None
             # A readable idle socket was closed by the server. A write on it would be in doubt.
             with selectors.DefaultSelector() as selector:
                 selector.register(http.sock, selectors.EVENT_READ)
-                if not selector.select(0):
+                if monotonic() - since < _IDLE_TIMEOUT and not selector.select(0):
                     return http
             http.close()
 

@@ -46,7 +46,8 @@ public final class ShardChannels implements AutoCloseable {
    */
   public static ShardChannels on(NetworkLoop loop, Credentials credentials) {
     return new ShardChannels(
-        address -> loop.connect(NettyChannelBuilder.forTarget(address, credentials.forChannel())));
+        address -> loop.connect(NettyChannelBuilder.forTarget(address, credentials.forChannel())),
+        ChannelCache::checkingIdleConnections);
   }
 
   /**
@@ -55,6 +56,12 @@ public final class ShardChannels implements AutoCloseable {
    * @param builders returns the channel builder for an address, {@code host:port}
    */
   public ShardChannels(Function<String, ManagedChannelBuilder<?>> builders) {
+    this(builders, ChannelCache::new);
+  }
+
+  private ShardChannels(
+      Function<String, ManagedChannelBuilder<?>> builders,
+      Function<Function<String, ManagedChannelBuilder<?>>, ChannelCache> caches) {
     // Callers retry, because they know whether that is safe. Without retries, gRPC does not
     // buffer sent messages.
     Function<String, ManagedChannelBuilder<?>> configured =
@@ -64,8 +71,8 @@ public final class ShardChannels implements AutoCloseable {
                 .disableRetry()
                 .directExecutor()
                 .maxInboundMessageSize(MAX_INBOUND_MESSAGE_BYTES);
-    channels = new ChannelCache(configured);
-    lastingChannels = new ChannelCache(configured);
+    channels = caches.apply(configured);
+    lastingChannels = caches.apply(configured);
   }
 
   /**

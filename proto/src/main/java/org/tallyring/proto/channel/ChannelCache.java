@@ -1,5 +1,6 @@
 package org.tallyring.proto.channel;
 
+import org.jspecify.annotations.Nullable;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -34,6 +35,9 @@ public final class ChannelCache {
   /** Below Netty's 10 s for a TLS handshake, whose failure would look like wrong TLS settings. */
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(8);
 
+  /** Below the idle timeout of any NAT. */
+  private static final Duration CHECK_AFTER_IDLE = Duration.ofSeconds(5);
+
   /**
    * Connects to all addresses of a host name, and uses those that respond. By default, gRPC would
    * wait for the silent one again.
@@ -43,7 +47,9 @@ public final class ChannelCache {
 
   private record Cached(ManagedChannel channel, ConnectTimeout timeout) {
     boolean hasFailed() {
-      return timeout.hasExpired() || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
+      return timeout.hasExpired()
+          || channel.isShutdown()
+          || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
     }
   }
 
@@ -51,6 +57,7 @@ public final class ChannelCache {
   private final Duration handshakeTimeout;
   private final Duration pingAfter;
   private final Duration replyTimeout;
+  private final @Nullable Duration checkAfterIdle;
   private final Map<String, Cached> channels = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
@@ -60,7 +67,17 @@ public final class ChannelCache {
    * @param builders returns the channel builder for an address, {@code host:port}
    */
   public ChannelCache(Function<String, ManagedChannelBuilder<?>> builders) {
-    this(builders, HANDSHAKE_TIMEOUT, PING_AFTER, REPLY_TIMEOUT);
+    this(builders, HANDSHAKE_TIMEOUT, PING_AFTER, REPLY_TIMEOUT, null);
+  }
+
+  /**
+   * Creates a cache that also replaces a connection that was dropped while idle; see {@link
+   * IdleCheck}. It suits clients, which can be idle for long and may be behind a NAT.
+   */
+  public static ChannelCache checkingIdleConnections(
+      Function<String, ManagedChannelBuilder<?>> builders) {
+    return new ChannelCache(
+        builders, HANDSHAKE_TIMEOUT, PING_AFTER, REPLY_TIMEOUT, CHECK_AFTER_IDLE);
   }
 
   /**
@@ -68,16 +85,19 @@ public final class ChannelCache {
    *
    * @param pingAfter the time without incoming data before a ping; gRPC raises it to at least 10 s
    * @param replyTimeout the time limit for the reply to a ping
+   * @param checkAfterIdle the idle time after which a connection is checked; null for never
    */
   ChannelCache(
       Function<String, ManagedChannelBuilder<?>> builders,
       Duration handshakeTimeout,
       Duration pingAfter,
-      Duration replyTimeout) {
+      Duration replyTimeout,
+      @Nullable Duration checkAfterIdle) {
     this.builders = builders;
     this.handshakeTimeout = handshakeTimeout;
     this.pingAfter = pingAfter;
     this.replyTimeout = replyTimeout;
+    this.checkAfterIdle = checkAfterIdle;
   }
 
   /**
@@ -110,17 +130,29 @@ public final class ChannelCache {
   private Cached open(String address, boolean afterTimeout) {
     ConnectTimeout timeout = new ConnectTimeout(address, handshakeTimeout, afterTimeout);
     ManagedChannelBuilder<?> builder =
-        builders
-            .apply(address)
+        builder(address)
             .intercept(timeout)
             .keepAliveTime(pingAfter.toNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(replyTimeout.toNanos(), TimeUnit.NANOSECONDS);
     if (afterTimeout) {
       builder.defaultServiceConfig(ALL_ADDRESSES);
     }
-    ManagedChannel channel = builder.build();
+    ManagedChannel channel =
+        checkAfterIdle == null ? builder.build() : buildChecked(builder, address, checkAfterIdle);
     timeout.watch(channel);
     return new Cached(channel, timeout);
+  }
+
+  private ManagedChannel buildChecked(
+      ManagedChannelBuilder<?> builder, String address, Duration idle) {
+    IdleCheck check = new IdleCheck(address, idle, () -> builder(address).build());
+    ManagedChannel channel = builder.intercept(check).build();
+    check.watch(channel);
+    return channel;
+  }
+
+  private ManagedChannelBuilder<?> builder(String address) {
+    return builders.apply(address);
   }
 
   /**

@@ -46,7 +46,8 @@ final class ChannelCacheTest {
           Duration.ofSeconds(3),
           // gRPC's minimum.
           Duration.ofSeconds(10),
-          Duration.ofSeconds(1));
+          Duration.ofSeconds(1),
+          null);
 
   ChannelCacheTest() throws IOException {
     server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());

@@ -108,6 +108,18 @@ final class ClientScenariosIT {
     return services;
   }
 
+  /** The Java client finds the shards through the topology, so only a proxy sees all its traffic. */
+  private List<Service> startBehind(String scenario, Link rest, Link grpc) {
+    return start(
+        scenario,
+        Settings.PATIENT,
+        library -> library == Library.JAVA ? cluster.address() : "127.0.0.1:" + rest.port(),
+        List.of(
+            "-Dhttps.proxyHost=127.0.0.1",
+            "-Dhttps.proxyPort=" + grpc.port(),
+            "-Dhttp.nonProxyHosts="));
+  }
+
   @Test
   void invalidIncrementsFailAloneAndInputMeansTheSameAsOverRest() {
     createNamespaces("input");
@@ -147,7 +159,7 @@ final class ClientScenariosIT {
               "/v1/namespaces/" + service.namespace + "/metrics",
               "{\"name\":\"level\",\"strategy\":\"last\"}");
       for (String level : List.of("5", "7", "5")) {
-        service.send("acquire", "clicks", "plan", "2", "");
+        service.send("acquire", "clicks", "plan", "2", "60000");
         service.send("next", "clicks", "ticket", level, "");
         service.send("value", "level", "tank", level, "");
         service.send("amounts", "revenue", "order", "19.99", "order-1");
@@ -348,18 +360,9 @@ final class ClientScenariosIT {
   @Test
   void aLostResponseIsRetriedWithoutCountingTwice() throws IOException {
     createNamespaces("lost");
-    // The Java client finds the shards through the topology, so only a proxy sees all its traffic.
     try (Link rest = Link.to(cluster.port());
         Link grpc = Link.ofHttpProxy()) {
-      List<Service> services =
-          start(
-              "lost",
-              Settings.PATIENT,
-              library -> library == Library.JAVA ? cluster.address() : "127.0.0.1:" + rest.port(),
-              List.of(
-                  "-Dhttps.proxyHost=127.0.0.1",
-                  "-Dhttps.proxyPort=" + grpc.port(),
-                  "-Dhttp.nonProxyHosts="));
+      List<Service> services = startBehind("lost", rest, grpc);
       services.forEach(service -> service.record("await", "connect", 100));
       services.forEach(Service::flush);
 
@@ -413,6 +416,30 @@ final class ClientScenariosIT {
       }
     } finally {
       links.values().forEach(Link::close);
+    }
+  }
+
+  @Test
+  void aQuotaIsDecidedAfterANatHasForgottenTheIdleConnections() {
+    createNamespaces("nat");
+    try (Link rest = Link.to(cluster.port());
+        Link grpc = Link.ofHttpProxy()) {
+      List<Service> services = startBehind("nat", rest, grpc);
+      services.forEach(service -> service.send("acquire", "clicks", "plan", "9", "60000"));
+      services.forEach(service -> service.awaitLine("allowed", "plan", "1", "8"));
+      for (Link link : List.of(rest, grpc)) {
+        await().until(() -> link.idleTime().toMillis() > 6_000);
+      }
+      List.of(rest, grpc).forEach(Link::forgetConnections);
+
+      // Below the 10 s after which the libraries abandon any silent connection.
+      services.forEach(service -> service.send("acquire", "clicks", "plan", "9", "9000"));
+
+      for (Service service : services) {
+        service.ping();
+        assertThat(service.lines()).as("%s", service.library).contains("allowed\tplan\t2\t7");
+        service.exit();
+      }
     }
   }
 

@@ -205,7 +205,7 @@ final class IngestRoleIT {
 
     service.send("record", "clicks", key, "1", "");
     service.send("record", "stock", "decrement", "-1", "");
-    service.send("acquire", "clicks", "quota", "10");
+    service.send("acquire", "clicks", "quota", "10", "60000");
     service.flush();
     service.send("next", "clicks", key, "10", "");
     service.send("record", "clicks", key, "1", "");

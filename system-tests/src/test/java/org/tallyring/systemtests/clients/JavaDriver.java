@@ -98,8 +98,7 @@ public final class JavaDriver {
                         .thenApply(result -> recordInner(command, result))));
         case "acquire" -> {
           Quota quota = Quota.per(Long.parseLong(command[3]), WindowLevel.ALL);
-          QuotaResult result =
-              client.tryAcquire(command[1], key, quota.timeout(Duration.ofMinutes(1)));
+          QuotaResult result = client.tryAcquire(command[1], key, quota.timeout(millis(command[4])));
           print(
               result.allowed() ? "allowed" : "denied",
               key,

@@ -86,7 +86,7 @@ final class Service {
     return process.stderr();
   }
 
-  private List<String> lines() {
+  List<String> lines() {
     return process.stdout().lines().toList();
   }
 

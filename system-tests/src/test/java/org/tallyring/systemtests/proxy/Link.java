@@ -50,6 +50,8 @@ public final class Link implements AutoCloseable {
   private final Set<Integer> cutPorts = new HashSet<>();
   private volatile boolean dropsResponses;
   private volatile long delayNanos;
+  private volatile long forwardedAt = System.nanoTime();
+  private final Set<Socket> forgotten = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean ignoresNext = new AtomicBoolean();
   private final CompletableFuture<Void> accepting;
 
@@ -128,6 +130,16 @@ public final class Link implements AutoCloseable {
   /** Discards what servers send, until {@link #reset}. */
   public void dropResponses() {
     dropsResponses = true;
+  }
+
+  /** The time since any connection has carried data. */
+  public Duration idleTime() {
+    return Duration.ofNanos(System.nanoTime() - forwardedAt);
+  }
+
+  /** Discards the data of the open connections from now on, as a NAT that has expired them. */
+  public void forgetConnections() {
+    forgotten.addAll(open);
   }
 
   /** Accepts the next connection, and never responds on it. */
@@ -219,7 +231,8 @@ public final class Link implements AutoCloseable {
       int read = in.read(buffer);
       while (read >= 0) {
         awaitPassable(serverPort);
-        if (!(responses && dropsResponses)) {
+        if (!(responses && dropsResponses) && !forgotten.contains(from)) {
+          forwardedAt = System.nanoTime();
           out.write(buffer, 0, read);
         }
         read = in.read(buffer);
