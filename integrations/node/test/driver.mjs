@@ -1,10 +1,15 @@
 // Runs the commands of the system test's client scenarios, one per line of standard input.
 // Arguments: SERVER NAMESPACE DEADLINE_MS MAX_BUFFERED MAX_BLOCK_MS EXIT_TIMEOUT_MS
+import dns from "node:dns";
 import { createInterface } from "node:readline";
 import { Client } from "tallyring";
 
 // MAX_BLOCK_MS is unused, because this client never blocks.
 const [servers, namespace, deadline, maxBuffered, , exitTimeout] = process.argv.slice(2);
+
+// Every host name of the scenarios stands for this machine.
+const { lookup } = dns;
+dns.lookup = (_, options, callback) => lookup("127.0.0.1", options, callback);
 
 const print = (...fields) => console.log(fields.join("\t"));
 const printFailure = (key, error) => print(error.inDoubt ? "in_doubt" : "failed", key, error.reason);

@@ -4,6 +4,7 @@ Usage: driver.py SERVER NAMESPACE DEADLINE_MS MAX_BUFFERED MAX_BLOCK_MS EXIT_TIM
 """
 
 import os
+import socket
 import sys
 import threading
 from decimal import Decimal
@@ -14,6 +15,10 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "src"))
 
 from tallyring import Client, TallyringError  # noqa: E402
+
+# Every host name of the scenarios stands for this machine.
+getaddrinfo = socket.getaddrinfo
+socket.getaddrinfo = lambda _, port, **options: getaddrinfo("127.0.0.1", port, **options)
 
 output_lock = threading.Lock()
 

@@ -1,6 +1,5 @@
 package org.tallyring.proto.channel;
 
-import org.jspecify.annotations.Nullable;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -11,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Caches one gRPC channel per address, opened on first use. Thread-safe.
@@ -152,7 +152,7 @@ public final class ChannelCache {
   }
 
   private ManagedChannelBuilder<?> builder(String address) {
-    return builders.apply(address);
+    return builders.apply(LenientHostResolver.target(address));
   }
 
   /**

@@ -1,5 +1,7 @@
 package org.tallyring.systemtests.clients;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -440,6 +442,23 @@ final class ClientScenariosIT {
         assertThat(service.lines()).as("%s", service.library).contains("allowed\tplan\t2\t7");
         service.exit();
       }
+    }
+  }
+
+  @Test
+  void aHostNameMayHaveUnderscoresAsInDockerCompose() throws IOException {
+    createNamespaces("compose");
+    Path hosts =
+        Files.writeString(processes.directory().resolve("hosts"), "127.0.0.1 shop_tally_1\n");
+    for (Service service :
+        start(
+            "compose",
+            Settings.PATIENT,
+            library -> "shop_tally_1:" + cluster.port(),
+            List.of("-Djdk.net.hosts.file=" + hosts))) {
+      service.record("await", "key", 1);
+      service.awaitLine("counted", "key-0");
+      service.exit();
     }
   }
 
