@@ -288,7 +288,7 @@ function pem(pathOrText: string | undefined): string | undefined {
 
 function parseServer(server: string, tls: boolean): URL {
   const text = server.includes("://") ? server : `${tls ? "https" : "http"}://${server}`;
-  if (!URL.canParse(text) || !(tls ? /^https:/ : /^https?:/).test(text)) {
+  if (!URL.canParse(text) || new URL(text).port === "0" || !(tls ? /^https:/ : /^https?:/).test(text)) {
     const rule = tls ? "host:port or an https URL, because TLS is configured" : "host:port or an HTTP URL";
     throw invalid("BAD_PARAMETER", "servers", server, rule);
   }

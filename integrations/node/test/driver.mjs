@@ -37,6 +37,20 @@ function recordAndPrint(metric, key, options, onCounted) {
   return printed.then(() => awaited.delete(printed));
 }
 
+async function connect(address, key) {
+  let other;
+  try {
+    other = new Client({ servers: address, namespace });
+  } catch {
+    print("invalid", key);
+    return;
+  }
+  await other.recordAsync("clicks", key);
+  await other.topK("clicks");
+  await other.close();
+  print("connected", key);
+}
+
 print("ready");
 for await (const line of createInterface({ input: process.stdin })) {
   const [command, metric, key, delta, eventId] = line.split("\t");
@@ -69,6 +83,13 @@ for await (const line of createInterface({ input: process.stdin })) {
   } else if (command === "flush") {
     await Promise.all([client.flush(), ...awaited]);
     print("flushed");
+  } else if (command === "connect") {
+    await connect(line.split("\t")[1], key);
+  } else if (command === "top") {
+    await client.topK(metric).then(
+      () => print("top", key),
+      (error) => printFailure(key, error),
+    );
   } else if (command === "ping") {
     print("pong");
   } else if (command === "count") {

@@ -67,9 +67,30 @@ def record(client, command, metric, key, delta, event_id=""):
         raise ValueError(f"unknown command: {command}")
 
 
-def acquire(client, metric, key, maximum, timeout_ms):
-    result = client.try_acquire(metric, key, int(maximum), per="all", timeout=int(timeout_ms) / 1e3)
-    emit("allowed" if result.allowed else "denied", key, result.count, result.remaining)
+def call(client, command, metric, key, *fields):
+    if command == "acquire":
+        maximum, timeout_ms = map(int, fields)
+        result = client.try_acquire(metric, key, maximum, per="all", timeout=timeout_ms / 1000)
+        emit("allowed" if result.allowed else "denied", key, result.count, result.remaining)
+    elif command == "count":
+        emit("count", key, f"{Decimal(client.count(metric, key)['count']):f}")
+    elif command == "top":
+        client.top_k(metric, timeout=120)
+        emit("top", key)
+    else:
+        record(client, command, metric, key, *fields)
+
+
+def connect(namespace, address, key):
+    try:
+        other = Client(address, namespace)
+    except ValueError:
+        emit("invalid", key)
+        return
+    with other:
+        other.record_async("clicks", key).result()
+        other.top_k("clicks", timeout=120)
+    emit("connected", key)
 
 
 def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeout_ms):
@@ -96,19 +117,11 @@ def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeou
             emit("pong")
         elif command == "flush":
             emit("flushed" if client.flush() else "flush timed out")
-        elif command == "acquire":
-            try:
-                acquire(client, *fields)
-            except TallyringError as error:
-                emit_failure(fields[1], error)
-        elif command == "count":
-            try:
-                emit("count", fields[1], f"{Decimal(client.count(*fields)['count']):f}")
-            except TallyringError as error:
-                emit_failure(fields[1], error)
+        elif command == "connect":
+            connect(namespace, *fields)
         else:
             try:
-                record(client, command, *fields)
+                call(client, command, *fields)
             except TallyringError as error:
                 emit_failure(fields[1], error)
 

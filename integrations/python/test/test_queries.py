@@ -117,7 +117,7 @@ class QueryTest(ClientTestCase):
         self.assertEqual(self.server.requests[0].headers["Host"], "cluster")
 
     def test_errors_have_a_reason(self):
-        self.server.script += [(404, {"reason": "METRIC_NOT_FOUND"}), (200, "<html>")]
+        self.server.script += [(404, {"reason": "METRIC_NOT_FOUND"}), (403, "<html>")]
         for reason in "METRIC_NOT_FOUND", "BAD_RESPONSE":
             self.assertEqual(self.reason(self.client()), reason)
         self.server.resumed.clear()
@@ -137,10 +137,10 @@ class QueryTest(ClientTestCase):
         self.assertEqual(self.server.requests[0].headers["authorization"], "Bearer from-file")
 
     def test_parses_addresses(self):
-        self.assertEqual(Server.parse("a.example", True), ("a.example", 7070, True))
-        self.assertEqual(Server.parse("[::1]:80", False), ("::1", 80, False))
-        self.assertEqual(Server.parse("https://a.example/", False), ("a.example", 443, True))
-        for address in "", "a:b", "ftp://a", "http://a/path":
+        self.assertEqual(Server.parse("a.example", True), ("a.example", 7070, True, ""))
+        self.assertEqual(Server.parse("[::1]:80", False), ("::1", 80, False, ""))
+        self.assertEqual(Server.parse("https://a/tally/", False), ("a", 443, True, "/tally"))
+        for address in "", "a:b", "ftp://a", "a:0", "a b:80":
             self.assertRaises(ValueError, Server.parse, address, False)
 
     def reason(self, client, **options):

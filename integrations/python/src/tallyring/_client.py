@@ -92,7 +92,8 @@ class Client(Queries[Result, dict[str, Any]]):
         )
         if servers is None:
             servers = _environment("TALLY_SERVER") or "127.0.0.1:7070"
-        addresses = servers.split(",") if isinstance(servers, str) else servers
+        lists = [servers] if isinstance(servers, str) else servers
+        addresses = [address for each in lists for address in each.split(",")]
         if not addresses:
             raise ValueError("servers: empty (expected: at least one address)")
         tls = bool(self._credentials.ca or self._credentials.certificate)

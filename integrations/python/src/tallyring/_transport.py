@@ -19,7 +19,7 @@ from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
 from time import monotonic
 from typing import Any, NamedTuple, Union
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 from ._model import TallyringError
 from ._stalls import StallDetector
@@ -49,6 +49,8 @@ class Server(NamedTuple):
     host: str
     port: int
     tls: bool
+    # The path under which a reverse proxy serves Tallyring, without a trailing slash.
+    prefix: str
 
     @staticmethod
     def parse(address: str, tls: bool) -> Server:
@@ -59,9 +61,11 @@ class Server(NamedTuple):
             port = url.port or {"": 7070, "http": 80, "https": 443}.get(url.scheme, 0)
         except ValueError:
             raise ValueError(message) from None
-        if url.scheme not in ("", "http", "https") or not url.hostname or url.path.strip("/"):
+        malformed = url.port == 0 or len(address.split()) > 1
+        if malformed or url.scheme not in ("", "http", "https") or not url.hostname:
             raise ValueError(message)
-        return Server(url.hostname, port, url.scheme == "https" if url.scheme else tls)
+        tls = url.scheme == "https" if url.scheme else tls
+        return Server(url.hostname, port, tls, quote(url.path.rstrip("/"), safe="/%"))
 
 
 class Credentials(NamedTuple):
@@ -85,7 +89,12 @@ class Response(NamedTuple):
 
     @property
     def retryable(self) -> bool:
-        return self.status in (0, 429, 502, 503, 504) or self.document.get("reason") == "NOT_OWNER"
+        if self.status == 200:
+            return not self.document  # Such as the maintenance page of a proxy.
+        reason = self.document.get("reason")
+        if self.status == 500:
+            return reason is None  # Only an error of Tallyring has a reason.
+        return self.status in (0, 408, 429, 502, 503, 504) or reason == "NOT_OWNER"
 
     def error(self) -> TallyringError:
         fallback = "UNAVAILABLE" if self.retryable else "BAD_RESPONSE"
@@ -185,7 +194,7 @@ class Transport:
         try:
             with self._stalls[server].monitor(sock) if self._detects_stalls else nullcontext():
                 sock.settimeout(_remaining(deadline))
-                http.request(method, path, body, headers)
+                http.request(method, server.prefix + path, body, headers)
                 sock.settimeout(_remaining(deadline))
                 with http.getresponse() as reply:
                     content = bytearray()
@@ -248,7 +257,7 @@ class Transport:
         try:
             tls = self._tls_context() if server.tls else None
             with closing(self._open(server, tls, monotonic() + _PROBE_TIMEOUT)) as http:
-                http.request("GET", "/healthz")
+                http.request("GET", server.prefix + "/healthz")
                 reply = http.getresponse()
                 health = _parse(bytearray(reply.read()))
         except (OSError, HTTPException, ValueError):

@@ -18,6 +18,7 @@ final class ClientSettings {
   static final long MIN_BUFFER_BYTES = 64 << 10;
 
   List<String> servers = List.of();
+  private List<String> schemes = List.of();
   String namespace = "default";
   Duration deadline = Duration.ofMinutes(2);
   long maxBytesInFlight = 32 << 20;
@@ -38,9 +39,21 @@ final class ClientSettings {
     return maxBlock != null ? maxBlock : deadline;
   }
 
+  void setServers(List<String> addresses) {
+    List<ServerAddress> parsed = ServerAddress.parseAll(addresses);
+    servers = parsed.stream().map(ServerAddress::target).toList();
+    schemes = parsed.stream().map(ServerAddress::scheme).toList();
+  }
+
   Credentials credentials() {
+    boolean tls = useTls || schemes.contains("https");
+    if (tls && schemes.contains("http")) {
+      Arguments.reject(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER,
+          "servers: an http URL (expected: host:port or an https URL, because TLS is configured)");
+    }
     return Credentials.of(
-        useTls ? load(() -> CertificateFiles.open(certificate, key, authorities)) : null, token);
+        tls ? load(() -> CertificateFiles.open(certificate, key, authorities)) : null, token);
   }
 
   /** Reports an invalid file or token as BAD_PARAMETER, like any other setting. */
@@ -70,23 +83,6 @@ final class ClientSettings {
       Arguments.reject(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "servers: none (expected: at least one host:port)");
-    }
-  }
-
-  static void checkAddress(String address) {
-    int colon = address.lastIndexOf(':');
-    boolean valid = colon > 0 && colon < address.length() - 1 && address.length() - colon <= 6;
-    // gRPC would try to resolve an HTTP URL or a comma-separated list as a host until the
-    // deadline. Its own schemes are valid: dns:///shards:7070.
-    valid = valid && !address.matches("https?://.*|.*[\\s,].*");
-    for (int i = colon + 1; valid && i < address.length(); i++) {
-      valid = address.charAt(i) >= '0' && address.charAt(i) <= '9';
-    }
-    int port = valid ? Integer.parseInt(address.substring(colon + 1)) : 0;
-    valid = port > 0 && port <= 65_535;
-    if (!valid) {
-      Arguments.reject(
-          ErrorReason.ERROR_REASON_BAD_PARAMETER, "servers: " + address + " (expected: host:port)");
     }
   }
 }

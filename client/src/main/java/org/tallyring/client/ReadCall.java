@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
@@ -31,6 +32,13 @@ final class ReadCall<A> {
   interface Attempt<A> {
     void start(Channel channel, Duration timeout, StreamObserver<A> observer);
   }
+
+  /**
+   * The transient responses of a proxy that gRPC maps to UNKNOWN, and reports only in a
+   * description. With status 200, the response is not gRPC, such as a maintenance page.
+   */
+  private static final Pattern TRANSIENT_HTTP_STATUS =
+      Pattern.compile("HTTP status code (200|408|500)\\b");
 
   private final ShardChannels channels;
   private final EventLoop loop;
@@ -183,8 +191,10 @@ final class ReadCall<A> {
 
   /** Whether a failed read may succeed later or on another server. */
   static boolean isTransient(Throwable failure) {
-    return switch (Status.fromThrowable(failure).getCode()) {
+    Status status = Status.fromThrowable(failure);
+    return switch (status.getCode()) {
       case UNAVAILABLE, DEADLINE_EXCEEDED, ABORTED, RESOURCE_EXHAUSTED, CANCELLED -> true;
+      case UNKNOWN -> TRANSIENT_HTTP_STATUS.matcher(String.valueOf(status.getDescription())).find();
       default -> false;
     };
   }

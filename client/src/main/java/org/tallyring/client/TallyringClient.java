@@ -414,7 +414,8 @@ public final class TallyringClient implements AutoCloseable {
     /**
      * Sets the bootstrap servers as {@code host:port}: shards, aggregators or both. The client
      * discovers the other shards, so list only enough that one is likely to be up. Rankings and
-     * queries need an aggregator in this list.
+     * queries need an aggregator in this list. An address may also be a comma-separated list, or a
+     * URL; {@code https} turns TLS on.
      */
     public Builder servers(String... addresses) {
       return servers(List.of(addresses));
@@ -422,8 +423,7 @@ public final class TallyringClient implements AutoCloseable {
 
     /** As {@link #servers(String...)}. */
     public Builder servers(List<String> addresses) {
-      addresses.forEach(ClientSettings::checkAddress);
-      settings.servers = List.copyOf(addresses);
+      settings.setServers(addresses);
       return this;
     }
 

@@ -578,8 +578,7 @@ final class TallyringClientTest {
     TallyringClient.Builder builder = TallyringClient.builder();
 
     for (String address :
-        List.of(
-            "nowhere", "host:99999", "host:0", "http://host:7070", "a:7070,b:7070", " a:7070")) {
+        List.of("nowhere", "host:99999", "host:0", "ftp://host:21", "a:7070,", "a b:7070")) {
       assertRefused(() -> builder.servers(address), ErrorReason.ERROR_REASON_BAD_PARAMETER);
     }
     TallyringClient.builder()

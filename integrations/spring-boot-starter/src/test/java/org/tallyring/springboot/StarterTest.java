@@ -107,7 +107,7 @@ final class StarterTest {
       delimiter = '|',
       value = {
         "servers=          | tallyring.servers: none (expected: at least one host:port)",
-        "servers=shop      | tallyring.servers: shop (expected: host:port)",
+        "servers=shop      | tallyring.servers: shop (expected: host:port, or an http or https URL)",
         "deadline=-1s      | tallyring.deadline: PT-1S (expected: positive)",
         "max-bytes-in-flight=1B |" + " tallyring.max-bytes-in-flight: 1 (expected: at least 65536)",
         "max-block=-1s     | tallyring.max-block: PT-1S (expected: zero or positive)",

@@ -1,7 +1,5 @@
 package org.tallyring.systemtests.clients;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +7,9 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.proxy.Link;
+import org.tallyring.systemtests.proxy.Nginx;
 import org.tallyring.testkit.Tier;
 
 /**
@@ -51,6 +53,31 @@ final class ClientScenariosIT {
   private record Settings(int deadlineMillis, int maxBuffered, int exitMillis, boolean handler) {
     static final Settings PATIENT = new Settings(120_000, 100_000, 30_000, true);
   }
+
+  /**
+   * The forms of an address, and whether the libraries accept them. SERVER is the aggregator, and
+   * PROXY is the {@code host:port} of nginx for the library's protocol.
+   */
+  private static final Map<String, Boolean> ADDRESSES =
+      Map.ofEntries(
+          Map.entry("SERVER", true),
+          Map.entry("http://SERVER", true),
+          Map.entry("http://SERVER/", true),
+          Map.entry(" SERVER, http://SERVER ", true),
+          Map.entry("http://PROXY/tally", true),
+          Map.entry("http://PROXY/tally/", true),
+          Map.entry("", false),
+          Map.entry("SERVER,", false),
+          Map.entry("SERVER SERVER", false),
+          Map.entry("ftp://SERVER", false),
+          Map.entry("127.0.0.1:0", false),
+          Map.entry("127.0.0.1:65536", false),
+          Map.entry("127.0.0.1:port", false));
+
+  /** The HTTP statuses of a proxy's own response that the libraries retry. */
+  private static final List<Integer> RETRIED = List.of(200, 408, 429, 500, 502, 503, 504);
+
+  private static final List<Integer> FINAL = List.of(302, 400, 401, 403, 404, 413);
 
   @RegisterExtension static final Processes processes = new Processes();
   private final List<Library> libraries = List.of(Library.values());
@@ -110,7 +137,9 @@ final class ClientScenariosIT {
     return services;
   }
 
-  /** The Java client finds the shards through the topology, so only a proxy sees all its traffic. */
+  /**
+   * The Java client finds the shards through the topology, so only a proxy sees all its traffic.
+   */
   private List<Service> startBehind(String scenario, Link rest, Link grpc) {
     return start(
         scenario,
@@ -460,6 +489,84 @@ final class ClientScenariosIT {
       service.awaitLine("counted", "key-0");
       service.exit();
     }
+  }
+
+  private static String proxied(Nginx nginx, Library library) {
+    return library == Library.JAVA ? "http://" + nginx.grpcAddress() + "/tally" : nginx.url();
+  }
+
+  @Test
+  void theLibrariesAcceptTheSameAddressesAndRetryTheSameResponsesOfAProxy() throws IOException {
+    createNamespaces("nginx");
+    try (Nginx nginx = Nginx.start(processes, cluster.address())) {
+      List<Service> services =
+          start("nginx", Settings.PATIENT, library -> proxied(nginx, library), List.of());
+      ADDRESSES.forEach((form, accepted) -> assertAddress(services, nginx, form, accepted));
+      for (int status : RETRIED) {
+        assertRetried(services, nginx, status);
+      }
+      for (int status : FINAL) {
+        assertFinal(services, nginx, status);
+      }
+      for (Service service : services) {
+        service.exit();
+        service.assertCountsMatchOutcomes(cluster.api());
+      }
+    }
+  }
+
+  private void assertAddress(List<Service> services, Nginx nginx, String form, boolean accepted) {
+    String key = "<" + form + ">";
+    for (Service service : services) {
+      String proxy = URI.create(proxied(nginx, service.library)).getAuthority();
+      service.send(
+          "connect", form.replace("SERVER", cluster.address()).replace("PROXY", proxy), key);
+    }
+    for (Service service : services) {
+      service.ping();
+      assertThat(service.lines())
+          .as("%s", service.library)
+          .contains((accepted ? "connected\t" : "invalid\t") + key);
+    }
+  }
+
+  /** The Java client writes to the shards, so only its reads pass the proxy. */
+  private static void assertRetried(List<Service> services, Nginx nginx, int status)
+      throws IOException {
+    nginx.respondWith(status);
+    for (Service service : services) {
+      service.record("await", "write-" + status, 1);
+      service.send("top", "clicks", "read-" + status);
+    }
+    for (Service service : services) {
+      List<String> paths =
+          service.library == Library.JAVA
+              ? List.of("/GetTopK")
+              : List.of(service.namespace + "/events", service.namespace + "/metrics");
+      for (String path : paths) {
+        await(service.library + " to retry " + status).until(() -> nginx.requests(path) > 1);
+      }
+    }
+    nginx.forward();
+    for (Service service : services) {
+      service.awaitLine("top", "read-" + status);
+      service.awaitLine("counted", "write-" + status + "-0");
+    }
+  }
+
+  private static void assertFinal(List<Service> services, Nginx nginx, int status)
+      throws IOException {
+    nginx.respondWith(status);
+    for (Service service : services) {
+      String write = service.record("await", "write-" + status, 1).get(0);
+      service.send("top", "clicks", "read-" + status);
+      service.flush();
+      assertThat(service.outcomes())
+          .as("%s", service.library)
+          .containsEntry("read-" + status, "failed")
+          .containsEntry(write, service.library == Library.JAVA ? "counted" : "failed");
+    }
+    nginx.forward();
   }
 
   @Test

@@ -38,18 +38,20 @@ public final class JavaDriver {
   private static final long MIN_BUFFER_BYTES = 64 << 10;
 
   private final TallyringClient client;
+  private final String namespace;
 
   /** The reports of the awaited increments since the last flush. */
   private final List<CompletableFuture<?>> awaited = new ArrayList<>();
 
-  private JavaDriver(TallyringClient client) {
+  private JavaDriver(TallyringClient client, String namespace) {
     this.client = client;
+    this.namespace = namespace;
   }
 
   public static void main(String[] args) throws IOException {
     TallyringClient.Builder builder =
         TallyringClient.builder()
-            .servers(args[0].replace("http://", "").split(",", -1))
+            .servers(args[0])
             .namespace(args[1])
             .deadline(millis(args[2]))
             .maxBytesInFlight(
@@ -63,7 +65,7 @@ public final class JavaDriver {
     if (tokenFile != null) {
       builder.tls(Path.of(System.getenv("TALLY_CA"))).tokenFile(Path.of(tokenFile));
     }
-    JavaDriver driver = new JavaDriver(builder.build());
+    JavaDriver driver = new JavaDriver(builder.build(), args[1]);
     print("ready");
     BufferedReader input =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -98,7 +100,8 @@ public final class JavaDriver {
                         .thenApply(result -> recordInner(command, result))));
         case "acquire" -> {
           Quota quota = Quota.per(Long.parseLong(command[3]), WindowLevel.ALL);
-          QuotaResult result = client.tryAcquire(command[1], key, quota.timeout(millis(command[4])));
+          QuotaResult result =
+              client.tryAcquire(command[1], key, quota.timeout(millis(command[4])));
           print(
               result.allowed() ? "allowed" : "denied",
               key,
@@ -126,6 +129,11 @@ public final class JavaDriver {
           awaited.clear();
           print("flushed");
         }
+        case "connect" -> connect(command[1], key);
+        case "top" -> {
+          client.topK(command[1], WindowSelection.allTime(), 1);
+          print("top", key);
+        }
         case "ping" -> print("pong");
         case "count" ->
             print(
@@ -142,6 +150,22 @@ public final class JavaDriver {
       printFailure(key, failure);
     } catch (CompletionException failure) {
       printFailure(key, (TallyringException) Objects.requireNonNull(failure.getCause()));
+    }
+  }
+
+  /** Records and ranks with another client, unless the library rejects its address. */
+  private void connect(String servers, String key) {
+    TallyringClient.Builder builder = TallyringClient.builder().namespace(namespace);
+    try {
+      builder.servers(servers);
+    } catch (TallyringException invalid) {
+      print("invalid", key);
+      return;
+    }
+    try (TallyringClient other = builder.build()) {
+      other.recordAsync(Increment.builder("clicks", key).build()).join();
+      other.topK("clicks", WindowSelection.allTime(), 1);
+      print("connected", key);
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
@@ -20,6 +21,10 @@ import org.tallyring.testkit.Prerequisites;
 public final class Nginx implements AutoCloseable {
 
   private static final Pattern CONFIGURATION = Pattern.compile("(?s)```nginx\n(.*?)```");
+
+  /** The statuses that {@link #respondWith} can inject. */
+  private static final List<Integer> STATUSES =
+      List.of(200, 302, 400, 401, 403, 404, 408, 413, 429, 500, 502, 503, 504);
 
   private final Path directory;
   private final int port;
@@ -36,9 +41,43 @@ public final class Nginx implements AutoCloseable {
         manual
             .group(1)
             .replace("127.0.0.1:7070", aggregator)
+            .replace("server {", "server {" + injections())
             .replace("listen 8080", "listen 127.0.0.1:" + port)
             .replace("listen 8081", "listen " + grpcAddress());
     process = run(processes, directory, servers);
+  }
+
+  /** With a body, because nginx would otherwise close the connection instead of sending a 408. */
+  private String injections() {
+    return STATUSES.stream()
+        .map(
+            status -> "if (-f %s) { return %s '/injected'; }\n".formatted(switchOf(status), status))
+        .collect(Collectors.joining());
+  }
+
+  private Path switchOf(int status) {
+    return directory.resolve("respond-" + status);
+  }
+
+  /** Responds to every request with an HTTP status, until {@link #forward}. */
+  public void respondWith(int status) throws IOException {
+    assertThat(status).isIn(STATUSES);
+    Files.writeString(directory.resolve("access.log"), "");
+    Files.createFile(switchOf(status));
+  }
+
+  /** Forwards requests again. */
+  public void forward() throws IOException {
+    for (int status : STATUSES) {
+      Files.deleteIfExists(switchOf(status));
+    }
+  }
+
+  /** Counts the requests since {@link #respondWith} that have a text in their path. */
+  public long requests(String text) throws IOException {
+    return Files.readAllLines(directory.resolve("access.log")).stream()
+        .filter(line -> line.contains(text))
+        .count();
   }
 
   /** Starts nginx in front of an aggregator, {@code host:port}. */
@@ -69,7 +108,13 @@ public final class Nginx implements AutoCloseable {
         processes.startProgram(
             "nginx",
             List.of(
-                "nginx", "-e", "stderr", "-p", directory.toString(), "-c", configuration.toString()),
+                "nginx",
+                "-e",
+                "stderr",
+                "-p",
+                directory.toString(),
+                "-c",
+                configuration.toString()),
             Map.of());
     await().until(() -> Files.exists(directory.resolve("nginx.pid")) || !nginx.isAlive());
     assertThat(nginx.isAlive()).as(nginx.stderr()).isTrue();
