@@ -79,6 +79,7 @@
       <excludes>
         <exclude>**/node_modules/**</exclude>
         <exclude>**/package-lock.json</exclude>
+        <exclude>**/target/**</exclude>
       </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

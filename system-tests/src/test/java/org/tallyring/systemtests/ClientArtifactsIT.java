@@ -1,6 +1,8 @@
 package org.tallyring.systemtests;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,13 +17,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.LocalRepository;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.systemtests.proxy.Link;
 import org.tallyring.testkit.Tier;
 
-/** Tests the published client, Spring Boot starter and test library from a user's project. */
+/** Tests the published client, Spring Boot starter, test library and stubs from users' projects. */
 @Tag(Tier.INTEGRATIONS)
 final class ClientArtifactsIT {
 
@@ -63,6 +67,54 @@ final class ClientArtifactsIT {
     assertThat(maven.stdout())
         .containsPattern("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0.* in shop.ClicksTest")
         .containsPattern("Tests run: 2, Failures: 0, Errors: 0, Skipped: 0.* in shop.ShopTest");
+  }
+
+  @Test
+  void theStubExampleCountsOnceAndResumesItsWatchAfterALostResponse(@TempDir Path elsewhere)
+      throws IOException {
+    Path project = elsewhere.resolve("example");
+    copy(BuildPaths.root().resolve("docs/examples/java"), project);
+    try (Standalone cluster = Standalone.shared(processes);
+        Link link = Link.to(cluster.port())) {
+      cluster.api().post("/v1/namespaces", "{\"name\":\"stubs\",\"metrics\":[\"clicks\"]}");
+      cluster.awaitNamespace("stubs");
+      TallyProcess example =
+          processes.startProgram(
+              "example",
+              List.of(
+                  System.getProperty("tally.maven") + "/bin/mvn",
+                  "-B",
+                  "-q",
+                  "-f",
+                  project.toString(),
+                  "-Dmaven.repo.local=" + install(elsewhere.resolve("repository")),
+                  "compile",
+                  "exec:java",
+                  "-Dexec.args=127.0.0.1:" + link.port() + " stubs"),
+              Map.of("MAVEN_OPTS", "-XX:TieredStopAtLevel=1"));
+      type(example, "lamp desk lamp");
+      example.awaitOutput("count: desk 1\n", TIMEOUT);
+      example.awaitOutput("top: lamp 2, desk 1\n", TIMEOUT);
+
+      link.dropResponses();
+      type(example, "desk desk");
+      await()
+          .until(
+              () -> cluster.api().counts("stubs", "clicks", List.of("desk")),
+              Map.of("desk", 3L)::equals);
+      link.reset();
+
+      example.awaitOutput("top: desk 3, lamp 2\n", TIMEOUT);
+      type(example, "x".repeat(3_000));
+      example.stdin().close();
+      assertThat(example.awaitExit(TIMEOUT)).as(example.stdout() + example.stderr()).isZero();
+      assertThat(example.stdout()).contains("count: desk 3\n", "not counted: ");
+    }
+  }
+
+  private static void type(TallyProcess program, String line) throws IOException {
+    program.stdin().write((line + "\n").getBytes(UTF_8));
+    program.stdin().flush();
   }
 
   /** Installs the artifacts as {@code mvn install} would. */

@@ -1,0 +1,106 @@
+package example;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.stream.Collectors.joining;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.util.Arrays;
+import java.util.List;
+import org.tallyring.proto.v1.GetTopKRequest;
+import org.tallyring.proto.v1.RankedKey;
+import org.tallyring.proto.v1.RecordResponse;
+
+/**
+ * Counts each word of standard input as a click, prints the new counts, and prints the top 3
+ * whenever they change.
+ *
+ * <p>The arguments are an aggregator (default: 127.0.0.1:7070) and a namespace. For a secured
+ * cluster, set TALLY_CA to the CA certificate's file and TALLY_TOKEN to a token.
+ */
+public final class Clicks {
+
+  private static final String METRIC = "clicks";
+
+  private Clicks() {}
+
+  public static void main(String[] args) throws IOException, InterruptedException {
+    // One channel serves all threads for the life of the process.
+    ManagedChannel channel = connect(args.length > 0 ? args[0] : "127.0.0.1:7070");
+    String namespace = args.length > 1 ? args[1] : "default";
+    Counters counters = new Counters(channel, namespace, METRIC);
+    GetTopKRequest top =
+        GetTopKRequest.newBuilder().setNamespace(namespace).setMetric(METRIC).setK(3).build();
+    Thread watcher = new Thread(new TopKWatcher(channel, top, Clicks::printRanking));
+    watcher.start();
+    try {
+      BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+      for (String line = input.readLine(); line != null; line = input.readLine()) {
+        if (!line.isBlank()) {
+          click(counters, Arrays.stream(line.strip().split("\\s+")).toList());
+        }
+      }
+    } finally {
+      watcher.interrupt();
+      watcher.join();
+      channel.shutdown().awaitTermination(5, SECONDS);
+    }
+  }
+
+  private static ManagedChannel connect(String server) throws IOException {
+    String ca = System.getenv("TALLY_CA");
+    ChannelCredentials credentials =
+        ca == null
+            ? InsecureChannelCredentials.create()
+            : TlsChannelCredentials.newBuilder().trustManager(new File(ca)).build();
+    // Pings detect a dead connection, on which the watch would otherwise wait forever.
+    ManagedChannelBuilder<?> channel =
+        Grpc.newChannelBuilder(server, credentials)
+            .keepAliveTime(30, SECONDS)
+            .keepAliveTimeout(10, SECONDS);
+    String token = System.getenv("TALLY_TOKEN");
+    if (token != null) {
+      Metadata headers = new Metadata();
+      headers.put(
+          Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
+      channel.intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+    return channel.build();
+  }
+
+  private static void click(Counters counters, List<String> words) throws InterruptedException {
+    List<ByteString> keys = words.stream().map(ByteString::copyFromUtf8).toList();
+    RecordResponse response = counters.increment(keys);
+    response
+        .getFailuresList()
+        .forEach(row -> System.out.println("not counted: " + row.getMessage()));
+    if (response.getFailuresCount() == 0) {
+      counters
+          .counts(keys)
+          .getCountsList()
+          .forEach(
+              each ->
+                  System.out.println(
+                      "count: " + each.getKey().toStringUtf8() + " " + each.getCount()));
+    }
+  }
+
+  private static void printRanking(List<RankedKey> items) {
+    System.out.println(
+        items.stream()
+            .map(item -> item.getKey().toStringUtf8() + " " + item.getCount())
+            .collect(joining(", ", "top: ", "")));
+  }
+}
