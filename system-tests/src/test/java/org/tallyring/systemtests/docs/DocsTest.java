@@ -142,6 +142,19 @@ final class DocsTest {
   }
 
   @Test
+  void theReadmeInstallsEachLibraryWithoutItsChecks() {
+    assertThat(pages.get(Path.of("README.md")))
+        .contains(
+            "org.tallyring:tallyring-client:",
+            "pip install CHECKOUT/integrations/python",
+            "npm install \"$(CHECKOUT/integrations/node/pack)\"");
+    assertThat(ROOT.resolve("integrations/node/pack"))
+        .isExecutable()
+        .content()
+        .doesNotContain("lint", "test", "check");
+  }
+
+  @Test
   void theIndexListsEveryPage() {
     Set<Path> listed =
         matches(LINK, pages.getOrDefault(INDEX, "")).stream()
