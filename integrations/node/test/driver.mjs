@@ -1,10 +1,15 @@
 // Runs the commands of the system test's client scenarios, one per line of standard input.
 // Arguments: SERVER NAMESPACE DEADLINE_MS MAX_BUFFERED MAX_BLOCK_MS EXIT_TIMEOUT_MS
+import dns from "node:dns";
 import { createInterface } from "node:readline";
 import { Client } from "tallyring";
 
 // MAX_BLOCK_MS is unused, because this client never blocks.
 const [servers, namespace, deadline, maxBuffered, , exitTimeout] = process.argv.slice(2);
+
+// Every host name of the scenarios stands for this machine.
+const { lookup } = dns;
+dns.lookup = (_, options, callback) => lookup("127.0.0.1", options, callback);
 
 const print = (...fields) => console.log(fields.join("\t"));
 const printFailure = (key, error) => print(error.inDoubt ? "in_doubt" : "failed", key, error.reason);
@@ -32,6 +37,20 @@ function recordAndPrint(metric, key, options, onCounted) {
   return printed.then(() => awaited.delete(printed));
 }
 
+async function connect(address, key) {
+  let other;
+  try {
+    other = new Client({ servers: address, namespace });
+  } catch {
+    print("invalid", key);
+    return;
+  }
+  await other.recordAsync("clicks", key);
+  await other.topK("clicks");
+  await other.close();
+  print("connected", key);
+}
+
 print("ready");
 for await (const line of createInterface({ input: process.stdin })) {
   const [command, metric, key, delta, eventId] = line.split("\t");
@@ -45,7 +64,8 @@ for await (const line of createInterface({ input: process.stdin })) {
   } else if (command === "await") {
     recordAndPrint(metric, key, options);
   } else if (command === "acquire") {
-    await client.tryAcquire(metric, key, { maximum: Number(delta), per: "all", timeout: 60_000 }).then(
+    const [maximum, timeout] = line.split("\t").slice(3).map(Number);
+    await client.tryAcquire(metric, key, { maximum, per: "all", timeout }).then(
       (result) => print(result.allowed ? "allowed" : "denied", key, result.count, result.remaining),
       (error) => printFailure(key, error),
     );
@@ -63,6 +83,13 @@ for await (const line of createInterface({ input: process.stdin })) {
   } else if (command === "flush") {
     await Promise.all([client.flush(), ...awaited]);
     print("flushed");
+  } else if (command === "connect") {
+    await connect(line.split("\t")[1], key);
+  } else if (command === "top") {
+    await client.topK(metric).then(
+      () => print("top", key),
+      (error) => printFailure(key, error),
+    );
   } else if (command === "ping") {
     print("pong");
   } else if (command === "count") {

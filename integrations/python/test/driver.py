@@ -4,6 +4,7 @@ Usage: driver.py SERVER NAMESPACE DEADLINE_MS MAX_BUFFERED MAX_BLOCK_MS EXIT_TIM
 """
 
 import os
+import socket
 import sys
 import threading
 from decimal import Decimal
@@ -14,6 +15,10 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "src"))
 
 from tallyring import Client, TallyringError  # noqa: E402
+
+# Every host name of the scenarios stands for this machine.
+getaddrinfo = socket.getaddrinfo
+socket.getaddrinfo = lambda _, port, **options: getaddrinfo("127.0.0.1", port, **options)
 
 output_lock = threading.Lock()
 
@@ -49,9 +54,6 @@ def record(client, command, metric, key, delta, event_id=""):
             emit("dropped", key)
     elif command == "await":
         client.record_async(*arguments).add_done_callback(partial(emit_outcome, key))
-    elif command == "acquire":
-        result = client.try_acquire(metric, key, int(delta), per="all", timeout=60)
-        emit("allowed" if result.allowed else "denied", key, result.count, result.remaining)
     elif command == "next":
         emit("next", key, client.record_and_count(metric, key, int(delta)))
     elif command == "value":
@@ -63,6 +65,32 @@ def record(client, command, metric, key, delta, event_id=""):
         client.record_async(*arguments).add_done_callback(callback)
     else:
         raise ValueError(f"unknown command: {command}")
+
+
+def call(client, command, metric, key, *fields):
+    if command == "acquire":
+        maximum, timeout_ms = map(int, fields)
+        result = client.try_acquire(metric, key, maximum, per="all", timeout=timeout_ms / 1000)
+        emit("allowed" if result.allowed else "denied", key, result.count, result.remaining)
+    elif command == "count":
+        emit("count", key, f"{Decimal(client.count(metric, key)['count']):f}")
+    elif command == "top":
+        client.top_k(metric, timeout=120)
+        emit("top", key)
+    else:
+        record(client, command, metric, key, *fields)
+
+
+def connect(namespace, address, key):
+    try:
+        other = Client(address, namespace)
+    except ValueError:
+        emit("invalid", key)
+        return
+    with other:
+        other.record_async("clicks", key).result()
+        other.top_k("clicks", timeout=120)
+    emit("connected", key)
 
 
 def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeout_ms):
@@ -89,14 +117,11 @@ def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeou
             emit("pong")
         elif command == "flush":
             emit("flushed" if client.flush() else "flush timed out")
-        elif command == "count":
-            try:
-                emit("count", fields[1], f"{Decimal(client.count(*fields)['count']):f}")
-            except TallyringError as error:
-                emit_failure(fields[1], error)
+        elif command == "connect":
+            connect(namespace, *fields)
         else:
             try:
-                record(client, command, *fields)
+                call(client, command, *fields)
             except TallyringError as error:
                 emit_failure(fields[1], error)
 

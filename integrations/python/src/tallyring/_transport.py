@@ -19,7 +19,7 @@ from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
 from time import monotonic
 from typing import Any, NamedTuple, Union
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 from ._model import TallyringError
 from ._stalls import StallDetector
@@ -31,6 +31,8 @@ _CONNECT_TIMEOUT = 3.0
 # Detects a silent connection. An aggregator gives up on a request after the same time.
 _ATTEMPT_TIMEOUT = 10.0
 _PROBE_TIMEOUT = 1.0
+# Below the idle timeout of any NAT, which drops a connection without notice.
+_IDLE_TIMEOUT = 5.0
 # The results of a probe, worst first.
 _SILENT, _INCOMPLETE, _COMPLETE = range(3)
 _MAX_RETRY_AFTER = 60.0
@@ -47,6 +49,8 @@ class Server(NamedTuple):
     host: str
     port: int
     tls: bool
+    # The path under which a reverse proxy serves Tallyring, without a trailing slash.
+    prefix: str
 
     @staticmethod
     def parse(address: str, tls: bool) -> Server:
@@ -57,9 +61,11 @@ class Server(NamedTuple):
             port = url.port or {"": 7070, "http": 80, "https": 443}.get(url.scheme, 0)
         except ValueError:
             raise ValueError(message) from None
-        if url.scheme not in ("", "http", "https") or not url.hostname or url.path.strip("/"):
+        malformed = url.port == 0 or len(address.split()) > 1
+        if malformed or url.scheme not in ("", "http", "https") or not url.hostname:
             raise ValueError(message)
-        return Server(url.hostname, port, url.scheme == "https" if url.scheme else tls)
+        tls = url.scheme == "https" if url.scheme else tls
+        return Server(url.hostname, port, tls, quote(url.path.rstrip("/"), safe="/%"))
 
 
 class Credentials(NamedTuple):
@@ -83,7 +89,12 @@ class Response(NamedTuple):
 
     @property
     def retryable(self) -> bool:
-        return self.status in (0, 429, 502, 503, 504) or self.document.get("reason") == "NOT_OWNER"
+        if self.status == 200:
+            return not self.document  # Such as the maintenance page of a proxy.
+        reason = self.document.get("reason")
+        if self.status == 500:
+            return reason is None  # Only an error of Tallyring has a reason.
+        return self.status in (0, 408, 429, 502, 503, 504) or reason == "NOT_OWNER"
 
     def error(self) -> TallyringError:
         fallback = "UNAVAILABLE" if self.retryable else "BAD_RESPONSE"
@@ -115,7 +126,10 @@ class Transport:
         self._servers = servers
         self._credentials = credentials
         self._current = _random.randrange(len(servers))
-        self._idle: dict[Server, deque[HTTPConnection]] = {server: deque() for server in servers}
+        # Each idle connection, with the time of its last response.
+        self._idle: dict[Server, deque[tuple[HTTPConnection, float]]] = {
+            server: deque() for server in servers
+        }
         # Each open socket, with the address of its peer.
         self._sockets: MutableMapping[socket.socket, Address] = weakref.WeakKeyDictionary()
         self._failed: dict[Server, Address] = {}
@@ -180,7 +194,7 @@ class Transport:
         try:
             with self._stalls[server].monitor(sock) if self._detects_stalls else nullcontext():
                 sock.settimeout(_remaining(deadline))
-                http.request(method, path, body, headers)
+                http.request(method, server.prefix + path, body, headers)
                 sock.settimeout(_remaining(deadline))
                 with http.getresponse() as reply:
                     content = bytearray()
@@ -198,7 +212,7 @@ class Transport:
             failure = self._failure(server, "UNAVAILABLE", "no response from", cause)
             return failure._replace(cluster=cluster)
         if http.sock is not None:
-            self._idle[server].append(http)
+            self._idle[server].append((http, monotonic()))
         if self._closed:
             self.close()
         delay = reply.getheader("retry-after", "")
@@ -243,7 +257,7 @@ class Transport:
         try:
             tls = self._tls_context() if server.tls else None
             with closing(self._open(server, tls, monotonic() + _PROBE_TIMEOUT)) as http:
-                http.request("GET", "/healthz")
+                http.request("GET", server.prefix + "/healthz")
                 reply = http.getresponse()
                 health = _parse(bytearray(reply.read()))
         except (OSError, HTTPException, ValueError):
@@ -257,13 +271,13 @@ class Transport:
     def _reuse(self, server: Server) -> HTTPConnection | None:
         while True:
             try:
-                http = self._idle[server].pop()
+                http, since = self._idle[server].pop()
             except IndexError:
                 return None
             # A readable idle socket was closed by the server. A write on it would be in doubt.
             with selectors.DefaultSelector() as selector:
                 selector.register(http.sock, selectors.EVENT_READ)
-                if not selector.select(0):
+                if monotonic() - since < _IDLE_TIMEOUT and not selector.select(0):
                     return http
             http.close()
 
