@@ -88,7 +88,7 @@ public final class StatusCall {
                 .setMessage(
                     "no shard reports a status. A shard starts only once ZooKeeper has a quorum")
                 .setRemedy(
-                    "Start the other nodes. With separate processes, start or upgrade the shards, and check aggregator.seeds"))
+                    "Start the other nodes. A waiting node names the ports that it cannot reach in its log and in /healthz. With separate processes, start or upgrade the shards, and check aggregator.seeds"))
         .build();
   }
 }
