@@ -89,6 +89,7 @@ final class SimulatedCluster {
                 "simulation",
                 id,
                 id,
+                /* listen= */ id,
                 /* port= */ 0,
                 /* weight= */ 1,
                 zone,
