@@ -53,6 +53,7 @@ final class ArchivedShop implements AutoCloseable {
                 "test",
                 "shard-1",
                 "127.0.0.1",
+                /* listen= */ "127.0.0.1",
                 0,
                 1,
                 "",

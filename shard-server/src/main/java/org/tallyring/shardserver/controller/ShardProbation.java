@@ -129,13 +129,19 @@ public final class ShardProbation {
     if (period <= 0) {
       return false;
     }
-    if (isAway.test(member.getId()) || !new LinkFaults(view).about(member.getId()).isEmpty()) {
+    if (isAway.test(member.getId()) || isReported(member.getId(), view)) {
       history.soundSince = null;
       return true;
     }
     long since = history.soundSince == null ? now : history.soundSince;
     history.soundSince = since;
     return now - since < period;
+  }
+
+  /** The reports of a failed shard do not count, because it can stay failed for long. */
+  private static boolean isReported(String shardId, ClusterView view) {
+    return new LinkFaults(view)
+        .about(shardId).stream().anyMatch(report -> view.members().containsKey(report.reporter()));
   }
 
   /** The other shards must be the majority, or they could lack the heap for all ranges. */

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.coordination;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -96,12 +98,15 @@ public final class LinkFaults {
         .filter(Member::getCutOffFromBookies)
         .forEach(member -> unfit.add(member.getId()));
     List<Report> links = new ArrayList<>(confirmedLinks().toList());
-    while (2 * unfit.size() < view.registered().size()) {
+    // Half may lack bookies, because a voter first checks that it reaches them itself.
+    boolean isMinority = 2 * unfit.size() <= view.registered().size();
+    while (isMinority) {
       links.removeIf(link -> unfit.contains(link.reporter) || unfit.contains(link.peer));
       if (links.isEmpty()) {
         return unfit;
       }
       unfit.add(mostAtFault(links));
+      isMinority = 2 * unfit.size() < view.registered().size();
     }
     return Set.of();
   }
@@ -119,8 +124,16 @@ public final class LinkFaults {
             Comparator.<String>comparingLong(
                     id -> links.stream().filter(link -> link.involves(id)).count())
                 .thenComparing(id -> !owners.contains(id))
+                .thenComparing(this::isDrained)
                 .thenComparing(id -> about(id).size())
                 .thenComparing(id -> id))
         .orElseThrow();
+  }
+
+  /** Unlike {@link ClusterView#draining}, this does not change when the shard counts as failed. */
+  private boolean isDrained(String shardId) {
+    long incarnation = requireNonNull(view.registered().get(shardId)).getIncarnation();
+    return view.assignment().value().getDrainsList().stream()
+        .anyMatch(drain -> drain.getIncarnation() == incarnation);
   }
 }

@@ -57,6 +57,11 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
     return channels.stalls().check(addresses, address -> tellTime(channels, address));
   }
 
+  @Override
+  public void probe(Member peer) {
+    var unused = tellTime(channels, peer.getAddress());
+  }
+
   private static CompletableFuture<TellTimeResponse> tellTime(PeerChannels over, String address) {
     return Calls.toFuture(
         over.ranges(address)

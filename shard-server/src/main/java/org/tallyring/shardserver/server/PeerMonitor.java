@@ -40,6 +40,9 @@ final class PeerMonitor implements AutoCloseable {
   /** How often a shard that is not monitored is polled for its vote. */
   private static final Duration VOTE_INTERVAL = Duration.ofSeconds(1);
 
+  /** A larger cluster probes no idle links, because that keeps a connection between all pairs. */
+  private static final int MAX_PROBING_SHARDS = 16;
+
   /** The error of a vote is at most half of this. */
   private static final Duration MAX_ROUND_TRIP = Duration.ofSeconds(1);
 
@@ -67,6 +70,8 @@ final class PeerMonitor implements AutoCloseable {
 
   /** The shards that only vote, if too few are monitored. */
   private List<Member> voters = List.of();
+
+  private int nextProbed;
 
   private final Set<Long> awaitedVoters = ConcurrentHashMap.newKeySet();
 
@@ -105,6 +110,7 @@ final class PeerMonitor implements AutoCloseable {
     var unused = thread.scheduleWithFixedDelay(check, interval, interval, TimeUnit.NANOSECONDS);
     long millis = VOTE_INTERVAL.toMillis();
     unused = thread.scheduleWithFixedDelay(this::pollVoters, millis, millis, TimeUnit.MILLISECONDS);
+    unused = thread.scheduleWithFixedDelay(this::probeNext, millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /** Adds the findings to a registration. */
@@ -186,6 +192,19 @@ final class PeerMonitor implements AutoCloseable {
         var unused =
             heartbeat(voter)
                 .whenComplete((time, failure) -> awaitedVoters.remove(voter.getIncarnation()));
+      }
+    }
+  }
+
+  /** Probes the links without heartbeats in turn. Aggregators and bookies use them too. */
+  private synchronized void probeNext() {
+    if (registered.size() <= MAX_PROBING_SHARDS) {
+      List<Member> others =
+          registered.values().stream()
+              .filter(member -> !member.getId().equals(shardId) && !monitored.contains(member))
+              .toList();
+      if (!others.isEmpty()) {
+        calls.probe(others.get(Math.floorMod(nextProbed++, others.size())));
       }
     }
   }

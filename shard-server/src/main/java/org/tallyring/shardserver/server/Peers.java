@@ -24,6 +24,9 @@ public interface Peers {
    */
   Set<String> checkCalls(Set<String> addresses);
 
+  /** Sends one such call, so that {@link #checkCalls} also finds a stall of an idle link. */
+  void probe(Member peer);
+
   /** The status of the ranges that the peer serves. */
   CompletableFuture<List<RangeStatus>> listRanges(Member peer);
 }

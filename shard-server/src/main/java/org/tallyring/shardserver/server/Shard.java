@@ -202,6 +202,10 @@ public final class Shard implements AutoCloseable {
    */
   private void checkWrites(MemberLifecycle registration) {
     ClusterView view = view();
+    if (ranges.openFailure().isPresent()) {
+      // A shard that cannot open its ranges writes nothing, so only probes show that it is cut off.
+      var unused = journals.reachesBookies();
+    }
     if (outages.check(view)) {
       if (outages.unwritable().isEmpty()) {
         log.info("{}: all its ranges are writable again", id);

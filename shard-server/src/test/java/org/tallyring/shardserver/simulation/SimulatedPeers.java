@@ -66,6 +66,11 @@ final class SimulatedPeers implements Peers, HandOffRequests {
   }
 
   @Override
+  public void probe(Member peer) {
+    var unused = call(CALLS, peer.getId(), shard -> completedFuture(true));
+  }
+
+  @Override
   public CompletableFuture<List<RangeStatus>> listRanges(Member peer) {
     return call(CALLS, peer.getId(), shard -> shard.listing().list(true));
   }
