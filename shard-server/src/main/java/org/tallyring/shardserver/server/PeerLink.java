@@ -24,6 +24,7 @@ final class PeerLink {
   private final LinkQuality quality;
 
   private FailureDetector detector;
+  private boolean hasSent;
   private boolean awaited;
   private long sentAt;
   private int suspectedChecks;
@@ -51,6 +52,7 @@ final class PeerLink {
     if (awaited) {
       return false;
     }
+    hasSent = true;
     awaited = true;
     sentAt = now;
     return true;
@@ -90,14 +92,16 @@ final class PeerLink {
    *
    * @param lowest the lowest score of this shard's links
    * @param highest the highest one
+   * @param own the score of its heartbeats to itself, which are late only if it is overloaded
    * @param reportedByPeer whether the peer finds this link unreliable. A shard whose own heartbeats
    *     are late confirms that. One that only pauses sees no late heartbeats, and does not
    */
-  void compare(double lowest, double highest, boolean reportedByPeer) {
+  void compare(double lowest, double highest, double own, boolean reportedByPeer) {
+    double overload = CONTRAST * own;
     unreliable =
-        (unreliable && score() >= LinkQuality.RECOVERED)
-            || (score() >= LinkQuality.UNRELIABLE && score() >= CONTRAST * lowest)
-            || (reportedByPeer && highest >= LinkQuality.RECOVERED);
+        (unreliable && score() - overload >= LinkQuality.RECOVERED)
+            || (score() - overload >= LinkQuality.UNRELIABLE && score() >= CONTRAST * lowest)
+            || (reportedByPeer && highest - overload >= LinkQuality.RECOVERED);
   }
 
   Optional<Kind> fault() {
@@ -108,6 +112,10 @@ final class PeerLink {
       return Optional.of(Kind.KIND_UNRELIABLE);
     }
     return isSuspected() ? Optional.of(Kind.KIND_SILENT) : Optional.empty();
+  }
+
+  boolean hasSent() {
+    return hasSent;
   }
 
   boolean isSuspected() {

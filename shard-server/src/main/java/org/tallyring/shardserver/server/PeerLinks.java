@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -26,19 +27,27 @@ final class PeerLinks {
   /** How many links to departed shards are retained, in case they have lost only their sessions. */
   private static final int MAX_DEPARTED = 32;
 
+  /** From this score of any link, the shard checks whether the delays are its own. */
+  private static final double CONTROL_SCORE = 0.5;
+
   private final Duration timeout;
 
   /** By incarnation. */
   private final Map<Long, PeerLink> links = new HashMap<>();
 
+  /** The control: heartbeats to this shard pass the same threads, but no network. */
+  private final PeerLink loopback;
+
+  private boolean needsControl;
   private List<Member> peers = List.of();
   private List<Member> monitored = List.of();
 
   /** The incarnations that the last call of {@link #votes} returned. */
   private List<Long> votes = List.of();
 
-  PeerLinks(Duration timeout) {
+  PeerLinks(Duration timeout, long now) {
     this.timeout = timeout;
+    loopback = new PeerLink(timeout, now);
   }
 
   /**
@@ -73,6 +82,11 @@ final class PeerLinks {
     return requireNonNull(links.get(peer.getIncarnation()));
   }
 
+  /** The link of this shard to itself, if it needs a heartbeat now. */
+  Optional<PeerLink> control() {
+    return needsControl ? Optional.of(loopback) : Optional.empty();
+  }
+
   /**
    * Runs one periodic check, and returns the faults to report.
    *
@@ -86,6 +100,9 @@ final class PeerLinks {
       link(peer).checkHeartbeats(now, allLate);
       scores.accept(link(peer).score());
     }
+    loopback.checkHeartbeats(now, allLate);
+    // The first heartbeat opens the connection, so that it is ready when delays begin.
+    needsControl = scores.getMax() >= CONTROL_SCORE || !loopback.hasSent();
     List<LinkFault> faults = new ArrayList<>();
     for (Member peer : peers) {
       PeerLink link = link(peer);
@@ -93,7 +110,8 @@ final class PeerLinks {
         link.checkIdle();
       }
       link.checkCalls(now, stalled.contains(peer.getAddress()));
-      link.compare(scores.getMin(), scores.getMax(), complainers.contains(peer.getId()));
+      link.compare(
+          scores.getMin(), scores.getMax(), loopback.score(), complainers.contains(peer.getId()));
       link.fault()
           .map(kind -> LinkFault.newBuilder().setIncarnation(peer.getIncarnation()).setKind(kind))
           .ifPresent(fault -> faults.add(fault.build()));

@@ -90,7 +90,7 @@ final class PeerMonitor implements AutoCloseable {
     this.watch = watch;
     this.calls = calls;
     this.journals = journals;
-    this.links = new PeerLinks(timeout);
+    this.links = new PeerLinks(timeout, environment.nanos());
     this.environment = environment;
     this.timeout = timeout;
     this.thread = environment.newScheduler(shardId + "-heartbeats");
@@ -227,6 +227,12 @@ final class PeerMonitor implements AutoCloseable {
       if (link.trySend(now)) {
         var unused = heartbeat(member).whenComplete((time, failure) -> completed(link, failure));
       }
+    }
+    Member self = registered.get(shardId);
+    PeerLink control = links.control().orElse(null);
+    if (self != null && control != null && control.trySend(now)) {
+      var unused =
+          calls.heartbeat(self).whenComplete((time, failure) -> completed(control, failure));
     }
     Findings next = new Findings(votes, faults, journals.isCutOffFromBookies());
     if (!next.equals(findings)) {

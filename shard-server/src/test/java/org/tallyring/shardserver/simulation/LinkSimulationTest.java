@@ -71,6 +71,19 @@ final class LinkSimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
+  void anOverloadedShardWhoseOwnCallsAreLateTooKeepsItsRanges(int shards) {
+    run(
+        shards,
+        run -> {
+          SimulatedShard slow = run.timeline.oneOf(run.cluster.running());
+          run.cluster.running().forEach(other -> run.losePackets(slow, other));
+          run.cluster.running().forEach(other -> run.losePackets(other, slow));
+          run.requireNoMoves(FAULT);
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
   void frequentPausesOfOneShardMoveNothing(int shards) {
     run(
         shards,
