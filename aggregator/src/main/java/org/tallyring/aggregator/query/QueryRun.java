@@ -475,7 +475,7 @@ final class QueryRun {
                 Map<GroupId, List<QueryRow>> rows =
                     KeyRows.located(plan, located, found.response());
                 KeyRows.addUnranked(plan, key, lookup, rows);
-                return result(time, found, rows);
+                return result(time, noNewerThan(lookup, found), rows);
               };
           return positions(time, probes, neighbors)
               .thenCompose(
@@ -485,9 +485,22 @@ final class QueryRun {
                     }
                     // A neighbor may share its rank with keys that are not returned.
                     List<Probe> all = KeyRows.withNeighbors(probes, found.response());
-                    return positions(time, all, 0).thenApply(ranks -> result.apply(all, ranks));
+                    return positions(time, all, 0)
+                        .thenApply(
+                            ranks -> result.apply(all, noNewerThan(found.response(), ranks)));
                   });
         });
+  }
+
+  /** Dates a result by an earlier round too, because it repeats the counts that were read then. */
+  private static ClusterScans.Result noNewerThan(ScanResponse earlier, ClusterScans.Result found) {
+    return earlier.getRangesCount() == 0
+            || earlier.getAsOfMillis() >= found.response().getAsOfMillis()
+        ? found
+        : new ClusterScans.Result(
+            found.response().toBuilder().setAsOfMillis(earlier.getAsOfMillis()).build(),
+            found.rangesTotal(),
+            found.reading());
   }
 
   private CompletableFuture<ScanResponse> lookUp(TimedScan time, List<ByteString> keys) {

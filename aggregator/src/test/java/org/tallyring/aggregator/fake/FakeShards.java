@@ -116,6 +116,9 @@ public final class FakeShards {
   /** The number of cancelled event watches. */
   public final AtomicLong watchesEnded = new AtomicLong();
 
+  /** How much later than the clock the second round of a rank is dated. */
+  public volatile long probeDelayMillis;
+
   /** Whether {@code ListNamespaces} gets no response, as from a hung shard. */
   public volatile boolean silentOnNamespaces;
 
@@ -413,9 +416,11 @@ public final class FakeShards {
         ScanMerge merge = new ScanMerge(request);
         Map<RangeVersion, RankedView> views =
             pinned.computeIfAbsent(shardId + request.getReading(), added -> new HashMap<>());
+        long asOf =
+            clock.millis() + (request.getRows().getProbesCount() > 0 ? probeDelayMillis : 0);
         BiConsumer<RangeVersion, ScanResponse> add =
             (range, part) ->
-                merge.add(part.toBuilder().addRanges(range).setAsOfMillis(clock.millis()).build());
+                merge.add(part.toBuilder().addRanges(range).setAsOfMillis(asOf).build());
         if (request.getPinned()) {
           views.forEach(
               (range, view) -> add.accept(range, view.select(request.getRows(), key -> true)));

@@ -86,6 +86,19 @@ final class RankingsRestTest {
   }
 
   @Test
+  void aRankIsNoNewerThanTheCountOfItsKey() throws Exception {
+    running.shards.probeDelayMillis = 3_000;
+    try {
+      for (String query : List.of("neighbors=0", "neighbors=1&ties=equal")) {
+        assertThat(running.get(CLICKS + "/ranks/k3?" + query).body())
+            .contains("\"as_of\":\"2026-01-15T10:30:00Z\"");
+      }
+    } finally {
+      running.shards.probeDelayMillis = 0;
+    }
+  }
+
+  @Test
   void reportsNoSessionWhenShardsAreDisconnectedFromZooKeeper() throws Exception {
     running.shards.loseSession(true);
     try {
