@@ -46,7 +46,9 @@ final class LinkQuality {
 
   void responded(long elapsedNanos) {
     roundTripNanos =
-        Math.max(MIN_ROUND_TRIP_NANOS, Math.min(elapsedNanos, roundTripNanos * ROUND_TRIP_GROWTH));
+        Math.max(
+            (double) MIN_ROUND_TRIP_NANOS,
+            Math.min((double) elapsedNanos, roundTripNanos * ROUND_TRIP_GROWTH));
     pointsOfOutage = 0;
   }
 
