@@ -11,7 +11,7 @@ import java.time.Duration;
  */
 final class LinkQuality {
 
-  /** A link with this score is unreliable. Losing 15% of the packets reaches it in about 4 s. */
+  /** A link with this score is unreliable. */
   static final double UNRELIABLE = 8;
 
   /** An unreliable link is sound again below this score. */
