@@ -1,6 +1,5 @@
 package org.tallyring.client;
 
-import java.time.Duration;
 import java.util.Optional;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRequest;
@@ -10,9 +9,6 @@ import org.tallyring.proto.v1.QueryServiceGrpc.QueryServiceStub;
 
 /** The calls of QueryService for a query in a namespace. */
 final class QueryCalls {
-  /** A query may run for 8 s on the server, which then reports that it exceeds its limit. */
-  private static final Duration ATTEMPT_LIMIT = Duration.ofSeconds(10);
-
   private final QueryRequest request;
 
   QueryCalls(String namespace, Query query) {
@@ -20,12 +16,10 @@ final class QueryCalls {
   }
 
   ReadRequest<QueryResponse, QueryResult> once() {
-    return new ReadRequest<>(
+    return ReadRequest.scanning(
         "query",
-        null,
         ReadRequest.calling(QueryServiceGrpc::newStub, QueryServiceStub::query, request),
-        this::result,
-        ATTEMPT_LIMIT);
+        this::result);
   }
 
   Watch.Subscription<QueryResponse, QueryResult> watch() {

@@ -23,9 +23,8 @@ record RankingRequests(String namespace) {
 
   ReadRequest<GetTopKResponse, TopK> top(TopKQuery query) {
     GetTopKRequest request = query.toRequest(namespace);
-    return new ReadRequest<>(
+    return ReadRequest.scanning(
         "top",
-        null,
         ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTopK, request),
         response -> TopK.of(request, response));
   }
@@ -54,9 +53,8 @@ record RankingRequests(String namespace) {
             .setWindow(window.toSelector())
             .setNeighbors(neighbors)
             .build();
-    return new ReadRequest<>(
+    return ReadRequest.scanning(
         "rank",
-        null,
         ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::getRank, request),
         KeyRank::of);
   }
@@ -77,17 +75,15 @@ record RankingRequests(String namespace) {
             .setPageSize(size)
             .setPageToken(pageToken)
             .build();
-    return new ReadRequest<>(
+    return ReadRequest.scanning(
         "page",
-        null,
         ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::listRanking, request),
         RankingPage::of);
   }
 
   ReadRequest<GetBreakdownResponse, Breakdown> breakdown(BreakdownQuery query) {
-    return new ReadRequest<>(
+    return ReadRequest.scanning(
         "breakdown",
-        null,
         ReadRequest.calling(
             TopKServiceGrpc::newStub, TopKServiceStub::getBreakdown, query.toRequest(namespace)),
         Breakdown::of);
@@ -98,9 +94,8 @@ record RankingRequests(String namespace) {
     Arguments.checkK(k);
     GetTrendingRequest request =
         GetTrendingRequest.newBuilder().setNamespace(namespace).setMetric(metric).setK(k).build();
-    return new ReadRequest<>(
+    return ReadRequest.scanning(
         "trending",
-        null,
         ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTrending, request),
         Trending::of);
   }

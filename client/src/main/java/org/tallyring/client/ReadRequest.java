@@ -29,10 +29,22 @@ record ReadRequest<R, A>(
 
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
+  /**
+   * A scan may run for 8 s, and stops when its caller leaves. With a shorter timeout, each attempt
+   * would start it again.
+   */
+  private static final Duration SCAN_ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
+
   /** Creates a request with the default timeout per attempt. */
   ReadRequest(
       String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> converter) {
     this(name, key, call, converter, ATTEMPT_TIMEOUT);
+  }
+
+  /** Creates a request to an aggregator, which may have to scan every range. */
+  static <R, A> ReadRequest<R, A> scanning(
+      String name, ReadCall.Attempt<R> call, Function<R, A> converter) {
+    return new ReadRequest<>(name, null, call, converter, SCAN_ATTEMPT_TIMEOUT);
   }
 
   /** A unary method of a gRPC stub. */
