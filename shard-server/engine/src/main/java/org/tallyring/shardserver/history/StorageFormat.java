@@ -16,7 +16,7 @@ public final class StorageFormat {
   public static final int OF_BACKUPS = 6;
 
   /** The newest format that this release reads. */
-  public static final int LATEST = 7;
+  public static final int LATEST = 8;
 
   private StorageFormat() {}
 }
