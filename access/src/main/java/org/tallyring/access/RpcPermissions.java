@@ -58,6 +58,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getDeleteMetricMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getAddLabelMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getResetUndoneSourceMethod(), RequiredPermission.of(Role.ADMIN));
+    put(AdminServiceGrpc.getRecordRecoveredMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getGetMetricStatsMethod(), RequiredPermission.of(Role.READ));
     // Only the cluster's operator sets limits, so that a tenant cannot raise its own.
     put(AdminServiceGrpc.getSetNamespaceLimitsMethod(), CHANGE_CLUSTER);

@@ -89,6 +89,7 @@ final class RpcPermissionsTest {
       AdminService/ReadCounted: admin:* peer
       AdminService/ReadLog: admin:* peer
       AdminService/Rebalance: admin:* peer
+      AdminService/RecordRecovered: admin:shop admin:* peer
       AdminService/RecordTaskSuccess: admin:* peer
       AdminService/RemoveBookie: admin:* peer
       AdminService/RepairHistory: admin:* peer

@@ -1,17 +1,23 @@
 package org.tallyring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.base.Splitter;
 import com.google.common.collect.Iterables;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,7 +25,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RecordRecoveredRequest;
+import org.tallyring.proto.v1.RecordStreamRequest;
+import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /** Tests archives and their replay against a real shard. */
@@ -107,20 +122,6 @@ final class ArchiveReplayTest {
   }
 
   @Test
-  void aRestoreInFormat6HasNoOriginAndIsNotRecovered() throws IOException {
-    shop.close();
-    shop = new ArchivedShop(directory, 2, 6);
-    shop.create("shop");
-    backUp100AndArchive120(" --incremental");
-
-    shop.run("restore ~/backup --namespace shop --replace");
-    assertThat(shop.fail(RECOVER)).contains("cannot tell", "storage format 7");
-    deleteAndRestore();
-    assertThat(shop.fail(RECOVER)).contains("not known to be a restore");
-    assertThat(total("shop")).isEqualTo(100);
-  }
-
-  @Test
   void aSecondRecoveryRepeatsNoDeletion() {
     record("shop", 0, 7);
     shop.run("backup --to ~/backup");
@@ -129,8 +130,6 @@ final class ArchiveReplayTest {
     deleteAndRestore();
     assertThat(shop.run(RECOVER).out()).startsWith("recorded 0,");
     assertThat(total("shop")).isEqualTo(6);
-    assertThat(shop.run("key delete --prefix archive: --namespace shop --yes").out())
-        .contains("0 keys");
     record("shop", 7, 8);
 
     shop.run(RECOVER);
@@ -175,26 +174,209 @@ final class ArchiveReplayTest {
     shop.export("lake");
     deleteAndRestore();
 
-    shop.run(RECOVER + " --with-sources");
+    shop.run(RECOVER);
     assertThat(total("shop")).isEqualTo(1);
   }
 
-  @Test
-  void aRecoveryLeavesSourcesToTheirReaders() throws IOException {
+  /** Imports two clicks after the backup, and returns the command. */
+  private String importAndRestore() throws IOException {
     Files.writeString(directory.resolve("log.csv"), "page,n\na,1\nb,1\n");
     String read = "replay ~/log.csv --key page --metric clicks --source web --namespace shop";
     backUp100AndArchive120("");
     shop.run(read);
     shop.export("lake");
     deleteAndRestore();
+    return read;
+  }
+
+  @Test
+  void aRecoveredSourceResumesAfterItsRows() throws IOException {
+    String read = importAndRestore();
+
+    shop.run(RECOVER);
+    assertThat(total("shop")).isEqualTo(122);
+
+    shop.run(RECOVER + " --with-sources");
+    Files.writeString(directory.resolve("log.csv"), "c,1\n", StandardOpenOption.APPEND);
+    assertThat(shop.run(read).out()).startsWith("recorded 1,");
+    assertThat(total("shop")).isEqualTo(123);
+  }
+
+  @Test
+  void aRecoverySkipsWhatAReaderHasAlreadySentAgain() throws IOException {
+    shop.run(importAndRestore());
+
+    assertThat(shop.run(RECOVER).out()).startsWith("recorded 20,");
+    assertThat(total("shop")).isEqualTo(122);
+  }
+
+  @Test
+  void anArchiveWithoutSourcePositionsLeavesSourcesToTheirReaders() throws IOException {
+    String read = importAndRestore();
+    for (Path commit : shop.files("lake", ".json")) {
+      Files.writeString(commit, Files.readString(commit).replace("has_origins", "unknown"));
+    }
 
     assertThat(shop.run(RECOVER).err()).contains("read them again: web");
+    assertThat(shop.fail(RECOVER + " --with-sources")).contains("Restore the backup again");
     shop.run(read);
     assertThat(total("shop")).isEqualTo(122);
 
     deleteAndRestore();
     shop.run(RECOVER + " --with-sources");
     assertThat(total("shop")).isEqualTo(122);
+  }
+
+  @Test
+  void aRecoveryReportsTheRowsOfASourceThatItsEndPasses() throws IOException {
+    Files.writeString(directory.resolve("log.csv"), "page,at\na,2024-03-01\na,2024-01-01\n");
+    backUp100AndArchive120("");
+    shop.run("replay ~/log.csv --key page --time at --metric clicks --source web --namespace shop");
+    shop.export("lake");
+    deleteAndRestore();
+
+    assertThat(shop.run(RECOVER + " --end 2024-02-01").err())
+        .contains("1 increments of sources lie outside the period");
+  }
+
+  @Test
+  void aRecoveryIgnoresMinimumsAndLimits() {
+    shop.run("metric create stock --minimum 0 --namespace shop");
+    shop.run("namespace set shop --max-keys 1");
+    shop.run("backup --to ~/backup");
+    shop.run("namespace set shop --max-keys 100");
+    record("shop", 0, 20);
+    Increment.Builder stock = ArchivedShop.click("a").setMetric("stock");
+    shop.record("shop", List.of(stock.setDelta(5).build()));
+    shop.record("shop", List.of(stock.setDelta(-3).setEventTimeMillis(1_700_000_000_000L).build()));
+    shop.export("lake");
+    deleteAndRestore();
+    shop.run("namespace set shop --max-keys 1");
+
+    shop.run(RECOVER + " --end 2024-01-01");
+
+    assertThat(total("shop")).isEqualTo(10);
+    assertThat(shop.counts("shop", "stock", WindowSelector.getDefaultInstance(), List.of("a")))
+        .containsExactly(-3L);
+  }
+
+  @Test
+  void aRecoveryStopsAtARowThatItsTargetCannotApply() {
+    backUp100AndArchive120("");
+    shop.record("shop", List.of(ArchivedShop.click("a").setDelta(-5).build()));
+    record("shop", 120, 140);
+    shop.export("lake");
+    deleteAndRestore();
+    shop.run("metric swap clicks --strategy heavy_hitters --namespace shop");
+
+    assertThat(shop.fail(RECOVER)).contains("does not support decrements", "Nothing was skipped");
+    shop.run("metric swap clicks --strategy fixed_window --namespace shop");
+    shop.run(RECOVER);
+
+    assertThat(total("shop")).isEqualTo(135);
+  }
+
+  @Test
+  void recoveredKeysExpireAsTheyOnceDid() throws IOException {
+    shop.close();
+    shop = new ArchivedShop(directory, 1, StorageFormat.LATEST);
+    shop.create("shop");
+    shop.run("namespace set shop --key-ttl 2d --yes");
+    shop.run("backup --to ~/backup");
+    // Day 4 expires key a, which then starts again.
+    for (String hit : List.of("a1", "b4", "a4", "c5")) {
+      Instant time = Instant.parse("2024-01-0" + hit.charAt(1) + "T12:00:00Z");
+      Increment.Builder click = ArchivedShop.click(hit.substring(0, 1));
+      shop.record("shop", List.of(click.setEventTimeMillis(time.toEpochMilli()).build()));
+    }
+    shop.export("lake");
+    assertThat(total("shop")).isEqualTo(3);
+    deleteAndRestore();
+
+    shop.run(RECOVER);
+
+    assertThat(total("shop")).isEqualTo(3);
+  }
+
+  @Test
+  void aRecoveryWaitsForStorageFormat8() throws IOException {
+    shop.close();
+    shop = new ArchivedShop(directory, 2, 7);
+    shop.create("shop");
+    backUp100AndArchive120("");
+    deleteAndRestore();
+
+    assertThat(shop.fail(RECOVER)).contains("storage format 8");
+    shop.run("upgrade finalize");
+    await().until(() -> shop.attempt(RECOVER).exitCode() == 0);
+
+    assertThat(total("shop")).isEqualTo(120);
+  }
+
+  private static RecordBatch.Builder recoveredPosition() {
+    RecordBatch.Builder batch = RecordBatch.newBuilder().setNamespace("shop");
+    batch.addSourcePartsBuilder().setSource("archive").setPart("1");
+    batch.getRecoveredBuilder().addOriginsBuilder().setSource("s").setPart("p").setMetric("clicks");
+    batch.getRecoveredBuilder().addPositionsBuilder().setArchivePosition(1);
+    return batch;
+  }
+
+  private ErrorReason recordRecovered(String namespace, Consumer<RecordBatch.Builder> change) {
+    RecordBatch.Builder batch = recoveredPosition();
+    change.accept(batch);
+    RecordRecoveredRequest request =
+        RecordRecoveredRequest.newBuilder()
+            .setNamespace(namespace)
+            .setBatch(batch.build().toByteString())
+            .build();
+    Throwable failure =
+        catchThrowable(
+            () -> AdminServiceGrpc.newBlockingStub(shop.channel()).recordRecovered(request));
+    return failure == null ? ErrorReason.ERROR_REASON_UNSPECIFIED : Errors.reasonOf(failure);
+  }
+
+  @Test
+  void aMalformedRecoveredBatchIsRejected() {
+    List<Consumer<RecordBatch.Builder>> faults =
+        List.of(
+            RecordBatch.Builder::clearSourceParts,
+            RecordBatch.Builder::clearRecovered,
+            batch -> batch.setNamespace("default"),
+            batch -> batch.getRecoveredBuilder().getPositionsBuilder(0).setOrigin(1),
+            batch -> batch.getRecoveredBuilder().getPositionsBuilder(0).setRow(0),
+            batch -> batch.getRecoveredBuilder().getOriginsBuilder(0).setRangeCount(3),
+            batch -> batch.getRecoveredBuilder().getOriginsBuilder(0).clearMetric());
+
+    assertThat(faults.stream().map(fault -> recordRecovered("shop", fault)))
+        .containsOnly(ErrorReason.ERROR_REASON_BAD_BATCH);
+    assertThat(recordRecovered("shop", batch -> {}))
+        .isEqualTo(ErrorReason.ERROR_REASON_UNSPECIFIED);
+  }
+
+  @Test
+  void aProducerCannotSendARecoveredBatch() throws Exception {
+    CompletableFuture<RecordStreamResponse> response = new CompletableFuture<>();
+    var stream =
+        CounterServiceGrpc.newStub(shop.channel())
+            .recordStream(
+                new StreamObserver<>() {
+                  @Override
+                  public void onNext(RecordStreamResponse first) {
+                    response.complete(first);
+                  }
+
+                  @Override
+                  public void onError(Throwable failure) {
+                    response.completeExceptionally(failure);
+                  }
+
+                  @Override
+                  public void onCompleted() {}
+                });
+    stream.onNext(RecordStreamRequest.newBuilder().setBatch(recoveredPosition()).build());
+    stream.onCompleted();
+
+    assertThat(response.get().getError().getMessage()).contains("only in AdminService");
   }
 
   @Test

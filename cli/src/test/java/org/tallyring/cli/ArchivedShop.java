@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -24,7 +24,9 @@ import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
@@ -44,6 +46,7 @@ final class ArchivedShop implements AutoCloseable {
   private final ShardServer shard;
   private final ManagedChannel channel;
   private final Path directory;
+  private volatile Duration clockError = Duration.ZERO;
 
   ArchivedShop(Path directory, int ranges, int format) throws IOException {
     this.directory = directory;
@@ -74,7 +77,7 @@ final class ArchivedShop implements AutoCloseable {
             coordination,
             new InMemoryJournals(cluster.ranges(), acks),
             new InMemoryArchive(),
-            ShardClock.trusting(InstantSource.system()),
+            new ShardClock(() -> Instant.now().plus(clockError), System::nanoTime),
             new SimpleMeterRegistry());
     channel = ManagedChannelBuilder.forAddress("127.0.0.1", shard.port()).usePlaintext().build();
     await()
@@ -83,6 +86,10 @@ final class ArchivedShop implements AutoCloseable {
                 coordination.watch().view().format() == format
                     && coordination.watch().view().ranges().stream()
                         .allMatch(RangeRecord::getServing));
+  }
+
+  void shiftClock(Duration error) {
+    clockError = error;
   }
 
   /** Runs a command, in which {@code ~} is the directory. */
@@ -151,15 +158,26 @@ final class ArchivedShop implements AutoCloseable {
   }
 
   long clicks(String namespace, String key) {
+    return counts(namespace, "clicks", WindowSelector.getDefaultInstance(), List.of(key)).get(0);
+  }
+
+  List<Long> counts(String namespace, String metric, WindowSelector window, List<String> keys) {
     return CounterServiceGrpc.newBlockingStub(channel)
         .getCounts(
             GetCountsRequest.newBuilder()
                 .setNamespace(namespace)
-                .setMetric("clicks")
-                .addKeys(ByteString.copyFromUtf8(key))
+                .setMetric(metric)
+                .setWindow(window)
+                .addAllKeys(keys.stream().map(ByteString::copyFromUtf8).toList())
                 .build())
-        .getCounts(0)
-        .getCount();
+        .getCountsList()
+        .stream()
+        .map(KeyCount::getCount)
+        .toList();
+  }
+
+  ManagedChannel channel() {
+    return channel;
   }
 
   List<Path> files(String archive, String suffix) throws IOException {

@@ -12,6 +12,7 @@ import org.tallyring.systemtests.chaos.DecidingWrites;
 import org.tallyring.systemtests.chaos.Fault;
 import org.tallyring.systemtests.chaos.GeneratedTraffic;
 import org.tallyring.systemtests.chaos.PartialRequests;
+import org.tallyring.systemtests.chaos.RecoveredRows;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.Workload;
 import org.tallyring.systemtests.cluster.ProcessCluster;
@@ -54,12 +55,14 @@ final class ChaosIT {
         Workload load =
             Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND);
         PartialRequests partial = new PartialRequests(cluster.api(), seed);
+        RecoveredRows recovered = new RecoveredRows(cluster.api(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
       run.inject(Fault.KILL_CONTROLLER);
       run.injectEach(BRIEF_FAULTS);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
       partial.finish();
+      recovered.finish();
       deciding.finish();
     }
   }

@@ -22,6 +22,7 @@ import org.tallyring.systemtests.chaos.GeneratedTraffic;
 import org.tallyring.systemtests.chaos.IdleTenants;
 import org.tallyring.systemtests.chaos.MixedTraffic;
 import org.tallyring.systemtests.chaos.PartialRequests;
+import org.tallyring.systemtests.chaos.RecoveredRows;
 import org.tallyring.systemtests.chaos.ReplayedTraffic;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.SmallDisk;
@@ -85,6 +86,7 @@ final class LongChaosIT {
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load = Workload.on(cluster, NAMESPACE, journal, traffic(seed), seed, rate);
         PartialRequests partial = new PartialRequests(cluster.api(), seed);
+        RecoveredRows recovered = new RecoveredRows(cluster.api(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
       run.quietPeriod(quietPeriod);
@@ -111,6 +113,7 @@ final class LongChaosIT {
       assertAll(
           () -> assertThat(differences).as("differences (seed %d)", seed).isEmpty(),
           partial::finish,
+          recovered::finish,
           deciding::finish,
           tenants::finish);
     } finally {

@@ -103,7 +103,7 @@ public record ShardConfig(
 
   private static final Setting<Boolean> STANDBYS = Setting.flag("shard.standbys", true);
 
-  /** Still valid from 0.6.0, although it now holds the oldest format that this release writes. */
+  /** Values of earlier releases stay valid, and hold the oldest format that this release writes. */
   private static final int MIN_HELD_FORMAT = 5;
 
   private static final Setting<Integer> MAX_FORMAT =

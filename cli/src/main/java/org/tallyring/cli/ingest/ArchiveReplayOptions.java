@@ -27,7 +27,7 @@ final class ArchiveReplayOptions {
   @Option(
       names = "--with-sources",
       description =
-          "With an event archive and a restored namespace: also count the increments that came from Kafka or a --source. Reading those sources again can then count twice.")
+          "With a restored namespace, and an event archive that has a gap or files from before 0.8.0: also count the increments that came from Kafka or a --source. Reading those sources again can then count twice, or skip the gap.")
   private boolean withSources;
 
   ArchiveReplay.Settings settings() {

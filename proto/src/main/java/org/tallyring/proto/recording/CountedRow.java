@@ -8,11 +8,13 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CountedBatch;
 import org.tallyring.proto.v1.CountedChange;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.SourceOrigin;
 import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.topology.name.LabelRules;
 
@@ -24,6 +26,8 @@ import org.tallyring.topology.name.LabelRules;
  * @param amount in minor units, including the repeats and the sample weight
  * @param timed whether the producer set the event time, which a duplicate must then repeat
  * @param source the log that it was read from with positions; empty for none
+ * @param origin its position in that log or, if it was recovered, in the log that first had it. The
+ *     default instance for none, and for an undo
  */
 public record CountedRow(
     ByteString key,
@@ -39,7 +43,8 @@ public record CountedRow(
     ByteString user,
     ByteString eventId,
     boolean timed,
-    String source) {
+    String source,
+    SourceOrigin origin) {
 
   public static final String DELTA = "delta";
   public static final String VALUE = "value";
@@ -78,6 +83,7 @@ public record CountedRow(
     Slices keys = new Slices(batch.getKeys(), batch.getKeyLengthsList());
     Slices users = new Slices(batch.getUsers(), batch.getUserLengthsList());
     Slices ids = new Slices(batch.getEventIds(), batch.getEventIdLengthsList());
+    IntFunction<SourceOrigin> origins = SourceOrigins.ofRows(batch);
     ByteString id = ByteString.EMPTY;
     for (int row = 0; row < batch.getKeyLengthsCount(); row++) {
       ByteString key = keys.next(row);
@@ -117,12 +123,13 @@ public record CountedRow(
               user,
               id,
               batch.hasBaseTimeMillis() && !part.getAssignedTimes(),
-              part.getSource()));
+              part.getSource(),
+              origins.apply(row)));
     }
     return rows;
   }
 
-  private static <T> T cell(List<T> column, int row, T absent) {
+  static <T> T cell(List<T> column, int row, T absent) {
     return column.isEmpty() ? absent : column.get(row);
   }
 

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.admission;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -16,6 +17,7 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 
@@ -38,6 +40,10 @@ public final class Admission {
   private final MinimumCheck minimums;
   private final KeyLimitCheck keyLimit;
   private final List<Check> checks;
+
+  /** Recovered rows have counted before, so only what the range cannot apply rejects them. */
+  private final List<Check> checksOfRecovered;
+
   private final Supplier<List<Long>> changed;
   private final BatchColumns columns = new BatchColumns();
 
@@ -60,11 +66,13 @@ public final class Admission {
     minimums = new MinimumCheck(dryRun, pipeline);
     keyLimit = new KeyLimitCheck(engine, quotas);
     MemoryCheck memory = new MemoryCheck(engine, pipeline, reservation, quotas);
+    Check eventIds = new EventIdCheck(dryRun);
     checks =
         List.of(
             // First, so that the retry of an admitted batch is never rejected.
             sessions,
             this::checkSize,
+            this::checkRecovered,
             new DiskCheck(disks),
             rate,
             batch ->
@@ -78,9 +86,11 @@ public final class Admission {
             this::journalDefinition,
             minimums,
             new OverflowCheck(dryRun, pipeline),
-            new EventIdCheck(dryRun),
+            eventIds,
             // Last, because it takes keys from a quota that all ranges of the shard share.
             keyLimit);
+    Set<Check> judgments = Set.of(rate, minimums, eventIds, keyLimit);
+    checksOfRecovered = checks.stream().filter(check -> !judgments.contains(check)).toList();
   }
 
   /**
@@ -102,10 +112,11 @@ public final class Admission {
     }
     Submission submission = sessions.scoped(finalRejections.watched(present));
     Candidate batch = candidate(submission, prefetch);
-    for (int i = 0; i < checks.size(); i++) {
-      Verdict verdict = checks.get(i).check(batch);
+    List<Check> steps = received.batch().recovered() ? checksOfRecovered : checks;
+    for (int i = 0; i < steps.size(); i++) {
+      Verdict verdict = steps.get(i).check(batch);
       if (verdict != null) {
-        checks.subList(0, i).forEach(passed -> passed.withdrawn(batch));
+        steps.subList(0, i).forEach(passed -> passed.withdrawn(batch));
         if (submission.batch().rejectionIsFinal()
             && !definitions.concerns(batch.namespace.getUid())) {
           // A range reports and deletes only the final rejections of namespaces that it holds.
@@ -114,9 +125,9 @@ public final class Admission {
         return verdict;
       }
     }
-    checks.forEach(check -> check.admitted(batch));
+    steps.forEach(check -> check.admitted(batch));
     return new Verdict.Admit(
-        submission, batch.accepted(), () -> checks.forEach(check -> check.applied(batch)));
+        submission, batch.accepted(), () -> steps.forEach(check -> check.applied(batch)));
   }
 
   /** Advances the prefetch of a batch that waits behind others; false if it must run. */
@@ -154,6 +165,17 @@ public final class Admission {
     return bytes > pipeline.maxBatchBytes()
         ? batch.respond(BatchResponses.tooLarge(bytes, pipeline.maxBatchBytes()))
         : null;
+  }
+
+  private @Nullable Verdict checkRecovered(Candidate batch) {
+    if (!batch.submission().batch().recovered()) {
+      return null;
+    }
+    // Like a restore, it can lower counts that the minimums do not track.
+    minimums.controlQueued();
+    return Feature.RECOVERED_BATCHES.isIn(pipeline.allowedFormat())
+        ? null
+        : batch.respond(BatchResponses.recoveryNeedsUpgrade());
   }
 
   /**

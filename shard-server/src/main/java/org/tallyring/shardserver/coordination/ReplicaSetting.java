@@ -7,7 +7,6 @@ import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.shardserver.history.Feature;
 
 /**
  * Decides the most replicas that a cluster gives a ledger. The setting only rises, because stored
@@ -64,14 +63,6 @@ public final class ReplicaSetting {
     }
     if (replicas == of(stored)) {
       return stored;
-    }
-    // A shard of 0.6.0 would continue to acknowledge at two replicas.
-    if (!Feature.FIVE_REPLICAS.isIn(FormatSwitch.formatOf(stored))) {
-      throw Errors.of(
-          Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "%s replicas need storage format %s. Upgrade every shard, run `tally upgrade finalize`, then retry"
-              .formatted(replicas, Feature.FIVE_REPLICAS.format()));
     }
     return stored.toBuilder().setReplicas(replicas).build();
   }

@@ -25,7 +25,6 @@ import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.shardserver.namespace.NamespaceListing;
 import org.tallyring.shardserver.namespace.NamespaceUsageReader;
-import org.tallyring.shardserver.namespace.RuleFormats;
 import org.tallyring.shardserver.namespace.WebhookEditor;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.OwnerCalls;
@@ -86,6 +85,9 @@ final class NamespaceAdmin {
     admin.guarded(AdminServiceGrpc.getDeleteKeysMethod(), corrections::deleteKeys);
     admin.guarded(AdminServiceGrpc.getDeleteMetricKeysMethod(), corrections::deleteMetricKeys);
     admin.guarded(AdminServiceGrpc.getResetUndoneSourceMethod(), corrections::reset);
+    admin.unary(
+        AdminServiceGrpc.getRecordRecoveredMethod(),
+        request -> routing.router.recover(request, watch.view().format()));
 
     var webhooks =
         new WebhookEditor(editor, namespaces, routing.coordination.deliveries(), routing.clock());
@@ -108,10 +110,7 @@ final class NamespaceAdmin {
   private void bindDefinitionChanges() {
     returningDefinition(
         AdminServiceGrpc.getCreateNamespaceMethod(),
-        request -> {
-          RuleFormats.check(request.getNamespace().getRulesList(), routing.watch.view().format());
-          return editor.create(request.getNamespace());
-        });
+        request -> editor.create(request.getNamespace()));
     admin.unary(
         AdminServiceGrpc.getDeleteNamespaceMethod(),
         request ->
@@ -153,12 +152,10 @@ final class NamespaceAdmin {
                     DefinitionEdits.addLabel(stored, request.getMetric(), request.getLabel())));
     returningDefinition(
         AdminServiceGrpc.getSetThresholdMethod(),
-        request -> {
-          RuleFormats.check(List.of(request.getRule()), routing.watch.view().format());
-          return editor
-              .setRule(request.getNamespace(), request.getRule())
-              .thenCompose(stored -> checkFirst(stored, request.getRule()));
-        });
+        request ->
+            editor
+                .setRule(request.getNamespace(), request.getRule())
+                .thenCompose(stored -> checkFirst(stored, request.getRule())));
     returningDefinition(
         AdminServiceGrpc.getDeleteThresholdMethod(),
         request -> editor.deleteRule(request.getNamespace(), request.getName()));

@@ -1,16 +1,12 @@
 package org.tallyring.shardserver.grpc;
 
-import io.grpc.Status.Code;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RepairTimeRequest;
 import org.tallyring.proto.v1.RepairTimeResponse;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.ownership.RangeHandle;
 import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.peer.Calls;
@@ -25,14 +21,6 @@ record TimeRepairs(ShardRouting routing) {
 
   CompletableFuture<RepairTimeResponse> repair(RepairTimeRequest request) {
     ClusterView view = routing.watch.view();
-    if (!Feature.CONFIRMED_TIME.isIn(view.format())) {
-      throw Errors.of(
-          Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "repairing time needs storage format "
-              + Feature.CONFIRMED_TIME.format()
-              + ". Upgrade every shard, run `tally upgrade finalize`, then retry");
-    }
     if (request.getLocalOnly()) {
       return here(request.getDryRun());
     }

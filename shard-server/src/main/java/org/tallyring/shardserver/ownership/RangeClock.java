@@ -9,8 +9,6 @@ import org.tallyring.proto.internal.v1.TimeReturned;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.clock.ShardClock.Reading;
 import org.tallyring.shardserver.engine.time.JournalTime;
-import org.tallyring.shardserver.history.Feature;
-import org.tallyring.shardserver.journal.RangeJournal;
 
 /**
  * Stamps the entries of one range, and decides when its journal time returns. Confined to the
@@ -22,7 +20,6 @@ final class RangeClock {
 
   private final ShardClock clock;
   private final JournalTime time;
-  private final RangeJournal journal;
   private final Function<JournalEntry, CompletableFuture<Void>> enqueue;
 
   /** Entries that follow a return in flight must not get the time that it ends. */
@@ -31,13 +28,9 @@ final class RangeClock {
   private int returnsInFlight;
 
   RangeClock(
-      ShardClock clock,
-      JournalTime time,
-      RangeJournal journal,
-      Function<JournalEntry, CompletableFuture<Void>> enqueue) {
+      ShardClock clock, JournalTime time, Function<JournalEntry, CompletableFuture<Void>> enqueue) {
     this.clock = clock;
     this.time = time;
-    this.journal = journal;
     this.enqueue = enqueue;
     if (time.confirmedMillis() > 0) {
       clock.witness(time.confirmedMillis());
@@ -46,10 +39,7 @@ final class RangeClock {
 
   /** The time for an entry other than a batch. */
   Reading now() {
-    Reading now = clock.read();
-    return Feature.CONFIRMED_TIME.isIn(journal.allowedFormat())
-        ? now
-        : new Reading(now.millis(), 0);
+    return clock.read();
   }
 
   /** The time for a batch, which is never earlier than that of the journal. */
@@ -94,11 +84,7 @@ final class RangeClock {
     returningToMillis = entry.getMillis();
     returnsInFlight++;
     return enqueue
-        .apply(
-            JournalEntry.newBuilder()
-                .setStorageFormat(Feature.CONFIRMED_TIME.format())
-                .setTimeReturned(entry)
-                .build())
+        .apply(JournalEntry.newBuilder().setTimeReturned(entry).build())
         .whenComplete(
             (applied, failure) -> {
               if (--returnsInFlight == 0) {

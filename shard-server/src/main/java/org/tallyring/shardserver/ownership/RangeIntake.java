@@ -83,7 +83,7 @@ final class RangeIntake implements WritePipeline {
     this.rangeId = rangeId;
     this.engine = engine;
     this.journal = journal;
-    this.clock = new RangeClock(clock, engine.time(), journal, this::enqueueUnstamped);
+    this.clock = new RangeClock(clock, engine.time(), this::enqueueUnstamped);
 
     this.onLost = onLost;
     this.groupAppend =
@@ -230,6 +230,11 @@ final class RangeIntake implements WritePipeline {
   @Override
   public Reading acceptance(Reading now) {
     return clock.acceptance(now);
+  }
+
+  @Override
+  public int allowedFormat() {
+    return journal.allowedFormat();
   }
 
   @Override

@@ -8,7 +8,6 @@ import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.MaintenanceStore;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
-import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 
 /** Raises the cluster to a shard's {@code cluster.replicas} as soon as it can. Thread-safe. */
@@ -47,7 +46,7 @@ final class ConfiguredReplicas {
                       report(String.valueOf(Errors.unwrap(failure).getMessage()));
                     }
                   });
-    } else if (Feature.FIVE_REPLICAS.isIn(view.format())) {
+    } else {
       update = store.update(stored -> ReplicaSetting.raised(stored, replicas));
     }
   }

@@ -23,15 +23,12 @@ import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.JournalCut;
-import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.SnapshotStore;
 import org.tallyring.shardserver.coordination.Versioned;
-import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.journal.SnapshotArchive;
-import org.tallyring.shardserver.namespace.RuleFormats;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.topology.name.NameRules;
 
@@ -218,10 +215,8 @@ public final class NamedSnapshots {
             snapshot -> {
               List<Long> unused = new ArrayList<>(snapshot.getPendingLedgerIdsList());
               unused.removeAll(used);
-              if (storesLineage()) {
-                snapshot.setCut(cut);
-              }
               return snapshot
+                  .setCut(cut)
                   .setComplete(true)
                   .addAllParts(parts)
                   .clearPendingLedgerIds()
@@ -229,15 +224,6 @@ public final class NamedSnapshots {
             });
     deleteLedgers(done.toBuilder().clearParts().build());
     return done;
-  }
-
-  /** Rejects a definition from elsewhere that the cluster's storage format cannot hold. */
-  void checkFormat(NamespaceDefinition namespace) {
-    RuleFormats.check(namespace.getRulesList(), watch.view().format());
-  }
-
-  boolean storesLineage() {
-    return Feature.LINEAGE.isIn(watch.view().format());
   }
 
   String clusterId() {

@@ -93,7 +93,6 @@ final class SnapshotImport {
       throw bad(partCount + " parts", "1.." + RangeTable.MAX_RANGE_COUNT);
     }
     NamespaceEditor.check(header.getNamespace());
-    snapshots.checkFormat(header.getNamespace());
     claimed =
         snapshots.claim(
             NamedSnapshot.newBuilder()

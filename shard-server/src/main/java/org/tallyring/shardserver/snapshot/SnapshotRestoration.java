@@ -126,12 +126,11 @@ public final class SnapshotRestoration {
             .build());
   }
 
-  private NamespaceDefinition withOrigin(NamespaceDefinition wanted, NamedSnapshot snapshot) {
-    return snapshots.storesLineage()
-        ? wanted.toBuilder()
-            .setRestoredFrom(Lineage.origin(snapshot.getNamespace(), snapshot.getCut()))
-            .build()
-        : wanted.toBuilder().clearRestoredFrom().build();
+  private static NamespaceDefinition withOrigin(
+      NamespaceDefinition wanted, NamedSnapshot snapshot) {
+    return wanted.toBuilder()
+        .setRestoredFrom(Lineage.origin(snapshot.getNamespace(), snapshot.getCut()))
+        .build();
   }
 
   /** The keys of an inline namespace are not redistributed, so each must stay in its range. */
@@ -147,7 +146,6 @@ public final class SnapshotRestoration {
           "content: malformed (expected: a namespace of a backup)");
     }
     NamespaceEditor.check(content.getDefinition());
-    snapshots.checkFormat(content.getDefinition());
     String name = content.getDefinition().getName();
     if (content.getStatesCount() != table.rangeCount()
         || !(request.getNamespace().isEmpty() || request.getNamespace().equals(name))) {

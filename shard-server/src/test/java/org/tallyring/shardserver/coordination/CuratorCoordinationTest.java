@@ -48,7 +48,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
   private static final String CONTAINER_CHECK = "znode.container.checkIntervalMs";
 
   private static final Member OUTDATED =
-      Member.newBuilder().setId("old").setStorageFormat(5).build();
+      Member.newBuilder().setId("old").setStorageFormat(6).build();
 
   @TempDir static Path directory;
 

@@ -31,7 +31,6 @@ final class ReplicaSettingTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0, 0, 5, 5, UPGRADE_REQUIRED",
     "7, 0, 5, 4, TOO_FEW_BOOKIES",
     "7, 0, 4, 5, BAD_PARAMETER",
     "7, 0, 0, 5, BAD_PARAMETER",

@@ -28,7 +28,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.rule.RuleMonitor;
 
-/** Threshold rules on shards in storage format 6. */
+/** Threshold rules on two shards. */
 final class RuleAdminTest {
 
   private static final ThresholdRule STOPPED =
@@ -65,15 +65,6 @@ final class RuleAdminTest {
 
   private static ErrorReason reasonOf(Runnable call) {
     return Errors.reasonOf(catchThrowable(call::run));
-  }
-
-  @Test
-  void aPercentageNeedsTheNextFormat() {
-    ThresholdRule rule = STOPPED.toBuilder().clearBelow().setBelowPercent(50).build();
-
-    assertThat(reasonOf(() -> set(rule))).isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
-    assertThat(reasonOf(() -> create(NamespaceDefinition.newBuilder().setName("b").addRules(rule))))
-        .isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
   }
 
   @Test

@@ -35,6 +35,7 @@ public final class Archive {
   static final String DELETE_METRIC = "delete_metric";
   static final String DELETE_NAMESPACE = "delete_namespace";
   static final String RESTORE = "restore";
+  static final String SOURCE_POSITION = "source_position";
   static final String GAP = "gap";
 
   private static final String COMMITS = "_commits/";

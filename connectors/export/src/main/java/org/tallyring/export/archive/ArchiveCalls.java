@@ -2,7 +2,10 @@ package org.tallyring.export.archive;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.UncheckedExecutionException;
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
 import io.grpc.stub.AbstractBlockingStub;
+import io.grpc.stub.ClientCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -23,8 +26,6 @@ import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.v1.ReadCountedRequest;
-import org.tallyring.proto.v1.ReadCountedResponse;
 import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.Topology;
@@ -33,7 +34,7 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
 /** Calls a cluster, and retries while it is unavailable. */
 record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer<String> notes) {
 
-  private static final Duration PREFETCH_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration FIRST_ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
   <T> T call(Function<AdminServiceBlockingStub, T> rpc) {
     return call(AdminServiceGrpc.newBlockingStub(connection.channel()), rpc);
@@ -44,17 +45,22 @@ record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer
         retryTimeout, stub, rpc, failure -> notes.accept("waiting: " + failure.getMessage()));
   }
 
-  /** Starts to read a page. The result waits for it, and retries if that attempt has failed. */
-  Supplier<ReadCountedResponse> prefetch(ReadCountedRequest request) {
-    Future<ReadCountedResponse> page =
-        AdminServiceGrpc.newFutureStub(connection.channel())
-            .withDeadlineAfter(PREFETCH_TIMEOUT)
-            .readCounted(request);
+  /** Starts an idempotent call. The result waits for it, and retries if that attempt has failed. */
+  <Q, R> Supplier<R> start(MethodDescriptor<Q, R> method, Q request) {
+    Future<R> first =
+        ClientCalls.futureUnaryCall(
+            connection
+                .channel()
+                .newCall(method, CallOptions.DEFAULT.withDeadlineAfter(FIRST_ATTEMPT_TIMEOUT)),
+            request);
     return () -> {
       try {
-        return Futures.getUnchecked(page);
+        return Futures.getUnchecked(first);
       } catch (UncheckedExecutionException failed) {
-        return call(admin -> admin.readCounted(request));
+        return call(
+            admin ->
+                ClientCalls.blockingUnaryCall(
+                    admin.getChannel(), method, admin.getCallOptions(), request));
       }
     };
   }

@@ -39,6 +39,7 @@ final class ArchiveHistory {
   private final Map<Long, NamespaceDefinition> definitions = new HashMap<>();
   private final ArchiveCommit last;
   private boolean lacksJournalPositions;
+  private boolean lacksOrigins;
 
   ArchiveHistory(Archive archive, long first, ArchiveCommit last) throws IOException {
     this.last = last;
@@ -71,6 +72,7 @@ final class ArchiveHistory {
     }
     lacksJournalPositions |=
         !commit.hasSummary() && commit.getRows() + commit.getChangesCount() > 0;
+    lacksOrigins |= commit.getRows() > 0 && !commit.getSummary().getHasOrigins();
     changes.addAll(commit.getChangesList());
     definitions.put(commit.getNamespace().getUid(), commit.getNamespace());
   }
@@ -103,6 +105,11 @@ final class ArchiveHistory {
   /** Whether 0.6.0 has written some of it. */
   boolean lacksJournalPositions() {
     return lacksJournalPositions;
+  }
+
+  /** Whether a release before 0.8.0 has written some of its rows. */
+  boolean lacksOrigins() {
+    return lacksOrigins;
   }
 
   /** Describes the time before the archive, and the time of its gaps. */

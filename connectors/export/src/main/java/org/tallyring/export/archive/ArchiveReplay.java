@@ -7,9 +7,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.tallyring.client.RecordTotals;
-import org.tallyring.client.SourceRecorder;
-import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
@@ -21,6 +18,7 @@ import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.storage.ObjectStore;
 
 /**
@@ -35,8 +33,8 @@ public final class ArchiveReplay {
   /**
    * The options of a replay.
    *
-   * @param withSources whether a recovery includes the rows that were recorded with source
-   *     positions
+   * @param withSources whether a recovery includes the rows of sources even if the archive lacks
+   *     some of their positions
    */
   public record Settings(ReplayPeriod period, boolean withSources) {}
 
@@ -49,6 +47,7 @@ public final class ArchiveReplay {
   private record Work(
       ArchiveHistory history,
       RowSelection selection,
+      long targetUid,
       String source,
       ReplayedPositions positions,
       long complete,
@@ -109,7 +108,7 @@ public final class ArchiveReplay {
         deletions.apply(work.positions.highest(), work.outdated, recovers);
       }
       try {
-        return count(work, prepared, deletions);
+        return count(cluster, work, prepared, deletions);
       } finally {
         // The next run may not read these commits again.
         work.selection.omissions().forEach(target.notes());
@@ -129,6 +128,7 @@ public final class ArchiveReplay {
     return new Work(
         recovery.history(),
         recovery,
+        existing.getUid(),
         source,
         positions,
         positions.of(settings.period.part(recovery.name())).highest(),
@@ -189,7 +189,14 @@ public final class ArchiveReplay {
             .collect(Collectors.toSet());
     ArchiveHistory history =
         new ArchiveHistory(archive, Math.min(first, reached.getNumber()), last);
-    return new Work(history, new Recount(history), sourceOf(last), positions, complete, outdated);
+    return new Work(
+        history,
+        new Recount(history),
+        existing.getUid(),
+        sourceOf(last),
+        positions,
+        complete,
+        outdated);
   }
 
   /** The commit that has a position; the last one if there is none. */
@@ -200,7 +207,8 @@ public final class ArchiveReplay {
             archive.search(last.getNumber(), commit -> commit.getNextPosition() > position));
   }
 
-  private Replay.Totals count(Work work, NamespaceDefinition prepared, ReplayDeletions deletions)
+  private Replay.Totals count(
+      ArchiveCalls cluster, Work work, NamespaceDefinition prepared, ReplayDeletions deletions)
       throws IOException {
     ReplayPeriod period = settings.period;
     String part = period.part(work.selection.name());
@@ -224,48 +232,59 @@ public final class ArchiveReplay {
             Namespaces.eventIdHorizonMillis(prepared),
             work.positions.highest(),
             row -> row.position() < start || isUnsent.test(row) || !work.outdated.isEmpty());
-    try (TallyringClient client =
-            target
-                .client()
-                .onFailure(
-                    failure ->
-                        rejections.add(
-                            failure.increment().toString(),
-                            String.valueOf(failure.cause().getMessage())))
-                .build();
-        SourceRecorder source = client.source(work.source)) {
-      if (source.countsId() != prepared.getUid()) {
-        throw ConnectorException.failed(
-            "namespace " + target.namespace() + " has just been replaced. Run the replay again");
-      }
+    try (EventSink sink = sink(cluster, work, prepared, part)) {
       Set<String> refilled =
           work.selection instanceof Recount ? prepared.getDeletedMetricsMap().keySet() : Set.of();
       EventSender sender =
-          new EventSender(source, part, counted, prepared, refilled, ids, rejections);
+          new EventSender(
+              sink, work.selection.positionChanges(), counted, prepared, refilled, ids, rejections);
       for (int i = 0; i < files.size(); i++) {
+        sender.beginFile(files.get(i).lastRow());
         read(
             files.get(i),
             counted,
             row -> {
-              if (work.selection.isRestored(row)) {
-                restored++;
-              } else if (isUnsent.test(row) || !work.selection.includes(row) || !sender.add(row)) {
-                leftOut++;
-              }
+              send(row, work.selection, deletions, sender);
               progress.accept(++read, total);
             });
         sender.endFile((i + 1 < files.size() ? files.get(i + 1).start() : end) - 1);
       }
-      ids.report(source.totals().duplicate(), target.notes());
-      if (sender.hasUndoneSamples()) {
-        target.notes().accept("sampling errors are too high where sampled increments were undone");
-      }
-      RecordTotals sent = source.totals();
-      if (work.selection instanceof Recovery) {
-        deletions.markApplied(source, part);
-      }
+      sender.endFile(end - 1);
+      sink.finish(deletions);
+      ids.report(sink.duplicates(), target.notes());
       return new Replay.Totals(
-          sent.applied(), sent.duplicate() + restored, leftOut, 0, null, false, null);
+          sink.applied(), sink.duplicates() + restored, leftOut, 0, null, false, null);
+    }
+  }
+
+  private EventSink sink(
+      ArchiveCalls cluster, Work work, NamespaceDefinition prepared, String part) {
+    if (work.selection instanceof Recount) {
+      return new RecountSink(target, prepared.getUid(), work.source, part, rejections);
+    }
+    return new RecoverySink(
+        cluster,
+        prepared,
+        work.history.last(),
+        SourcePart.newBuilder()
+            .setSource(work.source)
+            .setPart(part)
+            .setNamespaceUid(work.targetUid)
+            .build(),
+        work.positions.of(part));
+  }
+
+  private void send(
+      ArchivedRow row, RowSelection selection, ReplayDeletions deletions, EventSender sender) {
+    if (selection.isRestored(row)) {
+      restored++;
+    } else if (!selection.includes(row, settings.period.contains(row))) {
+      leftOut++;
+    } else if (deletions.isDeleted(row)) {
+      sender.skip(row);
+      leftOut++;
+    } else if (!sender.add(row)) {
+      leftOut++;
     }
   }
 

@@ -22,6 +22,8 @@ import org.tallyring.proto.internal.v1.ArchivedChange;
 import org.tallyring.proto.internal.v1.ArchivedRange;
 import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.recording.CountedRow;
+import org.tallyring.proto.recording.SourceOrigins;
+import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CountedChange;
 import org.tallyring.proto.v1.HoldJournalRequest;
 import org.tallyring.proto.v1.HoldJournalResponse;
@@ -30,6 +32,7 @@ import org.tallyring.proto.v1.LoggedKeyDeletion;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ReadCountedRequest;
 import org.tallyring.proto.v1.ReadCountedResponse;
+import org.tallyring.proto.v1.SourceOrigin;
 import org.tallyring.proto.v1.Topology;
 
 /**
@@ -266,7 +269,8 @@ final class ArchiveWriter {
   }
 
   private Supplier<ReadCountedResponse> read(int range, JournalCursor from) {
-    return cluster.prefetch(
+    return cluster.start(
+        AdminServiceGrpc.getReadCountedMethod(),
         ReadCountedRequest.newBuilder()
             .setRangeId(range)
             .setNamespace(settings.namespace())
@@ -292,6 +296,10 @@ final class ArchiveWriter {
         for (CountedRow row : CountedRow.of(change)) {
           file = file == null ? new EventFileWriter(hour) : file;
           file.write(new EventFileWriter.Row(nextPosition(), range, change, row));
+        }
+        for (SourceOrigin origin : SourceOrigins.afterRows(change.getBatch().getRows())) {
+          changeBytes += origin.getSerializedSize();
+          added.apply(Archive.SOURCE_POSITION).setOrigin(origin);
         }
       }
       case KEYS_DELETED -> {

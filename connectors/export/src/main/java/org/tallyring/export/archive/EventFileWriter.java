@@ -13,14 +13,17 @@ import java.time.Instant;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.apache.parquet.conf.PlainParquetConfiguration;
 import org.apache.parquet.hadoop.metadata.CompressionCodecName;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.export.SnappyCodec;
 import org.tallyring.proto.internal.v1.RowSummary;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.v1.CountedChange;
 import org.tallyring.proto.v1.JournalPosition;
+import org.tallyring.proto.v1.SourceOrigin;
 import org.tallyring.topology.name.EventIdRules;
 
 /** Builds one Parquet file of an archive in memory. Later releases may only append columns. */
@@ -37,6 +40,11 @@ final class EventFileWriter {
   record Row(long position, int rangeId, CountedChange change, CountedRow counted) {
     JournalPosition entry() {
       return change.getCursor().getEntry();
+    }
+
+    /** A field of the row's origin; null if it has none. */
+    <T> @Nullable T ofOrigin(Function<SourceOrigin, @Nullable T> field) {
+      return counted.origin().getSource().isEmpty() ? null : field.apply(counted.origin());
     }
   }
 
@@ -107,7 +115,15 @@ final class EventFileWriter {
         .withField("source", FieldTypes.STRING, row -> Strings.emptyToNull(row.counted.source()))
         .withField("journal_segment", FieldTypes.LONG.notNull(), row -> row.entry().getSegment())
         .withField("journal_entry", FieldTypes.LONG.notNull(), row -> row.entry().getEntry())
-        .withField("journal_part", integer, row -> row.entry().getPart());
+        .withField("journal_part", integer, row -> row.entry().getPart())
+        .withField("origin_source", FieldTypes.STRING, row -> row.ofOrigin(SourceOrigin::getSource))
+        .withField("origin_part", FieldTypes.STRING, row -> row.ofOrigin(SourceOrigin::getPart))
+        .withField(
+            "origin_position", FieldTypes.LONG, row -> row.ofOrigin(SourceOrigin::getPosition))
+        .withField(
+            "origin_ordinal", FieldTypes.INTEGER, row -> row.ofOrigin(SourceOrigin::getOrdinal))
+        .withField(
+            "origin_range", FieldTypes.STRING, row -> row.ofOrigin(ArchivedRow::originRange));
   }
 
   void write(Row row) throws IOException {
@@ -129,6 +145,7 @@ final class EventFileWriter {
         .setMinEventMillis(eventMillis.getMin())
         .setMaxEventMillis(eventMillis.getMax())
         .addAllNamespaceUids(uids)
+        .setHasOrigins(true)
         .build();
   }
 

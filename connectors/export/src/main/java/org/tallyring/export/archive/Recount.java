@@ -26,14 +26,20 @@ record Recount(ArchiveHistory history) implements RowSelection {
   }
 
   @Override
-  public boolean includes(ArchivedRow row) {
-    return row.namespaceUid() == definition().getUid()
+  public boolean includes(ArchivedRow row, boolean isInPeriod) {
+    return isInPeriod
+        && row.namespaceUid() == definition().getUid()
         && row.metricVersion() >= definition().getDeletedMetricsOrDefault(row.metric(), 0);
   }
 
   @Override
   public boolean includes(ArchivedChange deletion) {
     return deletion.getNamespaceUid() == definition().getUid();
+  }
+
+  @Override
+  public List<ArchivedChange> positionChanges() {
+    return List.of();
   }
 
   @Override

@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.internal.v1.ArchiveCommit;
@@ -36,7 +35,6 @@ final class Recovery implements RowSelection {
       Comparator.comparingLong(JournalPosition::getSegment)
           .thenComparingLong(JournalPosition::getEntry)
           .thenComparingInt(JournalPosition::getPart);
-  private static final int MAX_NAMED_SOURCES = 20;
   private static final String ADVICE =
       "Nothing was counted. Restore a later backup, or recount into another namespace with --create";
 
@@ -53,7 +51,7 @@ final class Recovery implements RowSelection {
   private final Map<Long, List<JournalPosition>> path = new HashMap<>();
 
   private final long lastUid;
-  private final Set<String> sources = new TreeSet<>();
+  private final RecoveredSources sources;
   private long discarded;
 
   /** Fails unless the archive can tell what the target has. */
@@ -102,6 +100,11 @@ final class Recovery implements RowSelection {
           "tally 0.6.0 has archived increments since its backup, without their journal positions");
     }
     lastUid = choosePath();
+    sources =
+        new RecoveredSources(
+            ArchiveReplay.sourceOf(last),
+            !history.lacksOrigins() && gaps().isEmpty(),
+            settings.withSources());
   }
 
   private ConnectorException unknown(String reason) {
@@ -180,7 +183,7 @@ final class Recovery implements RowSelection {
 
   @Override
   public String name() {
-    return Long.toString(lastUid);
+    return lastUid + (sources.areForced() ? "+sources" : "");
   }
 
   @Override
@@ -195,22 +198,28 @@ final class Recovery implements RowSelection {
   }
 
   @Override
-  public boolean includes(ArchivedRow row) {
+  public boolean includes(ArchivedRow row, boolean isInPeriod) {
     if (!isOnPath(row.namespaceUid(), row.rangeId(), row.entry())) {
-      discarded += origin.getUidsList().indexOf(row.namespaceUid()) > 0 ? 0 : 1;
+      discarded += isInPeriod && origin.getUidsList().indexOf(row.namespaceUid()) <= 0 ? 1 : 0;
       return false;
     }
-    // The restore has reset the source's positions, so its reader sends the row again.
-    if (!settings.withSources()
-        && !row.source().isEmpty()
-        && !row.source().startsWith(ArchiveReplay.sourceOf(history.last()))) {
-      if (sources.size() < MAX_NAMED_SOURCES) {
-        sources.add(row.source());
-      }
-      return false;
-    }
+    return sources.includes(row, isInPeriod) && isOfTargetMetric(row);
+  }
+
+  /** The rows of a deleted metric count only if the target still has that metric. */
+  private boolean isOfTargetMetric(ArchivedRow row) {
     return row.metricVersion() >= definition().getDeletedMetricsOrDefault(row.metric(), 0)
-        || Namespaces.metric(target, row.metric()).isPresent();
+        || (Namespaces.metric(target, row.metric()).isPresent()
+            && row.metricVersion() >= target.getDeletedMetricsOrDefault(row.metric(), 0));
+  }
+
+  @Override
+  public List<ArchivedChange> positionChanges() {
+    return history.changes(Archive.SOURCE_POSITION).stream()
+        .filter(
+            change -> isOnPath(change.getNamespaceUid(), change.getRangeId(), change.getEntry()))
+        .filter(change -> sources.areRecovered())
+        .toList();
   }
 
   @Override
@@ -219,17 +228,18 @@ final class Recovery implements RowSelection {
         && isBeforeEnd(deletion);
   }
 
+  private List<String> gaps() {
+    return ArchiveHistory.gaps(
+        history.changes(Archive.GAP).stream()
+            .filter(
+                gap ->
+                    !isComparable || ORDER.compare(gap.getEntry(), cut.get(gap.getRangeId())) > 0)
+            .toList());
+  }
+
   @Override
   public List<String> omissions() {
-    List<String> omissions =
-        new ArrayList<>(
-            ArchiveHistory.gaps(
-                history.changes(Archive.GAP).stream()
-                    .filter(
-                        gap ->
-                            !isComparable
-                                || ORDER.compare(gap.getEntry(), cut.get(gap.getRangeId())) > 0)
-                    .toList()));
+    List<String> omissions = new ArrayList<>(gaps());
     history.changes(Archive.DELETE_METRIC).stream()
         .filter(deletion -> Namespaces.metric(target, deletion.getMetric()).isPresent())
         .forEach(
@@ -242,11 +252,7 @@ final class Recovery implements RowSelection {
           "skipped %d increments that another restore discarded, or that followed the restore of an earlier backup"
               .formatted(discarded));
     }
-    if (!sources.isEmpty()) {
-      omissions.add(
-          "skipped the increments of sources, which count when you read them again: %s. Also repeat any --undo since the backup. If you cannot, restore again and replay with --with-sources"
-              .formatted(String.join(", ", sources)));
-    }
+    omissions.addAll(sources.omissions());
     return omissions;
   }
 }

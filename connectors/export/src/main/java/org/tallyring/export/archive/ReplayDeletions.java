@@ -11,14 +11,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.tallyring.client.Increment;
-import org.tallyring.client.SourceRecorder;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.internal.v1.ArchiveCommit;
 import org.tallyring.proto.internal.v1.ArchivedChange;
 import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -131,31 +128,11 @@ final class ReplayDeletions {
     }
   }
 
-  /**
-   * Moves a recovery's position past the deletions that no row has followed. Another run would
-   * otherwise repeat them, and remove what the keys have counted since. Only a row can carry a
-   * position, so this counts a key of its own, and deletes it again.
-   */
-  void markApplied(SourceRecorder source, String part) {
-    if (deletions.isEmpty()) {
-      return;
-    }
-    String marker = ArchiveReplay.sourceOf(last);
-    long position = deletions.get(deletions.size() - 1).getPosition();
-    if (source.highestPositions(null).getOrDefault(part, ReplayedPositions.NOTHING) < position) {
-      MetricDefinition metric = target.getMetrics(0);
-      Increment.Builder row = Increment.builder(metric.getName(), marker).user(marker);
-      source.record(
-          part, position, (Values.areKeptBy(metric) ? row.value(0) : row.delta(1)).build());
-      source.flush();
-    }
-    // An interrupted run may have left it.
-    DeleteKeysRequest request =
-        DeleteKeysRequest.newBuilder()
-            .setNamespace(target.getName())
-            .addKeys(ByteString.copyFromUtf8(marker))
-            .build();
-    cluster.call(admin -> admin.deleteKeys(request));
+  /** The position of the last deletion, if there is one. */
+  long lastPosition() {
+    return deletions.isEmpty()
+        ? ReplayedPositions.NOTHING
+        : deletions.get(deletions.size() - 1).getPosition();
   }
 
   private void scan(long upTo, Predicate<ArchivedRow> isDeleted) throws IOException {

@@ -10,7 +10,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.internal.v1.ArchiveCommit;
-import org.tallyring.proto.recording.CountedRow;
 
 /**
  * Decides which event ids a replay sends: those that are still within the target's horizon, each
@@ -67,8 +66,8 @@ final class ReplayedIds {
     }
     used = used == null ? load() : used;
     boolean isFirst = used.put(identity(row));
-    // A restored target has the id of the undone event from its backup, and keeps it.
-    if (row.kind().equals(CountedRow.UNDO)) {
+    // The target of a recount keeps the id of an undone event.
+    if (row.isUndo()) {
       return false;
     }
     dropped += isFirst || row.position() <= counted ? 0 : 1;

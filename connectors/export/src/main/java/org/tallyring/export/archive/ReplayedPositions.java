@@ -16,6 +16,11 @@ record ReplayedPositions(List<SourcePosition> positions) {
         positions.stream().filter(each -> each.getPart().equals(part)).toList());
   }
 
+  ReplayedPositions inRange(int rangeId) {
+    return new ReplayedPositions(
+        positions.stream().filter(each -> each.getRangeId() == rangeId).toList());
+  }
+
   long highest() {
     return positions.stream()
         .flatMap(
@@ -47,7 +52,7 @@ record ReplayedPositions(List<SourcePosition> positions) {
       ReplayPeriod earlier = ReplayPeriod.ofPart(position.getPart());
       if (!earlier.part(name).equals(position.getPart())) {
         throw ConnectorException.failed(
-            "the archive has a restore that the last replay into this namespace did not follow. Restore the backup again, and then replay");
+            "the last replay into this namespace did not follow a restore that the archive has, or differed in --with-sources. Restore the backup again, and then replay");
       }
       if (recovers && !earlier.equals(period)) {
         throw ConnectorException.failed(

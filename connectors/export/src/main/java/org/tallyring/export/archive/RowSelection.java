@@ -16,10 +16,13 @@ interface RowSelection {
   /** Whether the target got a row from its backup. */
   boolean isRestored(ArchivedRow row);
 
-  /** Whether a row counts, unless its key was deleted. */
-  boolean includes(ArchivedRow row);
+  /** Whether a row counts, unless its key was deleted. Gets the rows in order. */
+  boolean includes(ArchivedRow row, boolean isInPeriod);
 
   boolean includes(ArchivedChange deletion);
+
+  /** The changes of source positions that the target needs, in order. */
+  List<ArchivedChange> positionChanges();
 
   /** Says which counts the rows that it has seen do not add up to. */
   List<String> omissions();

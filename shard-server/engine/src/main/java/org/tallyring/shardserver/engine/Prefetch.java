@@ -85,6 +85,7 @@ public final class Prefetch {
       boolean all =
           definition.getRevision() > namespace.definitionRevision()
               || columns.hasQuotas()
+              || columns.recovered() != null
               || state.time.aheadUids().contains(namespace.uid())
               || definition.getRulesCount() > 0
               || KeyRemoval.expiresKeysAt(namespace, columns.highestTimeMillis(batch));

@@ -408,6 +408,9 @@ public final class RangeEngine {
     } catch (InvalidProtocolBufferException malformed) {
       throw new IllegalStateException("the journal holds a batch that cannot be read", malformed);
     }
+    if (!state.history.has(Feature.RECOVERED_BATCHES)) {
+      columns.ignoreRecovered();
+    }
   }
 
   /**

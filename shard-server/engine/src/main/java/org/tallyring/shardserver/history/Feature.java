@@ -47,14 +47,10 @@ public enum Feature {
   SPAN_DECREMENTS(7),
   /** Nothing expires by unconfirmed time, and journal time can return. */
   CONFIRMED_TIME(7),
-  /** Named snapshots record their journal positions, and restored namespaces their origin. */
-  LINEAGE(7),
-
-  /** Ledgers can have five replicas, of which three acknowledge. */
-  FIVE_REPLICAS(7),
-
   /** Incidents span windows and stay out of the usual count, and rules can be in percent of it. */
-  LASTING_INCIDENTS(7);
+  LASTING_INCIDENTS(7),
+  /** Recovered batches restore source positions, and a restore completes a finished undo. */
+  RECOVERED_BATCHES(8);
 
   private final int format;
 

@@ -10,7 +10,7 @@ public final class StorageFormat {
   public static final int INITIAL = 2;
 
   /** The format of the previous release, and so the oldest that this release writes. */
-  public static final int OLDEST_WRITTEN = 6;
+  public static final int OLDEST_WRITTEN = 7;
 
   /** The oldest format whose release can restore a backup of this one. */
   public static final int OF_BACKUPS = 6;

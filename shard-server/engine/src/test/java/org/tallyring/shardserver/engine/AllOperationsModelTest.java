@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -34,7 +35,10 @@ import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RecoveredOrigins;
 import org.tallyring.proto.v1.SlidingWindow;
+import org.tallyring.proto.v1.SourceOrigin;
 import org.tallyring.proto.v1.WhenFull;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.ModelCounts.Hit;
@@ -117,6 +121,7 @@ class AllOperationsModelTest {
             this::passTime,
             this::stepClock,
             this::importFile,
+            this::recoverFile,
             this::undo,
             this::deleteKeys,
             this::deleteFromMetric,
@@ -319,6 +324,33 @@ class AllOperationsModelTest {
           hit -> model.add(hit, now, HORIZON + cluster.unconfirmedMillis));
     }
 
+    /** Recovers a file, twice, together with a row of a wrong clock. */
+    private void recoverFile() {
+      String part = "file-" + now + "-" + random.nextInt();
+      String metric = pick(METRICS);
+      List<Hit> hits = Stream.generate(() -> draw(metric, "", 5 * DAY)).limit(6).toList();
+      files.put(part, hits);
+      List<Hit> archived = new ArrayList<>(hits);
+      archived.add(new Hit(metric, key(), now + 100_000 * DAY, 1, "", ""));
+      SourceOrigin.Builder origin =
+          SourceOrigin.newBuilder().setSource("import").setPart(part).setMetric(metric);
+      if (random.nextBoolean()) {
+        origin.setNamespace("other").setRangeCount(1);
+      }
+      Consumer<RecordBatch.Builder> asRecovered =
+          batch -> {
+            RecoveredOrigins.Builder recovered = batch.getRecoveredBuilder().addOrigins(origin);
+            for (int row = 0; row < batch.getKeyLengthsCount(); row++) {
+              long position =
+                  batch.getSourceParts(0).getBasePosition() + batch.getPositionOffsets(row);
+              recovered.addPositionsBuilder().setRow(row).setPosition(position);
+            }
+          };
+      String inArchive = "archive-" + part;
+      send(archived, inArchive, false, asRecovered, hit -> model.add(hit, now, HORIZON));
+      send(archived, inArchive, false, asRecovered, hit -> false);
+    }
+
     private List<Hit> rowsOf(String part) {
       return Objects.requireNonNull(files.get(part));
     }
@@ -339,8 +371,17 @@ class AllOperationsModelTest {
           now);
     }
 
-    /** Sends one batch to each range, and compares its duplicates with the model's. */
     private void send(List<Hit> hits, @Nullable String part, boolean undo, Predicate<Hit> counts) {
+      send(hits, part, undo, batch -> {}, counts);
+    }
+
+    /** Sends one batch to each range, and compares its duplicates with the model's. */
+    private void send(
+        List<Hit> hits,
+        @Nullable String part,
+        boolean undo,
+        Consumer<RecordBatch.Builder> change,
+        Predicate<Hit> counts) {
       for (int range = 0; range < cluster.ranges(); range++) {
         Batches batch = Batches.batch().acceptedAt(now);
         List<Integer> duplicates = new ArrayList<>();
@@ -381,7 +422,7 @@ class AllOperationsModelTest {
                           .addAllSampleWeights(weights)
                           .getSourcePartsBuilderList()
                           .forEach(each -> each.setUndo(undo)));
-          record(range, accepted, duplicates, corrected);
+          record(range, Batches.changed(accepted, change), duplicates, corrected);
         }
       }
     }

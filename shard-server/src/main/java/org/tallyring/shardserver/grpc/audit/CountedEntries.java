@@ -123,7 +123,7 @@ final class CountedEntries {
     ByteString rows = skipped.remove(change.getCursor());
     RecordBatch batch = parse(RecordBatch.parser(), accepted.getBatch());
     if (!batch.getNamespace().equals(namespace)
-        || batch.getKeyLengthsCount() == 0
+        || (batch.getKeyLengthsCount() == 0 && !batch.hasRecovered())
         || ByteString.EMPTY.equals(rows)) {
       return;
     }

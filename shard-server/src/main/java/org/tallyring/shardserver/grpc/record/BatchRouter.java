@@ -9,11 +9,14 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RecordRecoveredRequest;
+import org.tallyring.proto.v1.RecordRecoveredResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.RangeHandle;
 import org.tallyring.shardserver.ownership.RangeState;
@@ -85,7 +88,42 @@ public final class BatchRouter {
 
   /** Routes a batch from a producer. */
   CompletableFuture<RecordStreamResponse> route(ByteString session, ReceivedBatch batch) {
+    if (batch.recovered()) {
+      return refused(
+          session,
+          batch,
+          Errors.invalid(
+              ErrorReason.ERROR_REASON_BAD_BATCH,
+              "recovered",
+              "recovered: set (expected: only in AdminService.RecordRecovered)"));
+    }
     return route(session, batch, true);
+  }
+
+  /** Routes a recovered batch from an admin, and fails unless it is applied. */
+  public CompletableFuture<RecordRecoveredResponse> recover(
+      RecordRecoveredRequest request, int format) {
+    ReceivedBatch batch = parse(request.getBatch());
+    // The caller is authorized only for the namespace of the request.
+    if (!batch.recovered() || !batch.namespace().equals(request.getNamespace())) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_BATCH,
+          "batch",
+          "batch: a batch must have `recovered`, and the namespace of its request");
+    }
+    if (!Feature.RECOVERED_BATCHES.isIn(format)) {
+      throw Errors.fromProto(BatchResponses.recoveryNeedsUpgrade().getError());
+    }
+    return route(request.getSessionId(), batch, true)
+        .thenApply(
+            response -> {
+              if (response.hasError()) {
+                throw Errors.fromProto(response.getError());
+              }
+              return RecordRecoveredResponse.newBuilder()
+                  .addAllDuplicateRows(response.getDuplicateRowsList())
+                  .build();
+            });
   }
 
   /** Routes a batch from another shard, without forwarding it again. */

@@ -11,6 +11,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RecoveredOrigins;
 import org.tallyring.proto.v1.SourcePart;
 
 /**
@@ -74,6 +75,7 @@ public final class BatchColumns {
 
   boolean returnsCounts;
   boolean blind;
+  @Nullable RecoveredOrigins recovered;
 
   final LabelColumn labelColumn = new LabelColumn();
 
@@ -129,6 +131,16 @@ public final class BatchColumns {
     }
   }
 
+  /** Null unless the rows are recovered from an archive. */
+  public @Nullable RecoveredOrigins recovered() {
+    return recovered;
+  }
+
+  /** Skips the field {@code recovered}, as the shards of storage formats before 8 did. */
+  public void ignoreRecovered() {
+    recovered = null;
+  }
+
   /** Resolves shared keys. A row with an invalid reference keeps its own empty key. */
   private void findKeyOwners() {
     int rows = keyLengths.size();
@@ -172,6 +184,7 @@ public final class BatchColumns {
     joined.clear();
     returnsCounts = false;
     blind = false;
+    recovered = null;
     labelColumn.clear();
     keyRows.clear();
     keyStarts.clear();

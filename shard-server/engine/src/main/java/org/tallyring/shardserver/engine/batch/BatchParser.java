@@ -8,6 +8,7 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RecoveredOrigins;
 import org.tallyring.proto.v1.SourcePart;
 
 /**
@@ -119,6 +120,10 @@ final class BatchParser {
       case RecordBatch.RETURN_COUNTS_FIELD_NUMBER << 3 | VARINT ->
           columns.returnsCounts = input.readBool();
       case RecordBatch.BLIND_FIELD_NUMBER << 3 | VARINT -> columns.blind = input.readBool();
+      case RecordBatch.RECOVERED_FIELD_NUMBER << 3 | BYTES ->
+          columns.recovered =
+              input.readMessage(
+                  RecoveredOrigins.parser(), ExtensionRegistryLite.getEmptyRegistry());
       case RecordBatch.POSITION_ORDINALS_FIELD_NUMBER << 3 | BYTES,
           RecordBatch.POSITION_ORDINALS_FIELD_NUMBER << 3 | VARINT ->
           columns.positionOrdinals.read(input, tag, bytes);

@@ -286,7 +286,7 @@ public final class BatchValidator {
     if (!overflows
         && time >= WindowLevel.MIN_TIME_MILLIS
         && time < WindowLevel.MAX_TIME_MILLIS
-        && time <= nowMillis + MAX_AHEAD_MILLIS) {
+        && (time <= nowMillis + MAX_AHEAD_MILLIS || columns.recovered != null)) {
       return null;
     }
     String unit = overflows ? null : EpochUnits.mistaken(time);

@@ -37,6 +37,10 @@ final class ColumnShapes {
 
   static @Nullable BatchViolation violation(BatchColumns columns) {
     int rows = columns.rows();
+    BatchViolation origins = OriginShapes.violation(columns);
+    if (origins != null || (rows == 0 && columns.recovered != null)) {
+      return origins;
+    }
     if (rows < 1 || rows > BatchValidator.MAX_ROWS) {
       return BatchViolation.of(
           ErrorReason.ERROR_REASON_BAD_SIZE,
@@ -223,7 +227,7 @@ final class ColumnShapes {
     return null;
   }
 
-  private static @Nullable String nameViolation(String field, String name) {
+  static @Nullable String nameViolation(String field, String name) {
     byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
     return KeyRules.violation(field, bytes, 0, bytes.length);
   }

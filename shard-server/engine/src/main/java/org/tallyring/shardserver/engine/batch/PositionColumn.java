@@ -73,7 +73,8 @@ public final class PositionColumn {
     idStart = idEnd;
     idEnd += EventIdColumn.isIn(columns) ? columns.eventIdLength(row) : 0;
     undone = null;
-    if (isUndo(columns, row)) {
+    // A recovered undo has a position of its own, in the archive.
+    if (isUndo(columns, row) && columns.recovered == null) {
       undone = known.own.undo(position);
       return undone == null;
     }
@@ -96,6 +97,10 @@ public final class PositionColumn {
 
   /** For an undo row, the number of key deletions before the original row was counted. */
   public OptionalInt deletionsBeforeUndone() {
+    if (columns.recovered != null && isUndo(columns, row)) {
+      // An archive has only the undo rows that counted.
+      return OptionalInt.of(Integer.MAX_VALUE);
+    }
     return undone == null
         ? OptionalInt.empty()
         : OptionalInt.of(undone.deletionsBefore(position(columns, row).position()));
@@ -137,7 +142,7 @@ public final class PositionColumn {
     return known;
   }
 
-  static RowPosition position(BatchColumns columns, int row) {
+  public static RowPosition position(BatchColumns columns, int row) {
     SourcePart part = columns.sourceParts().get(columns.sourceIndex(row));
     return new RowPosition(
         part.getBasePosition() + columns.positionOffsets.get(row, 0),

@@ -22,6 +22,7 @@ import org.tallyring.proto.v1.RecordBatch;
  * @param otherRequestFingerprint also identifies the request, unless it is 0
  * @param rejectionIsFinal whether a rejection of rows also applies to delayed attempts
  * @param blind whether the response must reveal no count
+ * @param recovered whether the rows have counted before, and are recovered from an archive
  */
 public record ReceivedBatch(
     ByteString bytes,
@@ -34,7 +35,8 @@ public record ReceivedBatch(
     long requestFingerprint,
     long otherRequestFingerprint,
     boolean rejectionIsFinal,
-    boolean blind) {
+    boolean blind,
+    boolean recovered) {
 
   private static final int VARINT = WireFormat.WIRETYPE_VARINT;
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -91,6 +93,7 @@ public record ReceivedBatch(
     long otherRequestFingerprint = 0;
     boolean rejectionIsFinal = false;
     boolean blind = false;
+    boolean recovered = false;
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
       switch (tag) {
         case RecordBatch.NAMESPACE_FIELD_NUMBER << 3 | BYTES ->
@@ -117,6 +120,10 @@ public record ReceivedBatch(
         case RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER << 3 | VARINT ->
             rejectionIsFinal = input.readBool();
         case RecordBatch.BLIND_FIELD_NUMBER << 3 | VARINT -> blind = input.readBool();
+        case RecordBatch.RECOVERED_FIELD_NUMBER << 3 | BYTES -> {
+          input.skipField(tag);
+          recovered = true;
+        }
         default -> BatchParser.skipField(input, tag);
       }
     }
@@ -131,7 +138,8 @@ public record ReceivedBatch(
         requestFingerprint,
         otherRequestFingerprint,
         rejectionIsFinal,
-        blind);
+        blind,
+        recovered);
   }
 
   private static int countValues(CodedInputStream input) throws IOException {

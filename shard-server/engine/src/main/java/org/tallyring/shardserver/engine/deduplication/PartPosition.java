@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.v1.CountedRows;
+import org.tallyring.proto.v1.SourceOrigin;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -19,6 +20,12 @@ public final class PartPosition {
 
   private record RestoredPosition(
       String namespace, KeyHash hash, RangeTable table, int rangeId, RowPosition position) {
+
+    boolean isOf(SourceOrigin origin) {
+      return rangeId == origin.getRangeId()
+          && table.rangeCount() == origin.getRangeCount()
+          && namespace.equals(origin.getNamespace());
+    }
 
     boolean covers(byte[] keys, int start, int length) {
       return table.rangeOf(hash.hash(keys, start, length)) == rangeId;
@@ -50,6 +57,12 @@ public final class PartPosition {
   /** Whether every counted row has been undone. */
   boolean isUndone() {
     return counted != null && counted.isUndoneUpTo(position);
+  }
+
+  static boolean isUndone(SnapshotSourcePosition stored) {
+    return stored.hasUndo()
+        && CountedPart.restore(stored.getUndo())
+            .isUndoneUpTo(new RowPosition(stored.getPosition(), stored.getOrdinal()));
   }
 
   void forbidUndo() {
@@ -86,6 +99,11 @@ public final class PartPosition {
     return highest;
   }
 
+  /** Whether a position has been counted for all keys. */
+  public boolean hasPassed(RowPosition at) {
+    return !at.isAfter(position);
+  }
+
   /** Whether a row of some key was counted at or after a position. */
   boolean hasReached(long at) {
     return position.position() >= at
@@ -100,6 +118,34 @@ public final class PartPosition {
         restoredPositions.removeIf(each -> !each.position.isAfter(to));
       }
     }
+  }
+
+  /**
+   * Restores the position of a recovered row, or of its undo. Like the rows of a restore, recovered
+   * ones cannot be undone, because deleted keys and expired event ids are not recovered.
+   */
+  void recover(SourceOrigin origin, RowPosition at) {
+    RowPosition known =
+        restoredPositions.stream()
+            .filter(each -> each.isOf(origin))
+            .map(RestoredPosition::position)
+            .findAny()
+            .orElse(position);
+    if (origin.getUndone() ? known.isAfter(at) : !at.isAfter(known)) {
+      return;
+    }
+    restoredPositions.removeIf(each -> each.isOf(origin));
+    counted = null;
+    if (origin.getUndone()) {
+      position = RowPosition.NOTHING;
+    } else {
+      add(origin.getNamespace(), origin.getRangeCount(), origin.getRangeId(), at);
+    }
+  }
+
+  /** Whether no key has a position. */
+  boolean isEmpty() {
+    return position.equals(RowPosition.NOTHING) && restoredPositions.isEmpty();
   }
 
   /** The number of stored positions. */
@@ -127,17 +173,21 @@ public final class PartPosition {
 
   void restore(SnapshotSourcePosition stored) {
     counted = stored.hasUndo() ? CountedPart.restore(stored.getUndo()) : null;
-    RowPosition restored = new RowPosition(stored.getPosition(), stored.getOrdinal());
-    if (stored.getRangeCount() == 0) {
-      advance(restored);
-    } else if (restored.isAfter(position)) {
+    add(
+        stored.getNamespace(),
+        stored.getRangeCount(),
+        stored.getRangeId(),
+        new RowPosition(stored.getPosition(), stored.getOrdinal()));
+  }
+
+  /** Adds the position of an original range, or of this one if the range count is 0. */
+  private void add(String namespace, int rangeCount, int rangeId, RowPosition at) {
+    if (rangeCount == 0) {
+      advance(at);
+    } else if (at.isAfter(position)) {
       restoredPositions.add(
           new RestoredPosition(
-              stored.getNamespace(),
-              new KeyHash(stored.getNamespace()),
-              new RangeTable(stored.getRangeCount()),
-              stored.getRangeId(),
-              restored));
+              namespace, new KeyHash(namespace), new RangeTable(rangeCount), rangeId, at));
     }
   }
 }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.MetricPosition;
+import org.tallyring.proto.v1.SourceOrigin;
 import org.tallyring.proto.v1.SourcePosition;
 
 /**
@@ -109,6 +110,38 @@ public final class SourcePositions {
           byMetric.values().removeIf(PartPosition::isUndone);
           return byMetric.isEmpty() ? null : byMetric;
         });
+  }
+
+  /** See {@link PartPosition#recover}. Returns false if the whole range had passed the position. */
+  public boolean recover(SourceOrigin origin, RowPosition at) {
+    Part part = new Part(origin.getSource(), origin.getPart());
+    PartPosition position = of(part, origin.getMetric());
+    boolean isNew = !position.hasPassed(at);
+    position.recover(origin, at);
+    if (position.isEmpty()) {
+      parts.computeIfPresent(
+          part,
+          (same, byMetric) -> {
+            byMetric.remove(origin.getMetric());
+            return byMetric.isEmpty() ? null : byMetric;
+          });
+    }
+    return isNew;
+  }
+
+  /**
+   * The positions that a restore retains. An undo fingerprint covers one range's rows, and a
+   * restore redistributes them.
+   *
+   * @param completesUndo whether to omit a position whose rows are all undone. Without its
+   *     fingerprint, nothing could reset it
+   */
+  public static List<SnapshotSourcePosition> forRestore(
+      List<SnapshotSourcePosition> stored, boolean completesUndo) {
+    return stored.stream()
+        .filter(each -> !(completesUndo && PartPosition.isUndone(each)))
+        .map(each -> each.toBuilder().clearUndo().build())
+        .toList();
   }
 
   /** Returns the rows that each of the metrics has counted from a part. */

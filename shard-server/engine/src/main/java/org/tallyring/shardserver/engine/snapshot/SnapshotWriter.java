@@ -31,6 +31,7 @@ import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
+import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
 import org.tallyring.shardserver.engine.state.DirectoryEntry;
 import org.tallyring.shardserver.engine.state.EngineState;
@@ -370,10 +371,8 @@ public final class SnapshotWriter {
   private void writeSources(List<SnapshotSourcePosition> positions) {
     SnapshotSources.Builder piece = SnapshotSources.newBuilder();
     int contentBytes = 0;
-    for (SnapshotSourcePosition stored : positions) {
-      // An undo fingerprint covers one range's rows, and a restore redistributes them.
-      SnapshotSourcePosition position =
-          wholeRange ? stored : stored.toBuilder().clearUndo().build();
+    for (SnapshotSourcePosition position :
+        wholeRange ? positions : SourcePositions.forRestore(positions, /* completesUndo= */ true)) {
       int needed = position.getSerializedSize() + KEY_LENGTH_BYTES + 1;
       if (contentBytes + needed > maxContentBytes && contentBytes > 0) {
         parts.now(SnapshotPiece.newBuilder().setSources(piece).build());

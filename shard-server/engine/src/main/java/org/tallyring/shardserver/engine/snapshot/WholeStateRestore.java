@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
-import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
@@ -79,8 +79,11 @@ public final class WholeStateRestore {
                 copy.getNamespaceBuilder().setUid(uid);
               } else if (piece.hasSources()) {
                 copy.getSourcesBuilder()
-                    .getPositionsBuilderList()
-                    .forEach(SnapshotSourcePosition.Builder::clearUndo);
+                    .clearPositions()
+                    .addAllPositions(
+                        SourcePositions.forRestore(
+                            piece.getSources().getPositionsList(),
+                            saved.history().has(Feature.RECOVERED_BATCHES)));
               }
               if (!piece.hasEvents()) {
                 chunk.write(copy.build());

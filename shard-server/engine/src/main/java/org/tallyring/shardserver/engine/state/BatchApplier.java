@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.RecoveredOrigins;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
@@ -63,6 +64,12 @@ public final class BatchApplier {
       activity.note(accepted.getActiveDaysMap(), namespace.keys());
       return 0;
     }
+    RecoveredOrigins origins = columns.recovered();
+    RecoveredBatch recovered =
+        origins == null ? null : new RecoveredBatch(namespace, columns, origins);
+    if (recovered != null) {
+      recovered.begin(accepted);
+    }
     stepwise = namespace.thresholds().hasRules() && state.history.has(Feature.INCIDENTS);
     if (!stepwise) {
       namespace.retention().advanceWatermark(columns.highestTimeMillis(accepted));
@@ -77,7 +84,7 @@ public final class BatchApplier {
     boolean[] slotless = slotless(namespace, columns);
     Deduplicator deduplicator =
         Deduplicator.isNeeded(columns)
-            ? new Deduplicator(namespace, columns, slotless, state.time.millis(), lookup)
+            ? new Deduplicator(namespace, columns, slotless, state.time.millis(), lookup, recovered)
             : null;
     int userOffset = 0;
     int loaded;
@@ -116,6 +123,9 @@ public final class BatchApplier {
     }
     if (stepwise) {
       namespace.retention().advanceWatermark(columns.highestTimeMillis(accepted));
+    }
+    if (recovered != null) {
+      recovered.end();
     }
     return absoluteSum;
   }

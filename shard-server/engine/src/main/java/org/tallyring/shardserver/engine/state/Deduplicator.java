@@ -25,6 +25,7 @@ final class Deduplicator {
   private final boolean[] slotless;
   private final int tick;
   private final @Nullable EventIdLookup lookup;
+  private final @Nullable RecoveredBatch recovered;
 
   /**
    * Resolving a whole block is faster, but would let a duplicate add a key or revive a deleted one.
@@ -51,7 +52,8 @@ final class Deduplicator {
       BatchColumns columns,
       boolean[] slotless,
       long journalTimeMillis,
-      @Nullable EventIdLookup lookup) {
+      @Nullable EventIdLookup lookup,
+      @Nullable RecoveredBatch recovered) {
     boolean withHistory = namespace.history().isEnabled();
     EventIds known = namespace.eventIds();
     this.namespace = namespace;
@@ -66,6 +68,7 @@ final class Deduplicator {
     this.slotless = ids == null || withHistory ? slotless : new boolean[0];
     this.tick = namespace.tickOf(journalTimeMillis);
     this.lookup = lookup;
+    this.recovered = recovered;
     boolean reservesSlots = namespace.history().has(Feature.RESERVED_SLOTS);
     this.slotlessChecksSlots = reservesSlots;
     this.oneByOne =
@@ -119,6 +122,9 @@ final class Deduplicator {
     EventId id = ids == null ? null : ids.next();
     if (positions != null
         && positions.nextIsCounted(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i))) {
+      return false;
+    }
+    if (recovered != null && recovered.isAlreadyRead(row)) {
       return false;
     }
     OptionalInt undone =

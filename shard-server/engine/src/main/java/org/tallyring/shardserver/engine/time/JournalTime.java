@@ -24,6 +24,7 @@ public final class JournalTime {
   private long incrementsBeforeJump;
   private long returnedToMillis;
   private long misdatedIncrements;
+  private long expiryCapMillis = Long.MAX_VALUE;
   private final SortedSet<Long> aheadUids = new TreeSet<>();
 
   public long millis() {
@@ -82,7 +83,12 @@ public final class JournalTime {
 
   /** The latest event time that may expire buckets and keys. */
   public long expiryLimitMillis() {
-    return confirmedMillis < millis ? confirmedMillis : Long.MAX_VALUE;
+    return Math.min(expiryCapMillis, confirmedMillis < millis ? confirmedMillis : Long.MAX_VALUE);
+  }
+
+  /** Lowers that limit for one batch, which must raise it to {@link Long#MAX_VALUE} again. */
+  public void capExpiry(long timeMillis) {
+    expiryCapMillis = timeMillis;
   }
 
   /**
@@ -92,7 +98,7 @@ public final class JournalTime {
   public long expiryLimitMillis(long retainedMillis) {
     return confirmedMillis - jumpedFromMillis < retainedMillis
         ? expiryLimitMillis()
-        : Long.MAX_VALUE;
+        : expiryCapMillis;
   }
 
   public SnapshotHead.Builder writeTo(SnapshotHead.Builder head) {
