@@ -28,7 +28,6 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
-import org.tallyring.systemtests.process.PreviousRelease;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Prerequisites;
@@ -66,7 +65,7 @@ final class WrongClockIT {
 
   @Test
   void aStepInEitherDirectionLosesNothing() throws IOException {
-    TallyProcess server = start(BuildPaths.jar(), "steps");
+    TallyProcess server = start("steps");
     createShop();
     Instant old = Instant.now().minus(Duration.ofDays(60));
     Instant recent = Instant.now().minus(Duration.ofDays(2));
@@ -79,7 +78,7 @@ final class WrongClockIT {
     assertThat(call("2s")).isEqualTo(KEYS);
     awaitStatus("CLOCK_JUMPED");
     server.kill9();
-    server = start(BuildPaths.jar(), "steps");
+    server = start("steps");
     write("views", "");
     shift(Duration.ZERO);
     write("views", "");
@@ -107,16 +106,16 @@ final class WrongClockIT {
   }
 
   @Test
-  void repairsWhatThePreviousReleaseLeftAhead() throws IOException {
-    TallyProcess server = start(PreviousRelease.jar(processes), "repair");
+  void repairsAClusterThatWasCreatedWhileItsClockWasAhead() throws IOException {
+    shift(YEAR);
+    TallyProcess server = start("repair");
     createShop();
     Instant before = Instant.now();
     write("views", "");
-    shift(YEAR);
     order("1");
     shift(Duration.ZERO);
     server.kill9();
-    server = start(BuildPaths.jar(), "repair");
+    server = start("repair");
     awaitStatus("JOURNAL_AHEAD");
 
     assertThat(tally.run("repair", "--time").stderr()).contains("4 of 4 ranges returned");
@@ -150,7 +149,8 @@ final class WrongClockIT {
     Files.write(shiftFile, seconds.array(), StandardOpenOption.CREATE);
   }
 
-  private TallyProcess start(Path jar, String data) {
+  private TallyProcess start(String data) {
+    Path jar = BuildPaths.jar();
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(Processes.startOptions(jar));

@@ -14,10 +14,10 @@ import org.tallyring.testkit.Waits;
 /** Builds the release from which a rolling upgrade must work, from the git history. */
 public final class PreviousRelease {
 
-  public static final String VERSION = "0.6.0";
-  public static final int STORAGE_FORMAT = 6;
+  public static final String VERSION = "0.7.0";
+  public static final int STORAGE_FORMAT = 7;
 
-  private static final String COMMIT = "24dd49169a076e391fc33b9b630826625a45b69f";
+  private static final String COMMIT = "2a1ca3da3bc0384a3ad54e2622413dff70c84e6a";
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(6);
 
   /** The program is moved last, so that an interrupted build is not reused. */
