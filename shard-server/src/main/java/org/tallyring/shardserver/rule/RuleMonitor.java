@@ -20,7 +20,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.event.Rules;
-import org.tallyring.proto.internal.v1.Incident;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.RuleChecked;
@@ -75,7 +74,7 @@ public final class RuleMonitor implements AutoCloseable {
   private final InstantSource clock;
   private final ScheduledExecutorService timer;
   private final ScheduledExecutorService thread;
-  private final UptimeTracker uptime = new UptimeTracker();
+  private final UptimeTracker uptime;
   private final AtomicBoolean sampling = new AtomicBoolean();
 
   /** The namespaces with rules that need checks. */
@@ -107,6 +106,7 @@ public final class RuleMonitor implements AutoCloseable {
     this.scanner = scanner;
     this.timer = timer;
     clock = shard.environment().clock();
+    uptime = new UptimeTracker(() -> shard.disks().get().isPresent());
     thread = LoggingScheduler.daemon(shard.id() + "-rules");
   }
 
@@ -147,11 +147,11 @@ public final class RuleMonitor implements AutoCloseable {
   }
 
   private void sample() {
-    uptime.sample(watch.view(), clock.millis());
     sampling.set(false);
     if (!watched.isEmpty() && !thread.isShutdown() && sampling.compareAndSet(false, true)) {
       var unused = timer.schedule(this::sample, 1, TimeUnit.SECONDS);
     }
+    uptime.sample(watch.view(), clock.millis());
   }
 
   /** Checks a rule that has just been stored. A failure is left to the next round. */
@@ -292,12 +292,12 @@ public final class RuleMonitor implements AutoCloseable {
       return false;
     }
     boolean ends = rule.getRecovery() || (Rules.isAnomaly(rule) && !counts.windows().format6());
-    List<Uptime> uptimes = Rules.isScheduled(rule) || ends ? recordUptime(range, state) : List.of();
+    List<Uptime> uptimes = Rules.isScheduled(rule) || ends ? recordUptime(range) : List.of();
     if (uptimes == null || (Rules.isDrop(rule) && uptime.at(clock.millis()).isEmpty())) {
       return false;
     }
     RuleChecked.Builder outcome = RuleChecked.newBuilder();
-    check.run(counts, state, new Downtime(uptimes), outcome);
+    check.run(counts, state, new Downtime(uptimes, uptime.outagesOf(namespace.getUid())), outcome);
     if (hasReturnedFrom(counts.windows().nowMillis())) {
       return false;
     }
@@ -329,9 +329,9 @@ public final class RuleMonitor implements AutoCloseable {
   }
 
   /** The uptimes, of which the last continues until now; null if the range is not served here. */
-  private @Nullable List<Uptime> recordUptime(RangeHandle range, RuleState state) {
+  private @Nullable List<Uptime> recordUptime(RangeHandle range) {
     List<Uptime> known = range.readAlerts(reads -> reads.rules().uptimes()).join();
-    Boolean observed = range.readAlerts(reads -> reads.rules().hasScheduledRule()).join();
+    Boolean observed = range.readAlerts(reads -> reads.rules().awaitsUptime()).join();
     if (known == null || observed == null) {
       return null;
     }
@@ -343,7 +343,7 @@ public final class RuleMonitor implements AutoCloseable {
           .toList();
     }
     // Without a rule, nothing has recorded the time since then. It was no outage.
-    if (!observed && !known.isEmpty() && isNewSince(state, knownUntil)) {
+    if (!observed && !known.isEmpty()) {
       current =
           current.toBuilder()
               .setStartMillis(Math.min(knownUntil, current.getStartMillis()))
@@ -356,13 +356,6 @@ public final class RuleMonitor implements AutoCloseable {
                 JournalEntry.newBuilder().setUptime(current).build(),
                 engine -> engine.reads().rules().uptimes())
             .join();
-  }
-
-  /** Whether a rule had no incident to follow when the last uptime was recorded. */
-  private static boolean isNewSince(RuleState state, long millis) {
-    return state.getIncidentsList().stream()
-        .filter(incident -> incident.getStatus() == Incident.Status.STATUS_OPEN)
-        .allMatch(incident -> incident.getStartMillis() > millis);
   }
 
   /**

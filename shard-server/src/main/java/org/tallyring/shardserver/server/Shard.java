@@ -160,6 +160,7 @@ public final class Shard implements AutoCloseable {
                     .announce(formats.announce(fixed.toBuilder()))
                     .mergeFrom(details.get())
                     .addAllUnwritableRanges(outages.unwritable())
+                    .addAllRestrictedNamespaceUids(outages.restricted())
                     .build());
     lifecycle = starting;
     coordination
@@ -234,6 +235,9 @@ public final class Shard implements AutoCloseable {
     if (ranges.openFailure().isPresent()) {
       // A shard that cannot open its ranges writes nothing, so only probes show that it is cut off.
       var unused = journals.reachesBookies();
+    }
+    if (outages.checkNamespaces(view, context.environment().memory())) {
+      registration.follow(view);
     }
     if (outages.check(view)) {
       if (outages.unwritable().isEmpty()) {

@@ -7,7 +7,10 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.memory.Restriction;
+import org.tallyring.shardserver.memory.StateMemory;
 
 /**
  * Finds the ranges that this shard owns and cannot write to. Their records in ZooKeeper still say
@@ -22,6 +25,7 @@ final class WriteOutages {
   private final IntPredicate isWritable;
   private Map<Integer, Integer> failedChecks = Map.of();
   private volatile List<Integer> unwritable = List.of();
+  private volatile List<Long> restricted = List.of();
 
   WriteOutages(String shardId, IntPredicate isWritable) {
     this.shardId = shardId;
@@ -46,6 +50,26 @@ final class WriteOutages {
             .map(Map.Entry::getKey)
             .toList();
     return !unwritable.equals(before);
+  }
+
+  /** Checks the namespaces with rules, and returns whether {@link #restricted} has changed. */
+  boolean checkNamespaces(ClusterView view, StateMemory memory) {
+    List<Long> before = restricted;
+    restricted =
+        memory.takesNewKeys()
+            ? List.of()
+            : view.namespaces().unsorted().stream()
+                .filter(namespace -> namespace.getRulesCount() > 0)
+                .map(NamespaceDefinition::getUid)
+                .filter(uid -> memory.restriction(uid) != Restriction.NONE)
+                .sorted()
+                .toList();
+    return !restricted.equals(before);
+  }
+
+  /** The uids of the namespaces whose rules must not take the shard's rejections for a drop. */
+  List<Long> restricted() {
+    return restricted;
   }
 
   List<Integer> unwritable() {

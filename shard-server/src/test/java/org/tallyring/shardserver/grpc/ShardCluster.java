@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -48,6 +49,7 @@ import org.tallyring.shardserver.controller.Rebalancer.Rebalancing;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.disk.DiskShortage;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.environment.SystemEnvironment;
@@ -117,6 +119,9 @@ final class ShardCluster {
   private final AtomicLong leaseNanos = new AtomicLong();
   private volatile long nowMillis = NOW;
 
+  /** What the shards know of the bookies' disks. */
+  volatile Optional<DiskShortage> disks = Optional.empty();
+
   /** The shards whose controllers received a rebalance request, with "dry" for a dry run. */
   final List<String> rebalanced = new CopyOnWriteArrayList<>();
 
@@ -184,7 +189,8 @@ final class ShardCluster {
                 environment.timer().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS),
             connection::currentEpoch,
             rangeId -> 0);
-    var context = new ShardContext(id, TABLE, settings, environment, meters, leases);
+    var context =
+        new ShardContext(id, TABLE, settings, environment, meters, leases).withDisks(() -> disks);
     ShardRanges held =
         new ShardRanges(
             context,

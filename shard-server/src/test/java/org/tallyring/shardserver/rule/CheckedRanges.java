@@ -3,6 +3,7 @@ package org.tallyring.shardserver.rule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.engine.Batches.NOON;
 
+import com.google.common.collect.Range;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -53,6 +54,7 @@ abstract class CheckedRanges {
           .addMetrics(MetricDefinition.newBuilder().setName("m"))
           .build();
   long now = NOON;
+  List<Range<Long>> outages = List.of();
   private long upSince = NOON;
 
   static ThresholdRule.Builder rule() {
@@ -118,7 +120,7 @@ abstract class CheckedRanges {
           RuleChecked.newBuilder().setNamespaceUid(Batches.UID).setRule(rule);
       checks
           .computeIfAbsent(id, range -> RuleCheck.of(rule, range))
-          .run(counts, state, new Downtime(states.uptimes()), outcome);
+          .run(counts, state, new Downtime(states.uptimes(), outages), outcome);
       if (!state.getProgress().hasStartedMillis()) {
         outcome.getProgressBuilder().setStartedMillis(now);
       }

@@ -6,6 +6,7 @@ import static org.tallyring.shardserver.engine.Batches.NOON;
 
 import com.google.protobuf.ByteString;
 import java.time.ZoneOffset;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.function.LongToDoubleFunction;
@@ -189,6 +190,36 @@ class LastingIncidentsTest extends CheckedRanges {
     load(now - 45 * HOUR, now - 30 * HOUR, 1_000, "a");
     load(now - 30 * HOUR, now - 27 * HOUR, 9_000, "a");
     assertThat(kinds()).containsExactly("exceeded", "recovered", "exceeded");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 9_000})
+  void theFirstIncrementAfterAWeekOffEndsNoIncident(long delta) {
+    load(now - 38 * DAY, now, 1_000, "a");
+    define(hourly().setAboveUsual(5).setLimit(100).setRecovery(true));
+    live(1, hour -> 9_000, "a");
+
+    restartAfter(7 * DAY);
+    hit("a", delta, now);
+
+    assertThat(alerts()).hasSize(1);
+    assertThat(open()).hasSize(1);
+    live(3, hour -> 1_000, "a");
+    assertThat(kinds()).containsExactly("exceeded", "recovered");
+    assertThat(events().get(1).getThresholdExceeded().getCount()).isPositive();
+  }
+
+  @Test
+  void aJournalOfFormat7ReplaysWithItsRecoveryAfterAWeekOff() {
+    Arrays.setAll(ranges, id -> new RangeEngine(id, HistoryFiles.NONE, 7));
+    load(now - 38 * DAY, now, 1_000, "a");
+    define(hourly().setAboveUsual(5).setLimit(100).setRecovery(true));
+    live(1, hour -> 9_000, "a");
+
+    now += 7 * DAY;
+    hit("a", 1, now);
+
+    assertThat(kinds()).containsExactly("exceeded", "recovered");
   }
 
   /** Open from 9:30 to 17:45, with a break from 12:30 to 13:30. */

@@ -12,8 +12,12 @@ import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.memory.HeapMonitor;
+import org.tallyring.shardserver.memory.StateMemory;
 
 final class WriteOutagesTest {
 
@@ -69,5 +73,36 @@ final class WriteOutagesTest {
   void theOutagesOfOtherShardsCount() {
     assertThat(outages.inCluster(view(Member.newBuilder().addUnwritableRanges(2).build())))
         .isEqualTo(1);
+  }
+
+  @Test
+  void reportsTheNamespacesWithRulesThatLackMemory() {
+    StateMemory memory = new StateMemory(new HeapMonitor(1L << 30, 1L << 30, () -> {}, () -> 0));
+    NamespaceDefinition.Builder shop = NamespaceDefinition.newBuilder().setName("shop").setUid(1);
+    shop.addRulesBuilder().setName("stopped");
+    ClusterView view =
+        ClusterView.of(
+            ClusterConfig.getDefaultInstance(),
+            new TreeMap<>(),
+            List.of(),
+            new Versioned<>(0, AssignmentTarget.getDefaultInstance()),
+            List.of(),
+            new TreeMap<>(
+                Map.of(
+                    "shop",
+                    shop.build(),
+                    "blog",
+                    NamespaceDefinition.newBuilder().setName("blog").setUid(2).build())));
+    assertThat(outages.checkNamespaces(view, memory)).isFalse();
+
+    memory.hold(this, new StateSize(1L << 30, 0));
+    assertThat(
+            List.of(outages.checkNamespaces(view, memory), outages.checkNamespaces(view, memory)))
+        .containsExactly(true, false);
+    assertThat(outages.restricted()).containsExactly(1L);
+
+    memory.release(this);
+    assertThat(outages.checkNamespaces(view, memory)).isTrue();
+    assertThat(outages.restricted()).isEmpty();
   }
 }

@@ -54,7 +54,9 @@ public enum Feature {
   FIVE_REPLICAS(7),
 
   /** Incidents span windows and stay out of the usual count, and rules can be in percent of it. */
-  LASTING_INCIDENTS(7);
+  LASTING_INCIDENTS(7),
+  /** An increment ends no incident with the windows of an outage that is not yet journaled. */
+  PENDING_OUTAGES(8);
 
   private final int format;
 

@@ -1,11 +1,17 @@
 package org.tallyring.shardserver.engine.event;
 
+import com.google.common.collect.Range;
 import java.util.List;
 import org.tallyring.proto.internal.v1.Uptime;
 import org.tallyring.topology.window.Interval;
 
-/** The times between the cluster's uptimes, in which increments may have been lost. */
-public record Downtime(List<Uptime> uptimes) {
+/**
+ * The times in which increments may have been lost.
+ *
+ * @param uptimes those of the cluster, between which it was down
+ * @param outages further times, which include their margins
+ */
+public record Downtime(List<Uptime> uptimes, List<Range<Long>> outages) {
 
   /** The time that it takes to notice an outage, and for clients to return after one. */
   public static final long MARGIN_MILLIS = 10_000;
@@ -33,6 +39,10 @@ public record Downtime(List<Uptime> uptimes) {
       long from = Math.max(startMillis, uptimes.get(i - 1).getEndMillis() - MARGIN_MILLIS);
       long to = Math.min(endMillis, uptimes.get(i).getStartMillis() + MARGIN_MILLIS);
       millis += (double) Math.max(0, to - from);
+    }
+    for (Range<Long> outage : outages) {
+      long from = Math.max(startMillis, outage.lowerEndpoint());
+      millis += (double) Math.max(0, Math.min(endMillis, outage.upperEndpoint()) - from);
     }
     return millis / (endMillis - startMillis);
   }

@@ -116,6 +116,21 @@ public final class RuleStates {
     return states.values().stream().anyMatch(state -> state.head.getProgress().hasStartedMillis());
   }
 
+  /**
+   * Whether a rule needed the uptimes when the last one was recorded. The time since then is an
+   * outage until another uptime covers it. Otherwise nothing has recorded that time.
+   */
+  public boolean awaitsUptime() {
+    return !uptimes.isEmpty()
+        && (hasScheduledRule()
+            || states.values().stream()
+                .flatMap(state -> state.incidents.stream())
+                .anyMatch(
+                    each ->
+                        each.getStatus() == Incident.Status.STATUS_OPEN
+                            && each.getStartMillis() <= uptimes.getLast().getEndMillis()));
+  }
+
   private State forWriting(String namespace, ThresholdRule rule) {
     State state = states.get(namespace, rule.getName());
     if (state == null) {

@@ -1,9 +1,11 @@
 package org.tallyring.shardserver.engine.state;
 
+import com.google.common.collect.Range;
 import java.util.List;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.Incident;
 import org.tallyring.proto.internal.v1.IncidentChange;
+import org.tallyring.proto.internal.v1.Uptime;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.query.usual.IncidentTracker;
 import org.tallyring.query.usual.WindowCounts;
@@ -12,6 +14,7 @@ import org.tallyring.shardserver.engine.event.Downtime;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -90,7 +93,7 @@ record KeyIncidents(BaselineEvaluator evaluator, MetricCounts metric, EventLog e
     WindowLevel level = SnapshotFormat.levelOf(rule().getWindowValue());
     BucketWidth width = metric.buckets().width();
     long from = Math.max(incident.getEndMillis(), metric.buckets().edge(level));
-    WindowCounts counts = counts(keySlot, new Downtime(states.uptimes()));
+    WindowCounts counts = counts(keySlot, downtime(states));
     int windows = 0;
     for (Interval window = width.window(level, width.endAtOrAfter(level, from));
         window.endMillis() <= untilMillis && windows < maxWindows;
@@ -111,6 +114,16 @@ record KeyIncidents(BaselineEvaluator evaluator, MetricCounts metric, EventLog e
       }
     }
     return windows;
+  }
+
+  /** After a restart, an increment can arrive before the owner has journaled its uptime. */
+  private Downtime downtime(RuleStates states) {
+    List<Uptime> uptimes = states.uptimes();
+    return new Downtime(
+        uptimes,
+        evaluator.namespace().history().has(Feature.PENDING_OUTAGES) && states.awaitsUptime()
+            ? List.of(Range.closed(uptimes.get(uptimes.size() - 1).getEndMillis(), Long.MAX_VALUE))
+            : List.of());
   }
 
   private WindowCounts counts(int keySlot, Downtime downtime) {
