@@ -14,6 +14,7 @@ import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.ScanColumn;
+import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.proto.namespace.Sampling;
@@ -66,7 +67,10 @@ final class ColumnReader {
     this.keys = counts.keys().size();
     this.matching = matching;
     this.checkpoint = checkpoint;
-    if (cells != null && (cells.kind() == MetricCells.Kind.VALUES) != hasValues()) {
+    // An extent reads no counts, so it works with any strategy.
+    if (cells != null
+        && scan.plan().getKind() != ScanPlan.Kind.KIND_EXTENT
+        && (cells.kind() == MetricCells.Kind.VALUES) != hasValues()) {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_STRATEGY,
           "metric",

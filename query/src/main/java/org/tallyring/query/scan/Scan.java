@@ -101,7 +101,8 @@ public final class Scan {
             plan.getZeros() || (plan.getColumnsCount() > 1 && plan.getKeysCount() == 0)
                 ? IntStream.of(0)
                 : IntStream.empty());
-    return deciding.anyMatch(column -> plan.getColumns(column).getMetric().equals(metric));
+    return plan.getKind() != ScanPlan.Kind.KIND_EXTENT
+        && deciding.anyMatch(column -> plan.getColumns(column).getMetric().equals(metric));
   }
 
   /** Whether the result is one ranking of keys, which a {@link RankedView} can hold. */
