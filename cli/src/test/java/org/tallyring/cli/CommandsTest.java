@@ -295,6 +295,7 @@ final class CommandsTest {
             "LIMIT     VALUE  USED",
             "max_rate  50000    12",
             "max_keys   1000   345");
+    assertThat(run("namespace", "describe", "shop").err()).contains("only 2 of 3 shards");
     assertThat(run("namespace", "describe", "shop", "--output", "tsv").outLines())
         .endsWith("max_rate\t50000\t12", "max_keys\t1000\t345");
     assertThat(run("namespace", "describe", "shop", "--output", "json").out())

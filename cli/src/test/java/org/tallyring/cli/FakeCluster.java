@@ -647,7 +647,13 @@ final class FakeCluster implements AutoCloseable {
     @Override
     public void getNamespaceUse(
         GetNamespaceUseRequest request, StreamObserver<GetNamespaceUseResponse> observer) {
-      observer.onNext(GetNamespaceUseResponse.newBuilder().setRate(12).setKeys(345).build());
+      observer.onNext(
+          GetNamespaceUseResponse.newBuilder()
+              .setRate(12)
+              .setKeys(345)
+              .setShardsTotal(3)
+              .setShardsIncluded(2)
+              .build());
       observer.onCompleted();
     }
 

@@ -71,6 +71,9 @@ final class DefinitionDocument {
         usage.put(limit.text(), limit.useIn(used));
       }
     }
+    if (used.getShardsIncluded() < used.getShardsTotal()) {
+      usage.put("shards_incomplete", used.getShardsTotal() - used.getShardsIncluded());
+    }
   }
 
   /** Returns the limits that the body sets to a number. */

@@ -138,6 +138,11 @@ public final class NamespaceCommand {
     GetNamespaceUseRequest request =
         GetNamespaceUseRequest.newBuilder().setNamespace(namespace.getName()).build();
     GetNamespaceUseResponse use = command.callAdmin(stub -> stub.getNamespaceUse(request));
+    if (use.getShardsIncluded() < use.getShardsTotal()) {
+      command.console.note(
+          "the usage is incomplete: only %s of %s shards have reported all their ranges"
+              .formatted(use.getShardsIncluded(), use.getShardsTotal()));
+    }
     Listing limits = new Listing("limits", "limit", "value", "used");
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       if (limit.isSet(namespace.getLimits())) {

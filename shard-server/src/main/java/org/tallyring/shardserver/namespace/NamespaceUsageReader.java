@@ -1,17 +1,24 @@
 package org.tallyring.shardserver.namespace;
 
-import java.util.ArrayList;
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Sets;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamespaceUse;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
+import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.RangeHandle;
 import org.tallyring.shardserver.ownership.ShardRanges;
@@ -44,25 +51,28 @@ public final class NamespaceUsageReader {
 
   /** The usage of namespaces on this shard, with the key counts read from each range. */
   public static CompletableFuture<TellUseResponse> here(ShardRanges ranges, List<Long> uids) {
-    List<CompletableFuture<long @Nullable []>> reads = new ArrayList<>();
+    Map<Integer, CompletableFuture<long @Nullable []>> reads = new LinkedHashMap<>();
     for (RangeHandle range : ranges.all()) {
-      reads.add(
+      reads.put(
+          range.rangeId(),
           range.read(
               engine -> uids.stream().mapToLong(uid -> engine.stats().keys((long) uid)).toArray()));
     }
-    return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(reads.values().toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
               TellUseResponse.Builder usage = TellUseResponse.newBuilder();
               for (int i = 0; i < uids.size(); i++) {
                 long keys = 0;
-                for (CompletableFuture<long @Nullable []> read : reads) {
+                for (CompletableFuture<long @Nullable []> read : reads.values()) {
                   long[] keyCounts = read.join();
                   keys += keyCounts == null ? 0 : keyCounts[i];
                 }
                 usage.addUses(ranges.quotas().of(uids.get(i)).use().setKeys(keys));
               }
-              return usage.build();
+              return usage
+                  .addAllRangeIds(Maps.filterValues(reads, read -> read.join() != null).keySet())
+                  .build();
             });
   }
 
@@ -112,15 +122,31 @@ public final class NamespaceUsageReader {
                   .thenCombine(
                       fromPeers(uid),
                       (own, others) -> {
-                        GetNamespaceUseResponse.Builder sum =
-                            GetNamespaceUseResponse.newBuilder()
-                                .setMetrics(namespace.getMetricsCount())
-                                .setShardsTotal(watch.view().members().size());
-                        add(sum, own.getUses(0));
-                        others.values().forEach(usage -> add(sum, usage.getUses(0)));
-                        return sum.build();
+                        others.put(shardId, own);
+                        return sum(others).setMetrics(namespace.getMetricsCount()).build();
                       });
             });
+  }
+
+  private GetNamespaceUseResponse.Builder sum(Map<String, TellUseResponse> byShard) {
+    GetNamespaceUseResponse.Builder sum = GetNamespaceUseResponse.newBuilder();
+    Multiset<Integer> read = HashMultiset.create();
+    for (TellUseResponse usage : byShard.values()) {
+      add(sum, usage.getUses(0));
+      read.addAll(usage.getRangeIdsList());
+    }
+    ClusterView view = watch.view();
+    Set<String> shards = new HashSet<>(Sets.union(view.members().keySet(), byShard.keySet()));
+    Set<String> included = new HashSet<>(byShard.keySet());
+    for (int rangeId = 0; rangeId < view.ranges().size(); rangeId++) {
+      RangeRecord range = view.ranges().get(rangeId);
+      // A moving range can be read nowhere, or twice. One that was never opened has no keys.
+      if (range.getEpoch() > 0 && read.count(rangeId) != 1) {
+        shards.add(range.getOwner());
+        included.remove(range.getOwner());
+      }
+    }
+    return sum.setShardsTotal(shards.size()).setShardsIncluded(included.size());
   }
 
   private static void add(GetNamespaceUseResponse.Builder sum, NamespaceUse use) {
@@ -128,7 +154,6 @@ public final class NamespaceUsageReader {
         .setKeys(sum.getKeys() + use.getKeys())
         .setWatchers(sum.getWatchers() + use.getWatchers())
         .setBytesInFlight(sum.getBytesInFlight() + use.getBytesInFlight())
-        .setMemory(sum.getMemory() + use.getMemory())
-        .setShardsIncluded(sum.getShardsIncluded() + 1);
+        .setMemory(sum.getMemory() + use.getMemory());
   }
 }

@@ -90,6 +90,21 @@ final class NamespaceLimitsTest {
   }
 
   @Test
+  void usageIsIncompleteWhileARangeIsBetweenOwners() {
+    record(key("default", 0, 0), key("default", 2, 0));
+    assertThat(List.of(use().getShardsIncluded(), use().getShardsTotal())).containsExactly(2, 2);
+
+    cluster.abandon(2);
+    GetNamespaceUseResponse moving = use();
+    assertThat(moving.getKeys()).isEqualTo(1);
+    assertThat(moving.getShardsTotal() - moving.getShardsIncluded()).isEqualTo(1);
+
+    cluster.assign(2, FIRST);
+    assertThat(use().getKeys()).isEqualTo(2);
+    assertThat(List.of(use().getShardsIncluded(), use().getShardsTotal())).containsExactly(2, 2);
+  }
+
+  @Test
   void keysOnAllShardsCountTowardsTheLimit() {
     limit(NamespaceLimits.newBuilder().setMaxKeys(3));
     record(key("default", 0, 0), key("default", 0, 1), key("default", 1, 0));
