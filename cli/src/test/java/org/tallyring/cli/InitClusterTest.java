@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -208,5 +209,41 @@ final class InitClusterTest {
     }
     assertThat(shell.run(command).err()).contains("Add --secure");
     assertThat(cluster).doesNotExist();
+  }
+
+  @Test
+  void aShellReadsThePrintedPathsAsTheyAre() throws Exception {
+    Path cluster = directory.resolve("it's $HOME; new");
+    List<String> lines =
+        new ArrayList<>(
+            shell.run("init", "cluster", cluster.toString(), "--nodes", "a,b,c").outLines());
+    lines.addAll(shell.run("init", "node", cluster.toString(), "--host", "d").outLines());
+    String commands =
+        lines.stream()
+            .filter(line -> line.matches("(rsync|export|tally node) .*"))
+            .map(line -> "printf '%s\\n' " + line.replaceAll(" &$", ""))
+            .collect(Collectors.joining("\n"));
+
+    Process sh = new ProcessBuilder("sh", "-c", commands).start();
+
+    assertThat(sh.inputReader().lines().toList())
+        .containsSubsequence(
+            cluster + "/bundles/a/",
+            "a:" + cluster + "/",
+            "TALLY_CA=" + cluster + "/security/ca.pem",
+            "TALLY_TOKEN_FILE=" + cluster + "/security/admin.token",
+            cluster + "/bundles/d/",
+            cluster + "/node-4.conf");
+  }
+
+  @Test
+  void loopbackHostsNeedNoCopy() {
+    String nodes = "127.0.0.1,127.0.0.2,127.0.0.3";
+    assertThat(shell.run("init", "cluster", directory.toString(), "--nodes", nodes).out())
+        .contains("tally node --config " + directory.resolve("node-3.conf"))
+        .doesNotContain("rsync", "Copy");
+    assertThat(shell.run("init", "node", directory.toString(), "--host", "127.0.0.4").out())
+        .contains("tally node --config " + directory.resolve("node-4.conf"))
+        .doesNotContain("rsync", "Copy");
   }
 }

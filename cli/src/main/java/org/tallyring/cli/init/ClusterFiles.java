@@ -1,5 +1,7 @@
 package org.tallyring.cli.init;
 
+import static org.tallyring.cli.init.ShellWords.quote;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -19,7 +21,7 @@ import org.tallyring.console.failure.CliException;
 final class ClusterFiles {
 
   /** The command by which the launcher was called, so that printed commands can be copied. */
-  private static final String TALLY = System.getProperty("tally.command", "tally");
+  private static final String TALLY = quote(System.getProperty("tally.command", "tally"));
 
   /** Rounded down from the figure in docs/guides/scaling.md. */
   private static final int MILLION_KEYS_PER_GIB = 8;
@@ -94,8 +96,9 @@ final class ClusterFiles {
     PrintWriter out = new PrintWriter(text);
     boolean nodes = processes.get(0).role().equals("node");
     printHeaps(out, nodes ? "node" : "shard-server");
-    if (!hasSeveralHosts()) {
-      out.println("Start the processes, in this order:");
+    String start = "Start the " + (nodes ? "nodes, in any order:" : "processes, in this order:");
+    if (!hasSeveralHosts() || hosts().stream().allMatch(ClusterLayout::isLoopback)) {
+      out.println(start);
       out.println();
       processes.forEach(process -> out.println(command(directory, process)));
     } else {
@@ -107,7 +110,7 @@ final class ClusterFiles {
           .map(new HostBundles(directory)::copyCommand)
           .forEach(out::println);
       out.println();
-      out.println("Start the " + (nodes ? "nodes, in any order:" : "processes, in this order:"));
+      out.println(start);
       out.println();
       TextTable table = new TextTable("HOST", "COMMAND");
       processes.forEach(
@@ -125,11 +128,11 @@ final class ClusterFiles {
     out.println("Then open " + scheme + aggregator + ", or record and query a count:");
     out.println();
     if (security != null) {
-      out.println("export TALLY_CA=" + security.authority());
-      out.println("export TALLY_TOKEN_FILE=" + security.adminToken());
+      out.println("export TALLY_CA=" + quote(security.authority()));
+      out.println("export TALLY_TOKEN_FILE=" + quote(security.adminToken()));
     }
-    out.println(TALLY + " record sku-17 --server " + aggregator);
-    out.println(TALLY + " top --server " + aggregator);
+    out.println(TALLY + " record sku-17 --server " + quote(aggregator));
+    out.println(TALLY + " top --server " + quote(aggregator));
     if (origin != null) {
       out.println();
       out.println(
@@ -138,7 +141,7 @@ final class ClusterFiles {
               + ": the first bookie uses it.");
       out.println("The existing data has one replica until this command has ended:");
       out.println();
-      out.println(TALLY + " bookies --wait 24h --server " + aggregator);
+      out.println(TALLY + " bookies --wait 24h --server " + quote(aggregator));
     }
     out.flush();
     return text.toString();
@@ -180,7 +183,7 @@ final class ClusterFiles {
         + " "
         + process.role()
         + " --config "
-        + directory.resolve(process.fileName())
+        + quote(directory.resolve(process.fileName()))
         + " &";
   }
 }

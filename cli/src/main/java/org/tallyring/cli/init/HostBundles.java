@@ -1,5 +1,7 @@
 package org.tallyring.cli.init;
 
+import static org.tallyring.cli.init.ShellWords.quote;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +41,10 @@ final class HostBundles {
 
   /** The command that copies a bundle to its host. */
   String copyCommand(String host) {
-    return "rsync -aL %s/ %s:%s/"
-        .formatted(of(host), host.contains(":") ? "[" + host + "]" : host, directory);
+    String target = (host.contains(":") ? "[" + host + "]" : host) + ":" + directory + "/";
+    // Without -s, rsync before 3.2.4 lets the remote shell split the path.
+    String options = quote(directory).equals(directory.toString()) ? "-aL" : "-aLs";
+    return String.join(" ", "rsync", options, quote(of(host) + "/"), quote(target));
   }
 
   private Path of(String host) {

@@ -80,12 +80,16 @@ final class InitNodeCommand implements Callable<Integer> {
       HostBundles bundles = new HostBundles(directory);
       bundles.add(node);
       console.out().println("wrote " + file);
-      console
-          .out()
-          .printf(
-              "%nCopy its bundle to %s, and start the node there, with the TALLY_HEAP of the others:%n%n",
-              host);
-      console.out().println(bundles.copyCommand(host));
+      if (ClusterLayout.isLoopback(host)) {
+        console.out().printf("%nStart the node, with the TALLY_HEAP of the others:%n%n");
+      } else {
+        console
+            .out()
+            .printf(
+                "%nCopy its bundle to %s, and start the node there, with the TALLY_HEAP of the others:%n%n",
+                host);
+        console.out().println(bundles.copyCommand(host));
+      }
       console.out().println(ClusterFiles.command(directory.toAbsolutePath().normalize(), node));
       console.out().flush();
       return ExitCode.DONE;
