@@ -7,9 +7,11 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
+import java.util.Arrays;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
 
 /** Maps every gRPC failure to a status code and, where one applies, an error reason. */
 public final class GrpcErrors implements GrpcExceptionHandlerFunction {
@@ -50,11 +52,27 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
     if (cause instanceof RequestTimeoutException) {
       return Status.DEADLINE_EXCEEDED.withDescription("the request timed out").asRuntimeException();
     }
+    if (isFromDecoding(cause)) {
+      return Errors.of(
+          Status.Code.INVALID_ARGUMENT,
+          ErrorReason.ERROR_REASON_BAD_PARAMETER,
+          "request: missing or malformed (expected: a length-prefixed message of the method's type)");
+    }
     Status mapped =
         status.getCode() == Status.Code.UNKNOWN
             ? DEFAULT_HANDLER.apply(context, status, cause, new Metadata())
             : status;
     // Armeria returns UNKNOWN for an exception that it does not recognize.
     return mapped.getCode() == Status.Code.UNKNOWN ? cause : mapped.asRuntimeException();
+  }
+
+  /** Armeria has no exception of its own for a request that it cannot decode. */
+  private static boolean isFromDecoding(Throwable cause) {
+    return Arrays.stream(cause.getStackTrace())
+        .takeWhile(frame -> !frame.getClassName().startsWith("org.tallyring."))
+        .anyMatch(
+            frame ->
+                frame.getClassName().endsWith(".UnaryDecoderInput")
+                    || frame.getMethodName().equals("deserializeProto"));
   }
 }

@@ -9,6 +9,7 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.metric.NoopMeterRegistry;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServerConfig;
 import com.linecorp.armeria.server.grpc.GrpcHealthCheckService;
 import com.linecorp.armeria.server.grpc.GrpcHealthCheckServiceBuilder;
 import com.linecorp.armeria.server.grpc.GrpcService;
@@ -81,6 +82,15 @@ public final class AggregatorServer implements AutoCloseable {
   /** How long a shutdown waits for calls in flight; equals the timeout of a unary call. */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
+  /** An HTTP/2 connection is closed if it does not reply to a ping within another interval. */
+  private static final Duration PING_INTERVAL = Duration.ofSeconds(15);
+
+  /**
+   * A request fails if a load balancer sends it on a connection that the server is closing. AWS's
+   * reuses idle connections for 60 s, and Google Cloud's for 600 s.
+   */
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(620);
+
   private static final String NOT_READY =
       "{\"status\":\"not_serving\",\"cause\":\"the node is starting, stopping or repairing replicas\"}";
 
@@ -110,6 +120,8 @@ public final class AggregatorServer implements AutoCloseable {
     ServerBuilder builder =
         serverBuilder(new InetSocketAddress(config.host(), config.port()), security)
             .blockingTaskExecutor(4)
+            .pingInterval(PING_INTERVAL)
+            .idleTimeout(IDLE_TIMEOUT)
             .disableServerHeader()
             // By default, Armeria's meters would go to the global registry.
             .meterRegistry(NoopMeterRegistry.get())
@@ -271,6 +283,10 @@ public final class AggregatorServer implements AutoCloseable {
   /** Returns the bound port. */
   public int port() {
     return server.activeLocalPort();
+  }
+
+  ServerConfig httpConfig() {
+    return server.config();
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */

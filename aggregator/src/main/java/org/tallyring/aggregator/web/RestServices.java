@@ -90,6 +90,7 @@ public final class RestServices {
     server.errorHandler(errors);
     RestLimit.guard(server, inFlight);
     RestAuthorizer.guard(server, authenticator);
+    server.decorator(new UnknownGrpcMethods());
     AllowedOrigins.guard(server, origins);
     if (!authenticator.isOpen()) {
       server.decorator(new DeniedRequests(denials));

@@ -9,12 +9,16 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.MediaType;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
@@ -166,6 +170,38 @@ final class OddRequestsTest {
       aggregatorLogger.setLevel(before);
     }
     assertThat(logged).noneMatch(event -> event.getLevel().isGreaterOrEqual(Level.INFO));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "AWS.ALB/healthcheck, 0000000000, 12",
+    "tallyring.v1.TopKService/Unknown, 0000000000, 12",
+    "livez, 0000000000, 12",
+    "grpc.health.v1.Health/Check, 0000000000, 0",
+    "grpc.health.v1.Health/Check, '', 3",
+    "grpc.health.v1.Health/Check, 000000, 3",
+    "grpc.health.v1.Health/Check, 000000000761, 3",
+    "grpc.health.v1.Health/Check, 0000000002ffff, 3"
+  })
+  void everyGrpcRequestGetsAGrpcStatus(String method, String body, String status) {
+    AggregatedHttpResponse response =
+        WebClient.of("h2c://127.0.0.1:" + running.aggregator.port())
+            .blocking()
+            .prepare()
+            .post("/" + method)
+            .content(MediaType.parse("application/grpc"), HexFormat.of().parseHex(body))
+            .execute();
+
+    assertThat(response.status().code()).isEqualTo(200);
+    assertThat(response.trailers().get("grpc-status", response.headers().get("grpc-status", "")))
+        .isEqualTo(status);
+  }
+
+  @Test
+  void connectionsArePingedAndOutliveThoseOfALoadBalancer() {
+    // Armeria sets the interval to 0 unless it is below the idle timeout.
+    assertThat(running.aggregator.httpConfig().pingIntervalMillis()).isEqualTo(15_000);
+    assertThat(running.aggregator.httpConfig().idleTimeoutMillis()).isEqualTo(620_000);
   }
 
   private static JsonNode read(String target) throws Exception {

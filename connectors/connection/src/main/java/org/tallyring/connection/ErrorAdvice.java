@@ -91,7 +91,7 @@ public final class ErrorAdvice {
     if (!advice.isEmpty()) {
       return ConnectorException.failed(description + "; " + advice, failure);
     }
-    // A secured aggregator rejects an unknown method as it does an unknown REST route.
+    // Before 0.8.0, a secured aggregator rejects an unknown method as an unknown REST route.
     boolean unknown = description.contains("a route that this server allows");
     return switch (unknown ? Status.Code.UNIMPLEMENTED : status.getCode()) {
       case INVALID_ARGUMENT -> ConnectorException.invalid(description);
