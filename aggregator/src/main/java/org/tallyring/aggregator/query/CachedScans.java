@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.query;
 
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -34,13 +35,16 @@ final class CachedScans {
    */
   private static final long SETTLING_MILLIS = 5_000;
 
+  private final InstantSource clock;
   private final ClusterScans scans;
   private final ScanCache cache;
   private final CollectedRankings collected;
   private long latestMillis;
   private long returns;
 
-  CachedScans(ClusterScans scans, ScanCache cache, CollectedRankings collected) {
+  CachedScans(
+      InstantSource clock, ClusterScans scans, ScanCache cache, CollectedRankings collected) {
+    this.clock = clock;
     this.scans = scans;
     this.cache = cache;
     this.collected = collected;
@@ -56,7 +60,9 @@ final class CachedScans {
   }
 
   /** Counts how often time has returned. A window that was final before that is open again. */
-  private synchronized long returnsUpTo(long nowMillis) {
+  private synchronized long returns() {
+    // A query's own time is that of its start, which may be long ago.
+    long nowMillis = clock.millis();
     returns += latestMillis - nowMillis > SETTLING_MILLIS ? 1 : 0;
     latestMillis = nowMillis;
     return returns;
@@ -128,7 +134,7 @@ final class CachedScans {
                     built.toByteString(),
                     lifetime,
                     corrections,
-                    collected.ownershipChanges() + returnsUpTo(nowMillis)),
+                    collected.ownershipChanges() + returns()),
                 abandoned,
                 shared -> scans.run(built, shared))
             : scans.run(built, abandoned);

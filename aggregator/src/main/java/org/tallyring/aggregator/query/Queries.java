@@ -77,7 +77,7 @@ public final class Queries {
     this.calls = calls;
     this.metrics = metrics;
     this.openWindows = new OpenWindowPlan(rankings);
-    this.scans = new CachedScans(scans, cache, collected);
+    this.scans = new CachedScans(clock, scans, cache, collected);
   }
 
   /**
