@@ -122,11 +122,13 @@ public final class Node implements AutoCloseable {
   }
 
   private void checkReady() {
-    if (shard.isReady()) {
-      ready.complete(null);
-    } else if (!stopping) {
+    // First, so that a failed check is repeated.
+    if (!ready.isDone() && !stopping) {
       CompletableFuture.delayedExecutor(POLL.toMillis(), TimeUnit.MILLISECONDS)
           .execute(this::checkReady);
+    }
+    if (!ready.isDone() && shard.isReady()) {
+      ready.complete(null);
     }
   }
 

@@ -1,13 +1,12 @@
 package org.tallyring.standalone;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.server.quorum.FastLeaderElection;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.Vote;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
  * Closes the connections to the other ZooKeeper servers periodically while an election lasts. The
@@ -31,9 +30,7 @@ class ReconnectingElection extends FastLeaderElection {
   @Override
   public Vote lookForLeader() throws InterruptedException {
     // Closing a TLS connection can block, so it gets its own thread.
-    ScheduledExecutorService timer =
-        Executors.newSingleThreadScheduledExecutor(
-            new ThreadFactoryBuilder().setNameFormat("election-timer").setDaemon(true).build());
+    ScheduledExecutorService timer = LoggingScheduler.daemon("election-timer");
     try {
       var unused =
           timer.scheduleWithFixedDelay(

@@ -1,19 +1,18 @@
 package org.tallyring.standalone;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.persistence.Util;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
  * Purges a ZooKeeper server's old snapshots and transaction logs. ZooKeeper's own {@code
@@ -28,9 +27,7 @@ final class ZooKeeperFiles implements AutoCloseable {
   private static final int PURGE_INTERVAL_HOURS = 1;
 
   private final Path directory;
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          new ThreadFactoryBuilder().setNameFormat("zookeeper-files").setDaemon(true).build());
+  private final ScheduledExecutorService timer = LoggingScheduler.daemon("zookeeper-files");
 
   /** Deletes nothing before {@link #start()}. */
   ZooKeeperFiles(Path directory) {

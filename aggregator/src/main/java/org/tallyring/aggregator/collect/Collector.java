@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
@@ -240,13 +241,16 @@ public final class Collector implements AutoCloseable {
       if (!inFlight.compareAndSet(false, true)) {
         return;
       }
+      Tasks.run(() -> call(address, floors, selected), failure -> abandon(address, failure));
+    }
+
+    private void call(String address, List<RankingFloor> floors, Set<RankingKey> selected) {
       List<RangeVersion> known = collected.known(shardId);
       long sentAt = loop.nanoTime();
       CollectorMetrics.Sample sample = metrics.begin();
       int weight = longPollWait.isZero() ? 1 : 0;
-      awaited.addAndGet(weight);
-      calls
-          .to(
+      CompletableFuture<CollectTopKResponse> call =
+          calls.to(
               address,
               RangeServiceGrpc.getCollectTopKMethod(),
               CollectTopKRequest.newBuilder()
@@ -257,29 +261,42 @@ public final class Collector implements AutoCloseable {
                   .addAllSelected(selected.stream().map(Collector::toProto).toList())
                   .setPatienceMillis(Math.toIntExact(longPollWait.toMillis()))
                   .build(),
-              (caughtUp.isDone() ? timeout : MAX_TIMEOUT).plus(longPollWait))
-          .whenComplete(
-              (response, failure) -> {
-                awaited.addAndGet(-weight);
-                if (failure == null) {
-                  // A long poll is not timed, because it mostly measures idle time.
-                  if (longPollWait.isZero()) {
-                    sample.end(CollectorMetrics.Outcome.OK);
-                  }
-                  onResponse(address, known, selected, response);
-                } else {
-                  onFailure(address, failure);
-                  sample.end(CollectorMetrics.Outcome.FAILED);
-                }
-                boolean hasWaited = loop.nanoTime() - sentAt >= LONG_POLL_WAIT.toNanos();
-                boolean isIdle = !longPollWait.isZero();
-                inFlight.set(false);
-                caughtUp.complete(null);
-                if (hasWaited && isIdle) {
-                  // The shard paces long polls. Polling again at once keeps its rankings fresh.
-                  Collector.this.collect(id -> !isBehind(id));
-                }
-              });
+              (caughtUp.isDone() ? timeout : MAX_TIMEOUT).plus(longPollWait));
+      awaited.addAndGet(weight);
+      var unused =
+          call.whenComplete(
+              Tasks.guarded(
+                  (response, failure) -> {
+                    awaited.addAndGet(-weight);
+                    if (failure == null) {
+                      // A long poll is not timed, because it mostly measures idle time.
+                      if (longPollWait.isZero()) {
+                        sample.end(CollectorMetrics.Outcome.OK);
+                      }
+                      onResponse(address, known, selected, response);
+                    } else {
+                      onFailure(address, failure);
+                      sample.end(CollectorMetrics.Outcome.FAILED);
+                    }
+                    boolean hasWaited = loop.nanoTime() - sentAt >= LONG_POLL_WAIT.toNanos();
+                    boolean isIdle = !longPollWait.isZero();
+                    release();
+                    if (hasWaited && isIdle) {
+                      // The shard paces long polls. Polling again at once keeps its rankings fresh.
+                      Collector.this.collect(id -> !isBehind(id));
+                    }
+                  },
+                  failure -> abandon(address, failure)));
+    }
+
+    private void abandon(String address, Throwable failure) {
+      recordFailure(failure.toString(), address);
+      release();
+    }
+
+    private void release() {
+      inFlight.set(false);
+      caughtUp.complete(null);
     }
 
     private void onResponse(

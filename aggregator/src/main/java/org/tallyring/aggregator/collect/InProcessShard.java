@@ -67,7 +67,7 @@ public final class InProcessShard {
                   Deadline.after(nanos, TimeUnit.NANOSECONDS),
                   call::isCompletedExceptionally)
               : CompletableFuture.failedFuture(timedOut());
-    } catch (RuntimeException rejected) {
+    } catch (RuntimeException | Error rejected) {
       response = CompletableFuture.failedFuture(rejected);
     }
     var unused =

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.call.Departure;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -280,18 +281,22 @@ public final class ShardCalls {
             }
           });
       attempt.whenComplete(
-          (response, failure) -> {
-            if (failure == null) {
-              result.complete(response);
-            } else if (addresses.hasNext() && isRetryable(attempt, failure) && !result.isDone()) {
-              if (!wasNeverSent(attempt)) {
-                lastRejection = failure;
-              }
-              next();
-            } else {
-              result.completeExceptionally(errorToReport(attempt, Errors.unwrap(failure)));
-            }
-          });
+          Tasks.guarded(
+              (response, failure) -> {
+                if (failure == null) {
+                  result.complete(response);
+                } else if (addresses.hasNext()
+                    && isRetryable(attempt, failure)
+                    && !result.isDone()) {
+                  if (!wasNeverSent(attempt)) {
+                    lastRejection = failure;
+                  }
+                  next();
+                } else {
+                  result.completeExceptionally(errorToReport(attempt, Errors.unwrap(failure)));
+                }
+              },
+              result::completeExceptionally));
     }
 
     private boolean isRetryable(CompletableFuture<R> attempt, Throwable failure) {

@@ -9,6 +9,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
@@ -69,6 +70,7 @@ final class ResultWatch<R> implements QueryWatches.Watcher {
             .thenAccept(watch::begin)
             .exceptionally(
                 failure -> {
+                  Tasks.logIfUnexpected(failure);
                   watch.failed(failure);
                   return null;
                 });

@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 
 /** Completes a unary call from a future. */
@@ -20,18 +21,20 @@ final class UnaryReply {
     if (observer instanceof ServerCallStreamObserver<R> call) {
       call.setOnCancelHandler(() -> future.cancel(false));
     }
-    future.whenComplete(
-        (response, failure) -> {
-          if (future.isCancelled()) {
-            return;
-          }
-          if (failure == null) {
-            observer.onNext(response);
-            observer.onCompleted();
-          } else {
-            observer.onError(Errors.fromProto(Errors.toProto(failure)));
-          }
-        });
+    var unused =
+        future
+            .thenAccept(
+                response -> {
+                  observer.onNext(response);
+                  observer.onCompleted();
+                })
+            .whenComplete(
+                (sent, failure) -> {
+                  if (failure != null && !future.isCancelled()) {
+                    Tasks.logIfUnexpected(failure);
+                    observer.onError(Errors.fromProto(Errors.toProto(failure)));
+                  }
+                });
   }
 
   /** Returns the timeout of the current call. Must run on the thread that handles the call. */

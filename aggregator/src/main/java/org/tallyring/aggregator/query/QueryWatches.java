@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.NamespaceLimit;
@@ -147,6 +148,7 @@ public final class QueryWatches {
                 if (failure == null) {
                   notifyWatchers(result, Math.min(watchers.size(), MAX_NOTIFIED_PER_RESULT));
                 } else {
+                  Tasks.logIfUnexpected(failure);
                   watchers.forEach(watcher -> watcher.failed(failure));
                 }
               });
@@ -158,7 +160,8 @@ public final class QueryWatches {
           next = watchers.iterator();
         }
         if (next.hasNext()) {
-          next.next().onResult(result);
+          Watcher watcher = next.next();
+          Tasks.run(() -> watcher.onResult(result), watcher::failed);
         }
       }
       if (number > NOTIFY_BATCH_SIZE) {

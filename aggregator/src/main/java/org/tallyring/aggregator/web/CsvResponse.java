@@ -13,6 +13,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.tallyring.aggregator.query.Queries;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.CompleteRanking;
@@ -78,14 +79,16 @@ final class CsvResponse {
             .whenConsumed()
             .thenComposeAsync(consumed -> nextPage.get(), context.eventLoop())
             .whenComplete(
-                (page, failure) -> {
-                  if (failure != null) {
-                    writer.abort(failure);
-                  } else if (writer.tryWrite(
-                      HttpData.ofUtf8(ResultTable.of(request, page).csvRows()))) {
-                    writeRemaining(context, writer, ranking, nextPage);
-                  }
-                });
+                Tasks.guarded(
+                    (page, failure) -> {
+                      if (failure != null) {
+                        writer.abort(failure);
+                      } else if (writer.tryWrite(
+                          HttpData.ofUtf8(ResultTable.of(request, page).csvRows()))) {
+                        writeRemaining(context, writer, ranking, nextPage);
+                      }
+                    },
+                    writer::abort));
   }
 
   private HttpData start(QueryResponse result) {

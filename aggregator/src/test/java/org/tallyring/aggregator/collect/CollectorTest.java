@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.grpc.Status.Code;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -48,7 +50,18 @@ final class CollectorTest {
   private final InstantSource clock = () -> NOW.plusNanos(loop.nanoTime());
   private final FakeShards shards = new FakeShards(clock, RANGES, "shard-1", "shard-2");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");
-  private final CollectedRankings collected = new CollectedRankings(loop::nanoTime);
+
+  /** The number of readings of the rankings' clock up to the one that throws. */
+  private final AtomicInteger readingsUntilBug = new AtomicInteger();
+
+  private final CollectedRankings collected =
+      new CollectedRankings(
+          () -> {
+            if (readingsUntilBug.decrementAndGet() == 0) {
+              throw new NoClassDefFoundError("a bug");
+            }
+            return loop.nanoTime();
+          });
   private final OpenRankings rankings = new OpenRankings(collected);
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final ShardCalls calls = new ShardCalls(cluster);
@@ -96,6 +109,26 @@ final class CollectorTest {
     assertThat(top(2)).containsExactly("key-19=1081", "key-0=100");
     assertThat(collected.coverage().asOfMillis())
         .isEqualTo(NOW.plus(Collector.PERIOD).toEpochMilli());
+  }
+
+  @Test
+  void pollsAgainAfterAnErrorInAnyStepOfACall() {
+    collector.start();
+    for (int reading = 1; reading <= 20; reading++) {
+      for (int i = 0; i < 20; i++) {
+        shards.count(ALL, "key-" + i, 1);
+      }
+      readingsUntilBug.set(reading);
+      // The manual loop passes on what a real one logs.
+      var unused = catchThrowable(() -> loop.advance(Collector.PERIOD));
+      readingsUntilBug.set(0);
+      loop.advance(Collector.UNREAD_PERIOD.plus(Collector.PERIOD));
+
+      int added = reading;
+      assertThat(top(20))
+          .isEqualTo(
+              IntStream.range(0, 20).mapToObj(i -> "key-" + i + "=" + (100 - i + added)).toList());
+    }
   }
 
   @Test

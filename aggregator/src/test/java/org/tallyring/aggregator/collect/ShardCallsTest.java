@@ -6,6 +6,7 @@ import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -248,5 +249,23 @@ final class ShardCallsTest {
                             "no shard can be reached; check that the shards are running"));
       }
     }
+  }
+
+  @Test
+  void aFailoverThatThrowsEndsTheCall() {
+    Error bug = new NoClassDefFoundError("a bug");
+
+    CompletableFuture<String> result =
+        ShardCalls.inOrder(
+            List.of("a", "b"),
+            Retry.SAFE,
+            (address, resent) -> {
+              if (address.equals("b")) {
+                throw bug;
+              }
+              return CompletableFuture.failedFuture(Status.UNAVAILABLE.asRuntimeException());
+            });
+
+    assertThat(result.handle((response, failure) -> failure)).isCompletedWithValue(bug);
   }
 }

@@ -7,10 +7,13 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,9 +65,13 @@ final class SelectiveCollectionTest {
           rankings,
           new CollectorMetrics(registry, collected, clock),
           loop);
+
+  /** How long the next query takes to reach its scan. */
+  private final AtomicLong delayMillis = new AtomicLong();
+
   private final Queries queries =
       new Queries(
-          clock,
+          () -> clock.instant().minusMillis(delayMillis.getAndSet(0)),
           new NamespaceDirectory(calls, loop),
           collector,
           collected,
@@ -252,6 +259,48 @@ final class SelectiveCollectionTest {
     }
 
     assertThat(lookups).hasValue(4);
+  }
+
+  @Test
+  void aSlowQueryInvalidatesNoCachedScan() {
+    poll(FINAL);
+    int scans = shards.queries();
+
+    delayMillis.set(6_000);
+    top(FINAL);
+    top(FINAL);
+
+    assertThat(shards.queries()).isEqualTo(scans);
+  }
+
+  @Test
+  void aWatcherThatThrowsFailsAlone() {
+    QueryWatches watches = new QueryWatches(queries, loop);
+    List<Throwable> failures = new ArrayList<>();
+    AtomicLong results = new AtomicLong();
+    Error bug = new NoClassDefFoundError("a bug");
+    for (int i = 0; i < 2; i++) {
+      watches.begin(
+          QueryRequest.newBuilder().setRankKeys(true).build(),
+          new QueryWatches.Watcher() {
+            @Override
+            public void onResult(QueryResponse result) {
+              if (results.incrementAndGet() == 1) {
+                throw bug;
+              }
+            }
+
+            @Override
+            public void failed(Throwable failure) {
+              failures.add(failure);
+            }
+          });
+    }
+
+    loop.advance(PERIOD);
+
+    assertThat(failures).containsExactly(bug);
+    assertThat(results).hasValue(2);
   }
 
   private void restoreWithTotal(long total) {

@@ -258,7 +258,7 @@ public final class ExportCommand implements Callable<Integer> {
                 end.complete(null);
               } catch (CliException | ConnectorException e) {
                 end.completeExceptionally(e);
-              } catch (RuntimeException bug) {
+              } catch (RuntimeException | Error bug) {
                 end.completeExceptionally(
                     CliException.failed(
                         "the export failed with an internal error; please report this bug: " + bug,

@@ -1,10 +1,7 @@
 package org.tallyring.cli.server;
 
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.query.ResultPrinter;
 import org.tallyring.client.TallyringClient;
@@ -19,12 +16,11 @@ import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.standalone.demo.DemoShop;
 
 /** Runs the demo shop in a cluster, and prints the top 10 of the hour every second. */
 final class Demo implements AutoCloseable {
-
-  private static final Logger log = LoggerFactory.getLogger(Demo.class);
 
   private static final String SHOWN_METRIC = "clicks";
   private static final int SHOWN = 10;
@@ -33,8 +29,7 @@ final class Demo implements AutoCloseable {
   private final ServerConnection connection;
   private final DemoShop shop;
   private final ResultPrinter printer;
-  private final ScheduledExecutorService screen =
-      Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "demo-screen"));
+  private final ScheduledExecutorService screen = LoggingScheduler.daemon("demo-screen");
 
   private Demo(Console console, ServerConnection connection, DemoShop shop) {
     this.console = console;
@@ -82,9 +77,6 @@ final class Demo implements AutoCloseable {
       }
     } catch (CliException | ConnectorException e) {
       console.note(String.valueOf(e.getMessage()));
-    } catch (RuntimeException | Error e) {
-      // The executor would cancel the schedule without a message.
-      log.error("Cannot draw the demo's top keys; retrying in 1 s", e);
     }
   }
 

@@ -93,7 +93,7 @@ public final class DemoShop implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       if (stopped.getCount() > 0) {
         status = "stopped: " + e.getMessage();
         log.warn("the demo traffic stopped; restart the server to resume it: {}", e.getMessage());

@@ -127,7 +127,11 @@ public final class Alerts implements AutoCloseable {
       }
     }
     meters.backlog(served.values().stream().mapToLong(range -> range.webhooks.backlog()).sum());
-    if (!targets.isEmpty() && !checkScheduled) {
+    scheduleCheck();
+  }
+
+  private void scheduleCheck() {
+    if (!closed && !targets.isEmpty() && !checkScheduled) {
       checkScheduled = true;
       var unused = executor.schedule(this::check, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -138,6 +142,7 @@ public final class Alerts implements AutoCloseable {
    */
   private void check() {
     checkScheduled = false;
+    scheduleCheck();
     reconcile();
   }
 

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.alert;
 
 import java.time.Duration;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -178,8 +179,10 @@ final class WebhookDispatcher {
 
   private void send(Event event) {
     busy = true;
-    sender
-        .send(target, WebhookMessage.of(cluster, target.webhook(), event))
+    // In a future, so that an exception is a failed attempt like any other.
+    CompletableFuture.completedFuture(event)
+        .thenCompose(
+            same -> sender.send(target, WebhookMessage.of(cluster, target.webhook(), event)))
         .whenComplete(
             (accepted, failure) -> executor.execute(() -> onSendComplete(event, failure)));
   }

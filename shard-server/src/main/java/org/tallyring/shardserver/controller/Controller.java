@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.v1.Decision;
@@ -283,12 +284,12 @@ public final class Controller implements Rebalancer, AutoCloseable {
     if (closed) {
       return;
     }
+    run(this::measure, MEASURE_MILLIS);
     if (canPlan() && isStable(planningInput())) {
       loads
           .measure()
           .whenComplete((measured, failure) -> run(() -> measured(measured, failure), 0));
     }
-    run(this::measure, MEASURE_MILLIS);
   }
 
   private synchronized void measured(
@@ -328,7 +329,14 @@ public final class Controller implements Rebalancer, AutoCloseable {
     loads
         .measure()
         .exceptionally(failure -> Optional.empty())
-        .thenAccept(measured -> run(() -> rebalance(measured, dryRun, result), 0));
+        .thenAccept(
+            measured ->
+                run(
+                    () ->
+                        Tasks.run(
+                            () -> rebalance(measured, dryRun, result),
+                            result::completeExceptionally),
+                    0));
     return result;
   }
 
@@ -378,10 +386,11 @@ public final class Controller implements Rebalancer, AutoCloseable {
     for (Move move : step.moves()) {
       log.debug("{}", move.sentence());
     }
+    AssignmentTarget decided = input.decided(step, reason, shardId, clock.millis());
     busy = true;
     return coordination
         .assignment()
-        .compareAndSet(expectedVersion, input.decided(step, reason, shardId, clock.millis()))
+        .compareAndSet(expectedVersion, decided)
         .whenComplete((written, failure) -> run(() -> written(written, failure), 0));
   }
 
@@ -428,19 +437,11 @@ public final class Controller implements Rebalancer, AutoCloseable {
   }
 
   private void run(Runnable task, long delayMillis) {
-    Runnable guarded =
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException e) {
-            log.error("The controller failed; it retries at the next cluster change.", e);
-          }
-        };
     try {
       if (delayMillis == 0) {
-        executor.execute(guarded);
+        executor.execute(task);
       } else {
-        executor.schedule(guarded, delayMillis, TimeUnit.MILLISECONDS);
+        executor.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
       }
     } catch (RejectedExecutionException e) {
       log.debug("The controller's executor has shut down; planning has stopped.");

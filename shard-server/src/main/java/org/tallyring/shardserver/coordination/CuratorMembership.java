@@ -164,7 +164,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
             member.getId());
         onReplaced.run();
       }
-    } catch (Exception e) {
+    } catch (Exception | Error e) {
       if (!executor.isShutdown()) {
         log.warn("Cannot renew the registration of {}; retrying.", member.getId(), e);
         restoreSoon(RETRY_MILLIS);

@@ -21,7 +21,7 @@ final class Listeners {
   static <T> void call(Consumer<T> listener, T event) {
     try {
       listener.accept(event);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       log.error("A listener failed on {}; the other listeners are still notified.", event, e);
     }
   }

@@ -12,8 +12,6 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
@@ -30,8 +28,6 @@ import org.tallyring.shardserver.quota.Quotas;
  * it also runs the {@link QuotaCoordinator}. Sends no requests if no namespace has limits.
  */
 public final class QuotaPoller {
-
-  private static final Logger log = LoggerFactory.getLogger(QuotaPoller.class);
 
   private static final long PERIOD_MILLIS = 1_000;
 
@@ -77,29 +73,24 @@ public final class QuotaPoller {
   }
 
   synchronized void poll() {
-    try {
-      ClusterView view = views.get();
-      view.namespaces().changesSince(catalog).forEach(each -> follow(each.before(), each.after()));
-      catalog = view.namespaces();
-      int live = Sets.union(view.members().keySet(), Set.of(shardId)).size();
-      if (live != shards) {
-        shards = live;
-        limited.forEach(this::share);
-      }
-      if (!limited.isEmpty()) {
-        // A share of a rate also depends on this shard's demand.
-        TellUseResponse own = quotas.changesSince(ownVersion);
-        ownVersion = own.getVersion();
-        Sets.intersection(own.getChangesMap().keySet(), limited).forEach(this::share);
-      }
-      if (!limited.isEmpty() && coordinates(view)) {
-        coordinator.runRound(view.members());
-      } else {
-        coordinator.resign();
-      }
-    } catch (RuntimeException e) {
-      // An exception would cancel the periodic task.
-      log.error("Cannot poll the other shards for namespace quota usage", e);
+    ClusterView view = views.get();
+    view.namespaces().changesSince(catalog).forEach(each -> follow(each.before(), each.after()));
+    catalog = view.namespaces();
+    int live = Sets.union(view.members().keySet(), Set.of(shardId)).size();
+    if (live != shards) {
+      shards = live;
+      limited.forEach(this::share);
+    }
+    if (!limited.isEmpty()) {
+      // A share of a rate also depends on this shard's demand.
+      TellUseResponse own = quotas.changesSince(ownVersion);
+      ownVersion = own.getVersion();
+      Sets.intersection(own.getChangesMap().keySet(), limited).forEach(this::share);
+    }
+    if (!limited.isEmpty() && coordinates(view)) {
+      coordinator.runRound(view.members());
+    } else {
+      coordinator.resign();
     }
   }
 

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 
 /**
@@ -128,36 +129,40 @@ final class HandOff {
         .term()
         .advance()
         .whenCompleteAsync(
-            (entries, failure) -> {
-              replaying = false;
-              if (isOver()) {
-                return;
-              }
-              if (failure != null) {
-                range.term().lost(failure);
-              } else if (ownerGone) {
-                take(Optional.empty());
-              } else if (entries > NEARLY_CAUGHT_UP_ENTRIES) {
-                advance();
-              } else {
-                whenPrepared(this::requestHandOff);
-              }
-            },
+            Tasks.guarded(
+                (entries, failure) -> {
+                  replaying = false;
+                  if (isOver()) {
+                    return;
+                  }
+                  if (failure != null) {
+                    range.term().lost(failure);
+                  } else if (ownerGone) {
+                    take(Optional.empty());
+                  } else if (entries > NEARLY_CAUGHT_UP_ENTRIES) {
+                    advance();
+                  } else {
+                    whenPrepared(this::requestHandOff);
+                  }
+                },
+                range.term()::lost),
             loop);
   }
 
   private void whenPrepared(Runnable next) {
     prepared.whenCompleteAsync(
-        (done, failure) -> {
-          if (isOver()) {
-            return;
-          }
-          if (failure != null) {
-            range.term().lost(failure);
-          } else {
-            next.run();
-          }
-        },
+        Tasks.guarded(
+            (done, failure) -> {
+              if (isOver()) {
+                return;
+              }
+              if (failure != null) {
+                range.term().lost(failure);
+              } else {
+                next.run();
+              }
+            },
+            range.term()::lost),
         loop);
   }
 
@@ -166,28 +171,30 @@ final class HandOff {
     requests
         .handOff(owner, range.rangeId(), requestedEpoch)
         .whenCompleteAsync(
-            (handedOff, failure) -> {
-              if (isOver()) {
-                return;
-              }
-              if (failure == null) {
-                take(handedOff);
-              } else if (ownerGone) {
-                take(Optional.empty());
-              } else if (Errors.unwrap(failure) instanceof HandOffRefusedException refused) {
-                log.debug("range {}: {}", range.rangeId(), refused.getMessage());
-                retryLater();
-              } else if (++failedRequests < MAX_FAILED_REQUESTS) {
-                retryLater();
-              } else {
-                log.warn(
-                    "range {}: {} did not respond; taking over without a hand-off: {}",
-                    range.rangeId(),
-                    owner,
-                    Errors.unwrap(failure).toString());
-                take(Optional.empty());
-              }
-            },
+            Tasks.guarded(
+                (handedOff, failure) -> {
+                  if (isOver()) {
+                    return;
+                  }
+                  if (failure == null) {
+                    take(handedOff);
+                  } else if (ownerGone) {
+                    take(Optional.empty());
+                  } else if (Errors.unwrap(failure) instanceof HandOffRefusedException refused) {
+                    log.debug("range {}: {}", range.rangeId(), refused.getMessage());
+                    retryLater();
+                  } else if (++failedRequests < MAX_FAILED_REQUESTS) {
+                    retryLater();
+                  } else {
+                    log.warn(
+                        "range {}: {} did not respond; taking over without a hand-off: {}",
+                        range.rangeId(),
+                        owner,
+                        Errors.unwrap(failure).toString());
+                    take(Optional.empty());
+                  }
+                },
+                range.term()::lost),
             loop);
   }
 

@@ -13,6 +13,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.clock.RangeTime;
 import org.tallyring.shardserver.clock.ShardClock;
@@ -444,22 +445,24 @@ final class OwnershipTerm {
         .drained()
         .thenCompose(drained -> open.journal().close())
         .whenCompleteAsync(
-            (closed, failure) -> {
-              boolean closedCleanly = state == RangeState.HANDING_OFF && failure == null;
-              if (state == RangeState.HANDING_OFF) {
-                open.accounts().raiseCounters();
-                state = state.to(RangeState.RELEASED);
-              }
-              releaseResources();
-              released.complete(
-                  closedCleanly
-                      ? Optional.of(
-                          new HandOffResult(
-                              open.journal().epoch(),
-                              open.engine().stats().increments(),
-                              Math.max(0, clock.millis() - stoppedAtMillis)))
-                      : Optional.empty());
-            },
+            Tasks.guarded(
+                (closed, failure) -> {
+                  boolean closedCleanly = state == RangeState.HANDING_OFF && failure == null;
+                  if (state == RangeState.HANDING_OFF) {
+                    open.accounts().raiseCounters();
+                    state = state.to(RangeState.RELEASED);
+                  }
+                  releaseResources();
+                  released.complete(
+                      closedCleanly
+                          ? Optional.of(
+                              new HandOffResult(
+                                  open.journal().epoch(),
+                                  open.engine().stats().increments(),
+                                  Math.max(0, clock.millis() - stoppedAtMillis)))
+                          : Optional.empty());
+                },
+                failure -> released.complete(Optional.empty())),
             loop);
   }
 

@@ -5,6 +5,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
 
 /**
  * Runs a range's queries on its loop. Any thread may submit a query; the query target is set and
@@ -72,7 +73,7 @@ final class QueryDispatcher {
                       if (failure == null) {
                         response.complete(result);
                       } else {
-                        response.completeExceptionally(failure);
+                        response.completeExceptionally(Errors.unwrap(failure));
                       }
                     });
           } catch (RuntimeException | Error error) {

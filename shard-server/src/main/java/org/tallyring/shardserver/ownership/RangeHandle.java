@@ -206,41 +206,32 @@ public final class RangeHandle implements EventSource {
               ErrorReason.ERROR_REASON_TOO_MANY_KEYS,
               "cannot restore the snapshot while new keys are rejected: " + memory.fill()));
     }
-    CompletableFuture<@Nullable T> result = new CompletableFuture<>();
-    loop.execute(
+    return dispatcher.onLoop(
         () -> {
           ServingResources open = term.serving();
           if (open == null) {
-            result.complete(null);
-            return;
+            return CompletableFuture.completedFuture(null);
           }
           if ((control.hasNamespaceRestored() || control.hasKeysDeleted())
               && term.holdsBulkWorkBack(open)) {
             // Earlier releases retry a piece only after UNAVAILABLE.
-            result.completeExceptionally(
-                Errors.retryable(
-                    Code.UNAVAILABLE,
-                    ErrorReason.ERROR_REASON_OVERLOADED,
-                    "range " + rangeId + " is waiting for a flush. Check the bookies, then retry",
-                    FLUSH_DELAY));
-            return;
+            throw Errors.retryable(
+                Code.UNAVAILABLE,
+                ErrorReason.ERROR_REASON_OVERLOADED,
+                "range " + rangeId + " is waiting for a flush. Check the bookies, then retry",
+                FLUSH_DELAY);
           }
           // Both sides complete on the loop.
-          open.intake()
+          return open.intake()
               .append(control)
-              .whenComplete(
+              .<@Nullable T>handle(
                   (applied, failure) -> {
-                    try {
-                      if (failure instanceof StatusRuntimeException rejected) {
-                        throw rejected;
-                      }
-                      result.complete(failure == null ? reader.apply(open.engine()) : null);
-                    } catch (RuntimeException | Error error) {
-                      result.completeExceptionally(error);
+                    if (failure instanceof StatusRuntimeException rejected) {
+                      throw rejected;
                     }
+                    return failure == null ? reader.apply(open.engine()) : null;
                   });
         });
-    return result;
   }
 
   void deleteNamespace(long namespaceUid, boolean replaced) {

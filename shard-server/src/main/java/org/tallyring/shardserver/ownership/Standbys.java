@@ -22,6 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.FileRegion;
 import org.tallyring.proto.internal.v1.RangeRecord;
@@ -202,7 +203,10 @@ final class Standbys {
   private synchronized void startPlacement() {
     ClusterView view = latest;
     if (view != null && isSettled(view)) {
-      background.execute(() -> place(view, PlanningInput.of(view).standbys(shardId)));
+      background.execute(
+          () ->
+              Tasks.run(
+                  () -> place(view, PlanningInput.of(view).standbys(shardId)), this::resumeLater));
     } else {
       busy = false;
     }
@@ -222,6 +226,10 @@ final class Standbys {
     rangeIds.forEach(
         rangeId -> wanted.computeIfAbsent(rangeId, id -> new Standby(id, journals.history())));
     resume();
+  }
+
+  private void resumeLater(Throwable unexpected) {
+    var unused = scheduler.schedule(this::resume, MAX_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private synchronized void resume() {
@@ -340,25 +348,29 @@ final class Standbys {
     long startedAtMillis = workMillis.getAsLong();
     var unused =
         environment
-            .orTimeout(read.get().copy(), READ_TIMEOUT)
+            .orTimeout(
+                CompletableFuture.completedFuture(read).thenCompose(Supplier::get), READ_TIMEOUT)
             .whenCompleteAsync(
-                (result, failure) -> {
-                  synchronized (this) {
-                    if (failure == null) {
-                      onResult.accept(result);
-                    } else if (onFailure.getAsBoolean()) {
-                      log.info(
-                          "range {}: cannot update its standby; retrying later: {}",
-                          standby.rangeId,
-                          Errors.unwrap(failure).toString());
-                    }
-                    // The read may have cached files that a view has outdated meanwhile.
-                    standby.evictObsolete(files);
-                  }
-                  long pause = PAUSE_FACTOR * Math.max(0, workMillis.getAsLong() - startedAtMillis);
-                  scheduler.schedule(
-                      this::resume, Math.min(pause, MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
-                },
+                Tasks.guarded(
+                    (result, failure) -> {
+                      synchronized (this) {
+                        if (failure == null) {
+                          onResult.accept(result);
+                        } else if (onFailure.getAsBoolean()) {
+                          log.info(
+                              "range {}: cannot update its standby; retrying later: {}",
+                              standby.rangeId,
+                              Errors.unwrap(failure).toString());
+                        }
+                        // The read may have cached files that a view has outdated meanwhile.
+                        standby.evictObsolete(files);
+                      }
+                      long pause =
+                          PAUSE_FACTOR * Math.max(0, workMillis.getAsLong() - startedAtMillis);
+                      scheduler.schedule(
+                          this::resume, Math.min(pause, MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
+                    },
+                    this::resumeLater),
                 scheduler);
   }
 

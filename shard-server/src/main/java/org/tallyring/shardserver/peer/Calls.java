@@ -30,15 +30,19 @@ public final class Calls {
 
   /** Completes a unary call with the future's result or failure. */
   public static <T> void respond(StreamObserver<T> call, CompletableFuture<T> result) {
-    result.whenComplete(
-        (response, failure) -> {
-          if (failure != null) {
-            call.onError(toStatus(failure));
-          } else {
-            call.onNext(response);
-            call.onCompleted();
-          }
-        });
+    var unused =
+        result
+            .thenAccept(
+                response -> {
+                  call.onNext(response);
+                  call.onCompleted();
+                })
+            .whenComplete(
+                (sent, failure) -> {
+                  if (failure != null) {
+                    call.onError(toStatus(failure));
+                  }
+                });
   }
 
   public static <T> CompletableFuture<T> toFuture(ListenableFuture<T> call) {

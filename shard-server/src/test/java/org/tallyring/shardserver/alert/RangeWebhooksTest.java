@@ -52,6 +52,9 @@ class RangeWebhooksTest {
           return new CompletableFuture<>();
         }
         String reason = failureReason;
+        if ("bug".equals(reason)) {
+          throw new NoClassDefFoundError(reason);
+        }
         if (reason != null) {
           return CompletableFuture.failedFuture(
               new DeliveryException(reason, retryAfter, reason.equals("gone")));
@@ -434,5 +437,18 @@ class RangeWebhooksTest {
     owner();
     advance(Duration.ofMinutes(1));
     assertThat(delivered).hasSize(1);
+  }
+
+  @Test
+  void retriesAfterAnErrorOfTheSender() {
+    serve(owner(), targets(PAGER));
+    failureReason = "bug";
+    range.cross(2);
+    advance(Duration.ofSeconds(1));
+
+    failureReason = null;
+    advance(Duration.ofMinutes(1));
+
+    assertThat(delivered).containsExactlyElementsOf(range.ids("main"));
   }
 }

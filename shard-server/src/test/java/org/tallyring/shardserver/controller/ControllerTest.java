@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -48,6 +49,7 @@ final class ControllerTest {
   private int movesAtOnce = RANGES;
   private Duration probationStep = Duration.ZERO;
   private Optional<RangeLoads> loads = Optional.empty();
+  private Runnable onMeasure = () -> {};
 
   /** A shard process, optionally with a controller. */
   private final class Process {
@@ -93,7 +95,10 @@ final class ControllerTest {
         id,
         coordination,
         new ControllerSettings(GRACE, expectedMembers, movesAtOnce),
-        () -> CompletableFuture.completedFuture(loads),
+        () -> {
+          onMeasure.run();
+          return CompletableFuture.completedFuture(loads);
+        },
         new ShardProbation(probationStep, time::nanoTime, shard -> false),
         () -> DECIDED_AT,
         time);
@@ -879,5 +884,19 @@ final class ControllerTest {
 
     assertThat(load()).isEqualTo(Map.of("shard-1", RANGES));
     assertThat(first.coordination.watch().view().otherEligibleShards("shard-1")).isEmpty();
+  }
+
+  @Test
+  void measuresAgainAfterAnError() {
+    threeStableShards();
+    Error bug = new NoClassDefFoundError("a bug");
+    onMeasure =
+        () -> {
+          throw bug;
+        };
+
+    for (int round = 0; round < 2; round++) {
+      assertThat(catchThrowable(() -> time.advance(Duration.ofSeconds(20)))).isSameAs(bug);
+    }
   }
 }

@@ -10,6 +10,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SegmentHeader;
@@ -73,15 +74,17 @@ final class LogFeed {
    */
   void begin(CompletableFuture<@Nullable AppliedJournal> opening) {
     opening.whenComplete(
-        (opened, failure) -> {
-          if (failure != null) {
-            fail(failure);
-          } else if (opened == null) {
-            fail(RangeOwners.unavailable(request.getRangeId()));
-          } else {
-            begin(opened);
-          }
-        });
+        Tasks.guarded(
+            (opened, failure) -> {
+              if (failure != null) {
+                fail(failure);
+              } else if (opened == null) {
+                fail(RangeOwners.unavailable(request.getRangeId()));
+              } else {
+                begin(opened);
+              }
+            },
+            this::fail));
   }
 
   private synchronized void begin(AppliedJournal opened) {
@@ -145,7 +148,8 @@ final class LogFeed {
     Position limit = upTo.compareTo(from.upTo()) < 0 ? upTo : from.upTo();
     from.stored()
         .after(at, limit)
-        .whenComplete((read, failure) -> onChunkRead(read, failure, from));
+        .whenComplete(
+            Tasks.guarded((read, failure) -> onChunkRead(read, failure, from), this::fail));
   }
 
   private synchronized void onChunkRead(

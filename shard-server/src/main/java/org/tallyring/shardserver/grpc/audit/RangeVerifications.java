@@ -13,6 +13,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
@@ -162,7 +163,10 @@ public final class RangeVerifications {
       ranges
           .audit()
           .verify(held.get())
-          .whenComplete((found, failure) -> onVerified(rangeId, found, failure));
+          .whenComplete(
+              Tasks.guarded(
+                  (found, failure) -> onVerified(rangeId, found, failure),
+                  failure -> onVerified(rangeId, null, failure)));
     }
 
     private void onVerified(

@@ -97,7 +97,7 @@ final class EventWatch {
         () -> {
           try {
             step.run();
-          } catch (RuntimeException e) {
+          } catch (RuntimeException | Error e) {
             failNow(Calls.toStatus(e));
           }
         });

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
+import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.NamespaceLimit;
@@ -89,19 +90,21 @@ public final class EventWatches {
     namespaces
         .find(filter.namespace(), List.of())
         .whenComplete(
-            (found, failure) -> {
-              if (failure != null) {
-                eventWatch.fail(Calls.toStatus(failure));
-                return;
-              }
-              Quota quota = quotas.of(found);
-              if (quota.takeWatcher(found.getLimits())) {
-                follow(eventWatch, quota);
-              } else {
-                eventWatch.fail(
-                    LimitErrors.busy(found, NamespaceLimit.MAX_WATCHERS, LIMIT_RETRY_DELAY));
-              }
-            });
+            Tasks.guarded(
+                (found, failure) -> {
+                  if (failure != null) {
+                    eventWatch.fail(Calls.toStatus(failure));
+                    return;
+                  }
+                  Quota quota = quotas.of(found);
+                  if (quota.takeWatcher(found.getLimits())) {
+                    follow(eventWatch, quota);
+                  } else {
+                    eventWatch.fail(
+                        LimitErrors.busy(found, NamespaceLimit.MAX_WATCHERS, LIMIT_RETRY_DELAY));
+                  }
+                },
+                failure -> eventWatch.fail(Calls.toStatus(failure))));
   }
 
   private void follow(EventWatch eventWatch, Quota quota) {

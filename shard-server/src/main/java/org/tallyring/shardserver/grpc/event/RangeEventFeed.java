@@ -97,7 +97,7 @@ public final class RangeEventFeed {
         () -> {
           try {
             step.run();
-          } catch (RuntimeException e) {
+          } catch (RuntimeException | Error e) {
             fail(Calls.toStatus(e));
           }
         });

@@ -161,7 +161,7 @@ final class ReplicaCheck implements AutoCloseable {
           pause = BUSY_PAUSE_MILLIS;
         }
         lastFailure = "";
-      } catch (Exception e) {
+      } catch (Exception | Error e) {
         // Health reports an unreachable ZooKeeper already.
         if (closed.getCount() > 0
             && !(e instanceof KeeperException)

@@ -21,6 +21,7 @@ import org.apache.zookeeper.FailoverZooKeeperClient;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.call.Tasks;
 
 /**
  * BookKeeper's ZooKeeper metadata driver, with a {@link ResilientRegistrationClient} and a {@link
@@ -96,9 +97,14 @@ public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
       client = new ResilientRegistrationClient(super.getRegistrationClient());
       registration = client;
       if (timer != null) {
+        // BookKeeper's scheduler would end the task at its first failure.
+        Runnable refresh = client::refresh;
         refreshTask =
             timer.scheduleWithFixedDelay(
-                client::refresh, REFRESH_MILLIS, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
+                () -> Tasks.run(refresh, logged -> {}),
+                REFRESH_MILLIS,
+                REFRESH_MILLIS,
+                TimeUnit.MILLISECONDS);
       }
     }
     return client;

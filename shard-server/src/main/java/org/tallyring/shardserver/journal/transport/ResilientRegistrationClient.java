@@ -111,7 +111,8 @@ final class ResilientRegistrationClient implements RegistrationClient {
       if (listeners.isEmpty() || !pollInFlight.compareAndSet(false, true)) {
         return;
       }
-      poll()
+      CompletableFuture.completedFuture(this)
+          .thenCompose(BookieList::poll)
           .whenComplete(
               (found, failure) -> {
                 pollInFlight.set(false);
