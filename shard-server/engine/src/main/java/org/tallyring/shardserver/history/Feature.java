@@ -50,7 +50,9 @@ public enum Feature {
   /** Incidents span windows and stay out of the usual count, and rules can be in percent of it. */
   LASTING_INCIDENTS(7),
   /** Recovered batches restore source positions, and a restore completes a finished undo. */
-  RECOVERED_BATCHES(8);
+  RECOVERED_BATCHES(8),
+  /** An increment ends no incident with the windows of an outage that is not yet journaled. */
+  PENDING_OUTAGES(8);
 
   private final int format;
 
