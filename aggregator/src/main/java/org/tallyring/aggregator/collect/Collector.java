@@ -257,7 +257,6 @@ public final class Collector implements AutoCloseable {
                   .addAllKnown(known)
                   .addAllFloors(floors)
                   .setSelective(true)
-                  .setReadsCovered(true)
                   .addAllSelected(selected.stream().map(Collector::toProto).toList())
                   .setPatienceMillis(Math.toIntExact(longPollWait.toMillis()))
                   .build(),

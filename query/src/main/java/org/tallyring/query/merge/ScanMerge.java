@@ -65,10 +65,6 @@ public final class ScanMerge {
             merged.getRangesCount() == 0
                 ? asOfMillis
                 : Math.min(merged.getAsOfMillis(), asOfMillis))
-        .setVersion(
-            merged.getRangesCount() == 0
-                ? part.getVersion()
-                : Math.min(merged.getVersion(), part.getVersion()))
         .setRevision(merged.getRevision() + part.getRevision())
         .setQuality(Qualities.worse(merged.getQuality(), part.getQuality()))
         .setUnknown(merged.getUnknown() + part.getUnknown())

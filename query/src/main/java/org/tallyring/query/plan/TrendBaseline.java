@@ -140,7 +140,7 @@ public final class TrendBaseline {
     long baselineMillis = parts.stream().mapToLong(part -> part.millisFrom(from)).sum();
     long elapsedMillis = elapsedMillis(present.interval());
     ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(present.interval()));
-    scan.getScoringBuilder().setBaselineMillis(baselineMillis).setElapsedMillis(elapsedMillis);
+    scan.getScoringBuilder().setBaselineMillis(baselineMillis);
     List<double[]> rows = rows(sample);
     boolean unobserved = kind == Kind.RIGHT_BEFORE && from != first;
     double weight = partialWeight(shares, rows.size(), (double) elapsedMillis / baselineMillis);

@@ -249,7 +249,6 @@ public final class RangeScan {
   private ScanResponse finish() {
     List<CountQuality> qualities = readers.stream().map(ColumnReader::quality).toList();
     response
-        .setVersion(Scan.VERSION)
         .setQuality(
             qualities.stream()
                 .reduce(

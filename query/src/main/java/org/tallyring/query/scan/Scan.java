@@ -21,9 +21,6 @@ import org.tallyring.topology.window.WindowLevel;
 /** A plan, decoded once for all ranges, and what it needs of each of them. Immutable. */
 public final class Scan {
 
-  /** The version of scans that this release evaluates; see {@code ScanResponse.version}. */
-  public static final int VERSION = 2;
-
   private final ScanPlan plan;
   private final BucketSet period;
   private final List<BucketSet> slices;

@@ -27,9 +27,6 @@ public final class Scorer {
 
   private static final long MICROS = 1_000_000;
 
-  /** Anscombe's constant, which stabilizes the variance of small Poisson counts. */
-  private static final double SMOOTHING = 3.0 / 8.0;
-
   private final Scoring scoring;
   private final boolean ascending;
   private final int[] inputs;
@@ -126,12 +123,9 @@ public final class Scorer {
     if (inputs.length == 1) {
       return counts[0];
     }
-    if (scoring.hasUsual()) {
-      return Math.round(MICROS * usual(counts).score((double) counts[inputs[0]]));
-    }
     return scoring.getRatio()
         ? ratio(counts[inputs[0]], counts[inputs[1]])
-        : growth(counts[inputs[0]], counts[inputs[1]]);
+        : Math.round(MICROS * usual(counts).score((double) counts[inputs[0]]));
   }
 
   /** For growth, the count over all references. */
@@ -216,17 +210,6 @@ public final class Scorer {
       throw overflow();
     }
     return quotient.longValue();
-  }
-
-  /**
-   * The two-sample Poisson statistic of scan version 1, which 0.6.0 requests if its sample is
-   * missing.
-   */
-  private long growth(long count, long baseline) {
-    double ratio = (double) scoring.getElapsedMillis() / scoring.getBaselineMillis();
-    double now = Math.sqrt(Math.max(0, count) / unit + SMOOTHING);
-    double before = Math.sqrt(ratio * (Math.max(0, baseline) / unit + SMOOTHING));
-    return Math.round(2.0 * MICROS * (now - before) / Math.sqrt(1 + ratio));
   }
 
   /** How much a weighted sum may differ from the true one, in whole counts. */

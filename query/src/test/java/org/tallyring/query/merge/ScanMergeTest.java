@@ -39,23 +39,13 @@ final class ScanMergeTest {
   }
 
   @Test
-  void reportsTheOldestTimeTheLowestVersionAndTheLargestError() {
+  void reportsTheOldestTimeAndTheLargestError() {
     List<ScanResponse> parts =
         new ArrayList<>(
             List.of(
-                part(0)
-                    .setAsOfMillis(20)
-                    .setVersion(1)
-                    .setRevision(2)
-                    .setQuality(maxError(9))
-                    .build(),
-                part(1)
-                    .setAsOfMillis(10)
-                    .setVersion(2)
-                    .setRevision(3)
-                    .setQuality(maxError(4))
-                    .build(),
-                // A shard without ranges has no time or version.
+                part(0).setAsOfMillis(20).setRevision(2).setQuality(maxError(9)).build(),
+                part(1).setAsOfMillis(10).setRevision(3).setQuality(maxError(4)).build(),
+                // A shard without ranges has no time.
                 ScanResponse.getDefaultInstance()));
     for (int i = 0; i < parts.size(); i++) {
       Collections.rotate(parts, 1);
@@ -65,11 +55,10 @@ final class ScanMergeTest {
       assertThat(merge.result())
           .extracting(
               ScanResponse::getAsOfMillis,
-              ScanResponse::getVersion,
               ScanResponse::getRevision,
               ScanResponse::getQuality,
               ScanResponse::getRangesCount)
-          .containsExactly(10L, 1, 5L, maxError(9), 2);
+          .containsExactly(10L, 5L, maxError(9), 2);
     }
   }
 

@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.UsualScoring;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.QueryRequest;
@@ -38,7 +39,10 @@ class ScaledTrendTest {
         QueryValidator.validate(QueryRequest.newBuilder().setTrend(trend).build(), namespace)
             .scan()
             .toBuilder();
-    scan.getScoringBuilder().setElapsedMillis(1).setBaselineMillis(1);
+    scan.getScoringBuilder()
+        .addColumns(1)
+        .setBaselineMillis(1)
+        .setUsual(UsualScoring.newBuilder().addNoise(0));
     return new Scorer(scan);
   }
 }

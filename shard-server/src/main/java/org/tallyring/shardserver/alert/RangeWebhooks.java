@@ -238,8 +238,7 @@ final class RangeWebhooks {
    */
   private RangeDeliveries progress() {
     retireIdle();
-    List<WebhookDelivery> all = new ArrayList<>();
-    idle.values().forEach(each -> all.add(caughtUp(each)));
+    List<WebhookDelivery> all = new ArrayList<>(idle.values());
     running.values().forEach(dispatcher -> all.add(dispatcher.progress()));
     int bytes = RangeDeliveries.newBuilder().addAllWebhooks(all).build().getSerializedSize();
     int first = 0;
@@ -247,11 +246,6 @@ final class RangeWebhooks {
       bytes -= all.get(first++).getSerializedSize();
     }
     return RangeDeliveries.newBuilder().addAllWebhooks(all.subList(first, all.size())).build();
-  }
-
-  /** An owner of release 0.5.0 would report the evicted events of other namespaces as lost. */
-  private WebhookDelivery caughtUp(WebhookDelivery ofIdle) {
-    return ofIdle.toBuilder().setNumber(Math.max(ofIdle.getNumber(), position)).build();
   }
 
   private void save() {

@@ -20,7 +20,6 @@ import org.tallyring.proto.internal.v1.Member;
  * same ones.
  *
  * <p>A selected shard counts as failed once its monitors {@linkplain Suspicions vote} against it.
- * Shards of 0.6.0 count those votes too, although they know nothing of links.
  */
 public final class LinkFaults {
 

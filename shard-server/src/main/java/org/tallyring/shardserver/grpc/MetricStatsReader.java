@@ -39,8 +39,7 @@ final class MetricStatsReader {
                     .setNamespace(namespace.getName())
                     .setLocalOnly(true)
                     .build(),
-            (part, served) ->
-                ShardFanOut.reported(part.getRangeIdsList(), part.getRangesIncluded(), served));
+            (part, served) -> part.getRangeIdsList());
     List<Integer> all = fanOut.allRanges();
     return (localOnly ? read.here(all) : fanOut.read(all, read))
         .thenApply(

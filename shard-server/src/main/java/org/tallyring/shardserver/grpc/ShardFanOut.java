@@ -167,14 +167,6 @@ final class ShardFanOut {
     return ranges.isEmpty() ? List.of() : List.of(new Part<>(response, ranges));
   }
 
-  /**
-   * Returns the ranges of a response to a {@code local_only} request. A shard of the previous
-   * release reports only their number, which must then agree with the cluster view.
-   */
-  static List<Integer> reported(List<Integer> rangeIds, int count, List<Integer> expected) {
-    return rangeIds.isEmpty() && count == expected.size() ? expected : rangeIds;
-  }
-
   static RuntimeException incomplete(int included, int total) {
     return Errors.retryable(
         Code.UNAVAILABLE,

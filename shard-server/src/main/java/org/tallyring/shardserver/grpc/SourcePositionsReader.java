@@ -55,10 +55,7 @@ final class SourcePositionsReader {
             ranges ->
                 request.toBuilder().setNamespace(namespace.getName()).setLocalOnly(true).build(),
             // Positions from a namespace that a restore has replaced would be too high.
-            (part, served) ->
-                part.getNamespaceUid() == uid
-                    ? ShardFanOut.reported(part.getRangeIdsList(), part.getRangesIncluded(), served)
-                    : List.of());
+            (part, served) -> part.getNamespaceUid() == uid ? part.getRangeIdsList() : List.of());
     List<Integer> all = fanOut.allRanges();
     return (request.getLocalOnly() ? read.here(all) : fanOut.read(all, read))
         .thenApply(

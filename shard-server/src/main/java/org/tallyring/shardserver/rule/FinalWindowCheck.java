@@ -193,7 +193,7 @@ final class FinalWindowCheck implements RuleCheck {
       boolean mayBeLow = settled && !downtime.spoils(window);
       boolean drop = Rules.isDrop(rule);
       // The course of an incident takes each window once, so that must be final.
-      boolean mayEnd = (Rules.isAnomaly(rule) && !windows.format6()) ? settled : (drop || mayBeLow);
+      boolean mayEnd = Rules.isAnomaly(rule) ? settled : (drop || mayBeLow);
       Set<ByteString> keys = new LinkedHashSet<>(mayEnd ? open.keySet() : Set.of());
       if (drop ? mayBeLow : open.isEmpty()) {
         keys.addAll(candidates(window));
@@ -263,12 +263,10 @@ final class FinalWindowCheck implements RuleCheck {
           new Reading(key, window, reading.count(), OptionalLong.of(incident.getUsualCount()))
               .begin(windows, /* silent= */ false);
       return Optional.of(
-          windows.format6()
-              ? change
-              : change.toBuilder()
-                  .setRemoved(previous)
-                  .setAdded(incident.toBuilder().setKey(key))
-                  .build());
+          change.toBuilder()
+              .setRemoved(previous)
+              .setAdded(incident.toBuilder().setKey(key))
+              .build());
     }
 
     private Optional<IncidentChange> advance(

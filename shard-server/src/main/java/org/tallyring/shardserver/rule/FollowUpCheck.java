@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.internal.v1.Incident;
@@ -64,7 +63,7 @@ final class FollowUpCheck implements RuleCheck {
     } else if (!isSettled(counts, latest) || downtime.spoils(latest)) {
       due.remove(latest);
     }
-    if (anomaly && !windows.format6()) {
+    if (anomaly) {
       // The range follows these incidents itself, but has no clock.
       if (due.containsKey(latest)) {
         outcome.getProgressBuilder().setCheckedUntilMillis(latest.endMillis());
@@ -79,16 +78,8 @@ final class FollowUpCheck implements RuleCheck {
                 downtime,
                 key -> Long.MIN_VALUE,
                 (key, ofKey) -> {
-                  Reading reading =
-                      new Reading(
-                          key,
-                          window,
-                          ofKey.count(window),
-                          anomaly
-                              ? counts.usualRule().expected(ofKey, window)
-                              : OptionalLong.empty());
-                  // An unusual window would have fired, and be the key's latest incident.
-                  if (anomaly || reading.count() < Rules.rearmBelow(state.getRule())) {
+                  Reading reading = new Reading(key, window, ofKey.count(window));
+                  if (reading.count() < Rules.rearmBelow(state.getRule())) {
                     // The range reports only the end of a key's last open incident.
                     open.getOrDefault(key, List.of())
                         .forEach(incident -> outcome.addChanges(reading.end(windows, incident)));

@@ -3,7 +3,6 @@ package org.tallyring.shardserver.rule;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -11,13 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.internal.v1.Incident;
 import org.tallyring.proto.internal.v1.ListRangeIncidentsRequest;
 import org.tallyring.proto.internal.v1.ListRangeIncidentsResponse;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ListIncidentsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.OpenIncident;
@@ -68,19 +65,8 @@ public final class OpenIncidents {
                                         .setNamespace(namespace)
                                         .addAllRanges(byOwner.get(address))
                                         .build()))
-                        .thenApply(ListRangeIncidentsResponse::getListed)
-                        .exceptionallyCompose(
-                            failure -> CompletableFuture.failedFuture(explained(failure))))
+                        .thenApply(ListRangeIncidentsResponse::getListed))
             .toList());
-  }
-
-  private static Throwable explained(Throwable failure) {
-    return Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
-        ? Errors.of(
-            Status.Code.FAILED_PRECONDITION,
-            ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-            "a shard is too old to list incidents. Upgrade every shard, then retry")
-        : failure;
   }
 
   /** Those of some ranges of this shard. */

@@ -27,10 +27,8 @@ record Reading(ByteString key, Interval window, long count, OptionalLong usual) 
         Incident.newBuilder()
             .setKey(key)
             .setStartMillis(window.startMillis())
-            .setEndMillis(window.endMillis());
-    if (!windows.format6()) {
-      incident.setCount(count);
-    }
+            .setEndMillis(window.endMillis())
+            .setCount(count);
     return silent || isTooOld(windows)
         ? IncidentChange.newBuilder()
             .setAdded(incident.setStatus(Incident.Status.STATUS_CLOSED))

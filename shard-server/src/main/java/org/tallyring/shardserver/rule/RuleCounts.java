@@ -68,14 +68,13 @@ final class RuleCounts {
       NamespaceDefinition namespace,
       ThresholdRule rule,
       long nowMillis,
-      boolean format6,
       Function<ScanRequest, ScanResponse> scanner) {
     this.namespace = namespace;
     this.rule = rule;
     this.scanner = scanner;
-    windows = RuleWindows.of(namespace, rule, nowMillis, format6);
+    windows = RuleWindows.of(namespace, rule, nowMillis);
     double unit = (double) Decimals.unit(Namespaces.scale(namespace, rule.getMetric()));
-    usualRule = new UsualRule(rule, unit, format6);
+    usualRule = new UsualRule(rule, unit, /* format6= */ false);
   }
 
   UsualRule usualRule() {
@@ -167,9 +166,7 @@ final class RuleCounts {
   }
 
   private long readFirstUseMillis() {
-    return usualRule.isFormat6()
-        ? extent().firstHourMillis(windows.width())
-        : FirstUse.of(extent(), windows.width(), this::withCounts).startMillis();
+    return FirstUse.of(extent(), windows.width(), this::withCounts).startMillis();
   }
 
   private List<Interval> withCounts(List<Interval> days) {
@@ -277,9 +274,7 @@ final class RuleCounts {
     }
     // An incident can fill the latest two references, which this ranking does not omit.
     List<Interval> older =
-        usualRule.isFormat6()
-            ? List.of()
-            : usualRule.history(window.daysBefore(14), historyFromMillis(window)).references();
+        usualRule.history(window.daysBefore(14), historyFromMillis(window)).references();
     return Stream.of(history.references(), older.stream().limit(3).toList())
         .filter(references -> !references.isEmpty())
         .flatMap(references -> falling(rangeId, window, references))

@@ -231,17 +231,12 @@ public final class RuleMonitor implements AutoCloseable {
       previous = Map.of();
     }
     latestCheckMillis = clock.millis();
-    Map<Boolean, RuleCounts> byFormat = new HashMap<>();
     try {
+      RuleCounts counts = new RuleCounts(namespace, rule, latestCheckMillis, scanner);
       for (RangeHandle range : owned) {
-        Boolean lasting = hasLastingIncidents(range, namespace);
-        if (lasting == null || (!lasting && Rules.isPercent(rule))) {
+        if (!hasLastingIncidents(range, namespace)) {
           continue;
         }
-        RuleCounts counts =
-            byFormat.computeIfAbsent(
-                !lasting,
-                format6 -> new RuleCounts(namespace, rule, latestCheckMillis, format6, scanner));
         Job job = new Job(namespace.getUid(), rule, range);
         RuleCheck check =
             Objects.requireNonNullElseGet(
@@ -265,17 +260,18 @@ public final class RuleMonitor implements AutoCloseable {
     }
   }
 
-  /** Whether a range is in storage format 7; null if it is not served here. */
-  private @Nullable Boolean hasLastingIncidents(RangeHandle range, NamespaceDefinition namespace) {
+  /** Whether a range is served here, in at least storage format 7. */
+  private static boolean hasLastingIncidents(RangeHandle range, NamespaceDefinition namespace) {
     Boolean has = range.readAlerts(reads -> reads.has(Feature.LASTING_INCIDENTS)).join();
     // An idle range follows the cluster's format only with its next entry.
-    return (Boolean.FALSE.equals(has) && Feature.LASTING_INCIDENTS.isIn(watch.view().format()))
-        ? range
-            .append(
-                definition(namespace).build(),
-                engine -> engine.reads().has(Feature.LASTING_INCIDENTS))
-            .join()
-        : has;
+    return Boolean.TRUE.equals(
+        Boolean.FALSE.equals(has)
+            ? range
+                .append(
+                    definition(namespace).build(),
+                    engine -> engine.reads().has(Feature.LASTING_INCIDENTS))
+                .join()
+            : has);
   }
 
   private static JournalEntry.Builder definition(NamespaceDefinition namespace) {
@@ -291,7 +287,7 @@ public final class RuleMonitor implements AutoCloseable {
     if (state == null) {
       return false;
     }
-    boolean ends = rule.getRecovery() || (Rules.isAnomaly(rule) && !counts.windows().format6());
+    boolean ends = rule.getRecovery() || Rules.isAnomaly(rule);
     List<Uptime> uptimes = Rules.isScheduled(rule) || ends ? recordUptime(range) : List.of();
     if (uptimes == null || (Rules.isDrop(rule) && uptime.at(clock.millis()).isEmpty())) {
       return false;

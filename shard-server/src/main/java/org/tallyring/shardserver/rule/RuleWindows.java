@@ -14,23 +14,13 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/**
- * The windows or spans of a rule, as of one moment.
- *
- * @param format6 whether the range is not in storage format 7 yet
- */
+/** The windows or spans of a rule, as of one moment. */
 record RuleWindows(
-    ThresholdRule rule,
-    WindowLevel level,
-    BucketWidth width,
-    long delayMillis,
-    long nowMillis,
-    boolean format6) {
+    ThresholdRule rule, WindowLevel level, BucketWidth width, long delayMillis, long nowMillis) {
 
   private static final long MAX_QUIET_MILLIS = 5 * 60_000;
 
-  static RuleWindows of(
-      NamespaceDefinition namespace, ThresholdRule rule, long nowMillis, boolean format6) {
+  static RuleWindows of(NamespaceDefinition namespace, ThresholdRule rule, long nowMillis) {
     return new RuleWindows(
         rule,
         rule.getSpanMillis() > 0
@@ -39,8 +29,7 @@ record RuleWindows(
         Namespaces.bucketWidth(Namespaces.metric(namespace, rule.getMetric()).orElseThrow())
             .in(Namespaces.calendar(namespace)),
         Math.max(Downtime.MARGIN_MILLIS, Namespaces.latenessMillis(namespace)),
-        nowMillis,
-        format6);
+        nowMillis);
   }
 
   /**

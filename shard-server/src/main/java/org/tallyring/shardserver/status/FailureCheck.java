@@ -138,7 +138,7 @@ final class FailureCheck {
 
   private boolean retainsEveryEntry(Set<String> lost, Optional<String> zone) {
     ReplicaMargin margin = replicas.getMargin();
-    // A controller of 0.6.0 reports no margin, but two bookies have acknowledged each entry.
+    // Without a margin from the controller, two bookies have acknowledged each entry.
     int assumed = replicas.getUnderReplicatedLedgers() == 0 ? 1 : -1;
     int left = replicas.hasMargin() ? margin.getBookies() : assumed;
     Optional<String> counted = zone.filter(margin::containsWithoutZone);

@@ -17,7 +17,7 @@ import org.tallyring.shardserver.coordination.ReplicaSetting;
  * The facts from which a status is derived.
  *
  * @param connected whether the observer has a ZooKeeper session; without one, the view is stale
- * @param reports the local status of each shard that responds; empty from an earlier release
+ * @param reports the local status of each shard that responds; empty at its call limit
  * @param bookies empty if they cannot be listed
  * @param disks of the bookies that respond, by id
  * @param zooKeeper by address, whether a server is in a quorum

@@ -5,7 +5,6 @@ import io.grpc.Status.Code;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -30,9 +29,6 @@ import org.tallyring.shardserver.peer.PeerChannels;
 public final class StatusReports {
 
   private static final long TIMEOUT_SECONDS = 3;
-
-  /** The errors of a live shard that is of an earlier release, or at its call limit. */
-  private static final Set<Code> ALIVE = Set.of(Code.UNIMPLEMENTED, Code.RESOURCE_EXHAUSTED);
 
   /** The shard that collects. */
   public record Observer(
@@ -113,8 +109,9 @@ public final class StatusReports {
                                 (report, failure) -> {
                                   if (failure == null) {
                                     reports.put(shard.getId(), report);
-                                  } else if (ALIVE.contains(
-                                      Status.fromThrowable(failure).getCode())) {
+                                  } else if (Status.fromThrowable(failure).getCode()
+                                      == Code.RESOURCE_EXHAUSTED) {
+                                    // A shard at its call limit is alive.
                                     reports.put(
                                         shard.getId(), GetStatusResponse.getDefaultInstance());
                                   }

@@ -39,6 +39,7 @@ import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc.ScanServiceBlockingStub;
+import org.tallyring.proto.internal.v1.UsualScoring;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.HeavyHitters;
@@ -422,10 +423,9 @@ final class RangeServiceTest {
         growth.getPlanBuilder().setPeriod(period(Window.WINDOW_HOUR, hour, hour + 3_600_000));
     plan.getColumnsBuilder(1).setBaseline(period(Window.WINDOW_MINUTE, hour - 3_600_000, hour));
     plan.getScoringBuilder()
-        .addColumns(0)
-        .addColumns(1)
+        .addAllColumns(List.of(0, 1, 1))
         .setBaselineMillis(3_600_000)
-        .setElapsedMillis(1_800_000);
+        .setUsual(UsualScoring.newBuilder().addNoise(0));
 
     assertThat(scans.scan(growth.build()).getNotKeptList())
         .filteredOn(kept -> kept.getRangeId() == 0)

@@ -103,9 +103,10 @@ abstract class CheckedRanges {
 
   void check() {
     ThresholdRule rule = namespace.getRules(0);
-    RuleCounts counts =
-        new RuleCounts(
-            namespace, rule, now, !ranges[0].reads().has(Feature.LASTING_INCIDENTS), this::scan);
+    if (!ranges[0].reads().has(Feature.LASTING_INCIDENTS)) {
+      return;
+    }
+    RuleCounts counts = new RuleCounts(namespace, rule, now, this::scan);
     for (int id :
         rule.getTotal() || !rule.getKey().isEmpty()
             ? List.of(rule.getKey().size() % 2)

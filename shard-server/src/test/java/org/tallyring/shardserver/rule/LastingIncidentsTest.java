@@ -331,19 +331,18 @@ class LastingIncidentsTest extends CheckedRanges {
     assertThat(kinds()).containsExactly("exceeded", "recovered");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void format6StoresNothingNewAndItsIncidentsContinueInFormat7(boolean total) {
+  @Test
+  void incidentsOfFormat6ContinueInFormat7() {
     for (int id = 0; id < ranges.length; id++) {
       ranges[id] = new RangeEngine(id, HistoryFiles.NONE, 6);
     }
-    define(hourly().setTotal(total).setAboveUsual(5).setRecovery(true));
+    define(hourly().setAboveUsual(5).setRecovery(true));
     history("a");
     for (int hour = 0; hour < 3; hour++) {
       hit("a", 2_000, now);
       run(HOUR, 0, "a");
     }
-    int fired = total ? 1 : 3;
+    int fired = 3;
     assertThat(kinds()).hasSize(fired).containsOnly("exceeded");
     assertThat(
             Stream.of(ranges)

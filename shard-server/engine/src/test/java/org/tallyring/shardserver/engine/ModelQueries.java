@@ -295,13 +295,10 @@ final class ModelQueries {
             1 + random.nextInt(4));
     Map<ByteString, Long> before = model.sum(uid, metric, growth.baseline());
     Map<ByteString, Long> counts = model.sum(uid, metric, now);
-    double ratio = (double) growth.elapsedMillis() / (hour - start);
     Map<ByteString, Long> scores = new HashMap<>();
     counts.forEach(
         (key, x) -> {
-          double baseline = Math.max(0, before.getOrDefault(key, 0L)) + 0.375;
-          double z = 2 * (Math.sqrt(x + 0.375) - Math.sqrt(ratio * baseline));
-          long score = Math.round(1_000_000 * z / Math.sqrt(1 + ratio));
+          long score = growth.scoreMicros(x, before.getOrDefault(key, 0L));
           if (x >= growth.minCount() && score > 0) {
             scores.put(key, score);
           }

@@ -76,14 +76,10 @@ public record EventFilter(String namespace, Set<EventKind> kinds, double hitRate
     return of(request.getNamespace(), kinds, request.getHitSampleRate(), request.getKept());
   }
 
-  /** A request to another shard, which may be of 0.6.0 and reject kinds that it does not know. */
   WatchRangeEventsRequest.Builder toRequest() {
-    EventKind newest = EventKind.EVENT_KIND_THRESHOLD_NEW_LEVEL;
     return WatchRangeEventsRequest.newBuilder()
         .setNamespace(namespace)
-        // No kinds would mean all.
-        .addAllKinds(kinds.stream().filter(kind -> kind != newest || kinds.size() == 1).toList())
-        .setNewLevels(kinds.contains(newest))
+        .addAllKinds(kinds)
         .setHitSampleRate(hitRate)
         .setKept(kept);
   }

@@ -191,8 +191,7 @@ final class ScanRun {
   private Views.@Nullable Part reusable(RangeHandle range, Views.View view) {
     long epoch = range.readEpoch();
     Views.Part part =
-        (request.hasReuse() ? request.getReuse() : hasProbesOrPins())
-                && !isReplaced(range.rangeId(), epoch)
+        request.getReuse() && !isReplaced(range.rangeId(), epoch)
             ? view.part(range.rangeId(), epoch)
             : null;
     return part != null && part.view().scan().intervals().equals(scan.intervals()) ? part : null;
@@ -265,7 +264,6 @@ final class ScanRun {
               .map(
                   found ->
                       ScanResponse.newBuilder()
-                          .setVersion(Scan.VERSION)
                           .addRanges(owner)
                           .setAsOfMillis(shard.clock.millis())
                           .addGroups(

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.function.LongBinaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
@@ -28,7 +27,6 @@ import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.query.scan.RangeScan;
-import org.tallyring.query.scan.Scorer;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.NaiveEngine;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -361,20 +359,14 @@ final class ScanReadsTest {
     Top found = Scans.of(world.engine).growing(Batches.UID, metric, NOON_HOUR, growth, k);
 
     Map<String, Long> before = world.counts(metric, baseline);
-    double ratio =
-        (double) growth.elapsedMillis() / (baseline.endMillis() - baseline.startMillis());
     Map<String, Long> scores = new HashMap<>();
     world
         .counts(metric, NOON_HOUR)
         .forEach(
             (key, x) -> {
-              long b = Math.max(0, before.getOrDefault(key, 0L));
-              double z =
-                  2
-                      * (Math.sqrt(x + 0.375) - Math.sqrt(ratio * (b + 0.375)))
-                      / Math.sqrt(1 + ratio);
-              if (x >= growth.minCount() && Math.round(z * 1_000_000) > 0) {
-                scores.put(key, Math.round(z * 1_000_000));
+              long score = growth.scoreMicros(x, before.getOrDefault(key, 0L));
+              if (x >= growth.minCount() && score > 0) {
+                scores.put(key, score);
               }
             });
     List<Map.Entry<ByteString, Long>> sorted = sorted(scores);
@@ -387,27 +379,6 @@ final class ScanReadsTest {
       assertThat(found.beside().get(i))
           .containsExactly(count(world, metric, NOON_HOUR, key), before.getOrDefault(key, 0L));
     }
-  }
-
-  @Test
-  void growthIsMeasuredInStandardDeviations() {
-    ScanPlan.Builder plan = ScanPlan.newBuilder();
-    plan.getScoringBuilder()
-        .addColumns(0)
-        .addColumns(1)
-        .setBaselineMillis(24 * HOUR)
-        .setElapsedMillis(HOUR / 2);
-    LongBinaryOperator half = (count, before) -> new Scorer(plan).value(new long[] {count, before});
-
-    // By hand: r = 1/48, 2 (sqrt(100.375) - sqrt(2400.375 / 48)) / sqrt(49 / 48) = 5.833769
-    assertThat(half.applyAsLong(100, 2_400)).isEqualTo(5_833_769);
-    assertThat(half.applyAsLong(50, 2_400)).as("the same rate").isBetween(0L, 60_000L);
-    assertThat(half.applyAsLong(10, 2_400)).isNegative();
-    assertThat(half.applyAsLong(1, 0))
-        .as("one event proves little")
-        .isBetween(2_000_000L, 2_400_000L);
-    assertThat(half.applyAsLong(-5, -5)).isEqualTo(half.applyAsLong(0, 0));
-    assertThat(half.applyAsLong(Long.MAX_VALUE, 0)).isPositive();
   }
 
   @Property(tries = 200)
