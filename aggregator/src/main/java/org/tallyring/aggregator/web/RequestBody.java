@@ -61,6 +61,11 @@ final class RequestBody implements DefinitionInput {
   }
 
   @Override
+  public boolean has(String name) {
+    return value(name) != null;
+  }
+
+  @Override
   public @Nullable String text(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isTextual()) {

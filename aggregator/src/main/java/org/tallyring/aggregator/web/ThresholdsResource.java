@@ -2,7 +2,6 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -10,23 +9,18 @@ import com.linecorp.armeria.server.annotation.Delete;
 import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Put;
-import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
-import org.tallyring.proto.criterion.FilterText;
-import org.tallyring.proto.event.EventText;
-import org.tallyring.proto.event.Rules;
-import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.event.RuleFields;
+import org.tallyring.proto.namespace.DefinitionField;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
-import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetThresholdRequest;
@@ -36,23 +30,7 @@ import org.tallyring.proto.v1.ThresholdRule;
 final class ThresholdsResource {
 
   private static final List<String> FIELDS =
-      List.of(
-          "metric",
-          "window",
-          "last",
-          "limit",
-          "key",
-          "rearm_below",
-          "above_usual",
-          "weeks",
-          "where",
-          "total",
-          "below",
-          "below_usual",
-          "below_percent",
-          "above_percent",
-          "recovery",
-          "max_age");
+      Stream.concat(Stream.of("metric"), DefinitionField.names(RuleFields.ALL).stream()).toList();
 
   private final ForwardedAdminService admin;
   private final NamespaceDirectory namespaces;
@@ -84,7 +62,10 @@ final class ThresholdsResource {
       AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     RequestBody fields = RequestBody.of(body, FIELDS);
-    ThresholdRule.Builder rule = rule(fields).setName(name);
+    // An unknown window has an error reason of its own.
+    Optional.ofNullable(fields.text("window")).ifPresent(kind -> Parameters.window("window", kind));
+    ThresholdRule.Builder rule = RuleFields.parse(fields).setName(name);
+    Optional.ofNullable(fields.text("metric")).ifPresent(rule::setMetric);
     return namespaces
         .resolve(namespace, rule.getMetric())
         // The event loop restores the request context, from which the audit log gets the caller.
@@ -102,10 +83,7 @@ final class ThresholdsResource {
     if (rule.getMetric().isEmpty()) {
       rule.setMetric(namespace.getMetrics(0).getName());
     }
-    int scale = Namespaces.scale(namespace, rule.getMetric());
-    Optional.ofNullable(body.amount("limit", scale)).ifPresent(rule::setLimit);
-    Optional.ofNullable(body.amount("below", scale)).ifPresent(rule::setBelow);
-    Optional.ofNullable(body.amount("rearm_below", scale)).ifPresent(rule::setRearmBelow);
+    RuleFields.parseCounts(body, rule, Namespaces.scale(namespace, rule.getMetric()));
     return SetThresholdRequest.newBuilder().setNamespace(namespace.getName()).setRule(rule).build();
   }
 
@@ -123,112 +101,12 @@ final class ThresholdsResource {
         .thenApply(response -> rules(parameters, response.getNamespace()));
   }
 
-  private static ThresholdRule.Builder rule(RequestBody body) {
-    ThresholdRule.Builder rule = ThresholdRule.newBuilder();
-    String metric = body.text("metric");
-    if (metric != null) {
-      rule.setMetric(metric);
-    }
-    String window = body.text("window");
-    Long span = body.millis("last");
-    if ((window == null) == (span == null)) {
-      throw Parameters.bad(
-          "window",
-          (window == null ? "none" : window)
-              + " (expected: hour, day, month or all, or a span as last)");
-    }
-    if (span != null) {
-      rule.setSpanMillis(span);
-    } else if (window != null) {
-      rule.setWindow(Parameters.window("window", window));
-    }
-    Optional.ofNullable(body.fraction("above_usual")).ifPresent(rule::setAboveUsual);
-    Optional.ofNullable(body.fraction("below_usual")).ifPresent(rule::setBelowUsual);
-    Optional.ofNullable(body.fraction("below_percent")).ifPresent(rule::setBelowPercent);
-    Optional.ofNullable(body.fraction("above_percent")).ifPresent(rule::setAbovePercent);
-    if (body.value("limit") == null && body.value("below") == null && !Rules.isAnomaly(rule)) {
-      throw Parameters.bad(
-          "limit",
-          "none (expected: a number above 0, or else below, below_percent, above_percent, above_usual or below_usual)");
-    }
-    Optional.ofNullable(body.int32("weeks")).ifPresent(rule::setWeeks);
-    Optional.ofNullable(body.millis("max_age")).ifPresent(rule::setMaxAgeMillis);
-    rule.setTotal(body.flag("total"));
-    if (body.value("recovery") != null) {
-      rule.setRecovery(body.flag("recovery"));
-    }
-    String where = body.text("where");
-    if (where != null) {
-      rule.addAllWhere(filters(where));
-    }
-    String key = body.text("key");
-    if (key != null) {
-      byte[] bytes = PercentDecoder.utf8(key);
-      if (bytes == null) {
-        throw Parameters.bad("key", "invalid (expected: a valid Unicode string)");
-      }
-      rule.setKey(ByteString.copyFrom(bytes));
-    }
-    return rule;
-  }
-
-  private static List<Filter> filters(String where) {
-    try {
-      return FilterText.parse(where);
-    } catch (IllegalArgumentException malformed) {
-      throw Parameters.bad(
-          "where", where + " (expected: label filters, for example country=DE,device!=phone)");
-    }
-  }
-
   private static HttpResponse rules(Parameters parameters, NamespaceDefinition namespace) {
     ObjectNode document = Json.object();
     ArrayNode rules = document.putArray("rules");
     for (ThresholdRule rule : namespace.getRulesList()) {
-      ObjectNode row =
-          rules.addObject().put("name", rule.getName()).put("metric", rule.getMetric());
-      if (rule.getSpanMillis() == 0) {
-        row.put(
-            "window",
-            rule.getWindow().name().substring("WINDOW_".length()).toLowerCase(Locale.ROOT));
-      } else {
-        row.put("last", DurationText.format(Duration.ofMillis(rule.getSpanMillis())));
-      }
-      int scale = Namespaces.scale(namespace, rule.getMetric());
-      row.putPOJO("limit", Decimals.of(rule.getLimit(), scale));
-      if (rule.hasRearmBelow()) {
-        row.putPOJO("rearm_below", Decimals.of(rule.getRearmBelow(), scale));
-      }
-      if (rule.hasAboveUsual()) {
-        row.put("above_usual", rule.getAboveUsual());
-      }
-      if (rule.hasBelow()) {
-        row.putPOJO("below", Decimals.of(rule.getBelow(), scale));
-      }
-      if (rule.hasBelowUsual()) {
-        row.put("below_usual", rule.getBelowUsual());
-      }
-      if (Rules.isPercent(rule)) {
-        row.put(rule.hasBelowPercent() ? "below_percent" : "above_percent", Rules.percent(rule));
-      }
-      if (rule.getTotal()) {
-        row.put("total", true);
-      }
-      if (rule.hasRecovery() || Rules.isScheduled(rule)) {
-        row.put("recovery", Rules.reportsRecovery(rule));
-      }
-      if (rule.getMaxAgeMillis() > 0) {
-        row.put("max_age", DurationText.format(Duration.ofMillis(rule.getMaxAgeMillis())));
-      }
-      if (rule.hasWeeks()) {
-        row.put("weeks", rule.getWeeks());
-      }
-      if (rule.getWhereCount() > 0) {
-        row.put("where", EventText.where(rule.getWhereList()));
-      }
-      if (!rule.getKey().isEmpty()) {
-        row.put("key", rule.getKey().toStringUtf8());
-      }
+      RuleFields.format(rule, Namespaces.scale(namespace, rule.getMetric()))
+          .forEach(rules.addObject()::putPOJO);
     }
     return parameters.reply().with(document);
   }

@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.web;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
@@ -14,20 +13,25 @@ import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.event.WebhookFields;
+import org.tallyring.proto.namespace.DefinitionField;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteWebhookRequest;
 import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.TestWebhookRequest;
-import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WebhookFormat;
 import org.tallyring.proto.v1.WebhookState;
 
 /** The routes for the webhooks that receive a namespace's threshold events. */
 final class WebhooksResource {
+
+  private static final List<String> FIELDS =
+      Stream.concat(DefinitionField.names(WebhookFields.ALL).stream(), Stream.of("secret"))
+          .toList();
 
   private final ForwardedAdminService admin;
 
@@ -63,32 +67,14 @@ final class WebhooksResource {
       @Param("webhook") String name,
       AggregatedHttpRequest request) {
     Parameters parameters = new Parameters(context, List.of());
-    RequestBody body =
-        RequestBody.of(
-            request, List.of("url", "rules", "format", "new_secret", "secret", "overlap"));
-    Webhook.Builder webhook =
-        Webhook.newBuilder()
-            .setName(name)
-            .setUrl(body.required("url"))
-            .setFormat(format(body.text("format")));
-    Long overlap = body.millis("overlap");
-    JsonNode rules = body.value("rules");
-    if (rules != null) {
-      if (!rules.isArray()) {
-        throw Parameters.bad("rules", rules + " (expected: an array of names)");
-      }
-      rules.forEach(rule -> webhook.addRules(rule.asText()));
-    }
+    RequestBody body = RequestBody.of(request, FIELDS);
+    SetWebhookRequest set =
+        WebhookFields.parse(name, body)
+            .setNamespace(namespace)
+            .setSecret(Objects.requireNonNullElse(body.text("secret"), ""))
+            .build();
     return admin
-        .call(
-            AdminServiceGrpc.getSetWebhookMethod(),
-            SetWebhookRequest.newBuilder()
-                .setNamespace(namespace)
-                .setWebhook(webhook)
-                .setNewSecret(body.flag("new_secret"))
-                .setSecret(Objects.requireNonNullElse(body.text("secret"), ""))
-                .setSecretOverlapMillis(overlap == null ? 0 : overlap)
-                .build())
+        .call(AdminServiceGrpc.getSetWebhookMethod(), set)
         .thenApply(
             response ->
                 parameters
@@ -96,7 +82,7 @@ final class WebhooksResource {
                     .with(
                         Json.object()
                             .put("name", name)
-                            .put("url", webhook.getUrl())
+                            .put("url", set.getWebhook().getUrl())
                             .put("secret", response.getSecret())));
   }
 
@@ -123,14 +109,6 @@ final class WebhooksResource {
                           ? document
                           : document.put("failure", response.getFailure()));
             });
-  }
-
-  private static WebhookFormat format(@Nullable String name) {
-    return switch (name == null ? "standard" : name) {
-      case "standard" -> WebhookFormat.WEBHOOK_FORMAT_UNSPECIFIED;
-      case "slack" -> WebhookFormat.WEBHOOK_FORMAT_SLACK;
-      default -> throw Parameters.bad("format", name + " (expected: standard or slack)");
-    };
   }
 
   @Delete("/v1/namespaces/{namespace}/webhooks/{webhook}")

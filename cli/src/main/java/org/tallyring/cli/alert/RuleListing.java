@@ -1,20 +1,16 @@
 package org.tallyring.cli.alert;
 
-import com.google.common.collect.ImmutableMap;
 import java.math.BigDecimal;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.event.RuleFields;
 import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
@@ -50,54 +46,32 @@ final class RuleListing {
         .filter(
             column ->
                 rows.stream()
-                    .anyMatch(
-                        row ->
-                            !Set.of("", false, Listing.UNKNOWN)
-                                .contains(row.getOrDefault(column, ""))))
+                    .anyMatch(row -> !Set.of("", false).contains(row.getOrDefault(column, ""))))
         .forEach(columns::add);
     Listing listing = new Listing("rules", columns.toArray(String[]::new));
-    rows.forEach(row -> listing.add(columns.stream().map(row::get).toArray()));
+    rows.forEach(
+        row ->
+            listing.add(
+                columns.stream()
+                    .map(column -> row.getOrDefault(column, Listing.UNKNOWN))
+                    .toArray()));
     listing.print(output.format(), console.out());
   }
 
+  /** Adds the defaults that the fields omit, and shows a span in the column of the window. */
   private static Map<String, Object> cells(ThresholdRule rule, int scale) {
-    Object none = Listing.UNKNOWN;
-    return ImmutableMap.<String, Object>builder()
-        .put("name", rule.getName())
-        .put("metric", rule.getMetric())
-        .put("window", time(rule))
-        .put("limit", rule.getLimit() == 0 ? none : Decimals.of(rule.getLimit(), scale))
-        .put(
-            "rearm_below",
-            rule.getLimit() == 0 || Rules.isDrop(rule)
-                ? none
-                : Decimals.of(Rules.rearmBelow(rule), scale))
-        .put("key", rule.getKey().toStringUtf8())
-        .put("where", EventText.where(rule.getWhereList()))
-        .put("total", rule.getTotal())
-        .put("below", rule.hasBelow() ? Decimals.of(rule.getBelow(), scale) : none)
-        .put("above_usual", rule.hasAboveUsual() ? BigDecimal.valueOf(rule.getAboveUsual()) : none)
-        .put("below_usual", rule.hasBelowUsual() ? BigDecimal.valueOf(rule.getBelowUsual()) : none)
-        .put(
-            "below_percent",
-            rule.hasBelowPercent() ? BigDecimal.valueOf(rule.getBelowPercent()) : none)
-        .put(
-            "above_percent",
-            rule.hasAbovePercent() ? BigDecimal.valueOf(rule.getAbovePercent()) : none)
-        .put("weeks", rule.hasWeeks() ? rule.getWeeks() : none)
-        .put("recovery", Rules.reportsRecovery(rule))
-        .put(
-            "max_age",
-            rule.getMaxAgeMillis() == 0
-                ? none
-                : DurationText.format(Duration.ofMillis(rule.getMaxAgeMillis())))
-        .buildOrThrow();
-  }
-
-  /** Formats the rule's window or span: {@code day}, {@code last 5m}. */
-  private static String time(ThresholdRule rule) {
-    return rule.getSpanMillis() == 0
-        ? rule.getWindow().name().substring("WINDOW_".length()).toLowerCase(Locale.ROOT)
-        : "last " + DurationText.format(Duration.ofMillis(rule.getSpanMillis()));
+    Map<String, Object> cells = RuleFields.format(rule, scale);
+    cells.replaceAll(
+        (field, value) -> value instanceof Double number ? BigDecimal.valueOf(number) : value);
+    cells.putIfAbsent("window", "last " + cells.get("last"));
+    cells.put("rearm_below", Decimals.of(Rules.rearmBelow(rule), scale));
+    if (rule.getLimit() == 0) {
+      cells.remove("limit");
+    }
+    if (rule.getLimit() == 0 || Rules.isDrop(rule)) {
+      cells.remove("rearm_below");
+    }
+    Map.of("key", "", "where", "", "total", false, "recovery", false).forEach(cells::putIfAbsent);
+    return cells;
   }
 }

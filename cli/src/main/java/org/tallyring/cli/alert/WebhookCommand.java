@@ -3,10 +3,8 @@ package org.tallyring.cli.alert;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.namespace.DefinitionOptions;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
@@ -15,13 +13,12 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.event.WebhookFields;
 import org.tallyring.proto.v1.DeleteWebhookRequest;
 import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.TestWebhookRequest;
 import org.tallyring.proto.v1.TestWebhookResponse;
-import org.tallyring.proto.v1.Webhook;
-import org.tallyring.proto.v1.WebhookFormat;
 import org.tallyring.proto.v1.WebhookState;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -73,23 +70,7 @@ public final class WebhookCommand {
     @Parameters(paramLabel = "NAME", description = "The webhook name.")
     private String name = "";
 
-    @Option(
-        names = "--url",
-        paramLabel = "URL",
-        required = true,
-        description =
-            "The http or https endpoint. It must acknowledge each message with a 2xx status.")
-    private String url = "";
-
-    @Option(
-        names = "--rules",
-        paramLabel = "A,B",
-        split = ",",
-        description = "Send only the events of these threshold rules. Default: all.")
-    private List<String> rules = new ArrayList<>();
-
-    @Option(names = "--new-secret", description = "Rotate the signing secret.")
-    private boolean newSecret;
+    @Mixin private DefinitionOptions fields = new DefinitionOptions(WebhookFields.ALL);
 
     @Option(
         names = "--secret-file",
@@ -98,20 +79,6 @@ public final class WebhookCommand {
             "Sign with the secret in this file: whsec_ and 24 to 64 bytes in base64. Default: the current secret, or a generated one.")
     private @Nullable Path secretFile;
 
-    @Option(
-        names = "--overlap",
-        paramLabel = "SPAN",
-        description =
-            "With --new-secret or --secret-file: also sign with the previous secret for this long, up to 30d, so that receivers can switch. Default: 0s.")
-    private String overlap = "0s";
-
-    @Option(
-        names = "--format",
-        paramLabel = "FORMAT",
-        description =
-            "The request body: standard (the event as JSON) or slack (a sentence, for an incoming webhook). Default: standard.")
-    private String format = "standard";
-
     Put(Console console) {
       super(console);
     }
@@ -119,16 +86,8 @@ public final class WebhookCommand {
     @Override
     public void run() {
       SetWebhookRequest request =
-          SetWebhookRequest.newBuilder()
+          WebhookFields.parse(NameChecks.checked("name", name), fields)
               .setNamespace(namespace.name())
-              .setWebhook(
-                  Webhook.newBuilder()
-                      .setName(NameChecks.checked("name", name))
-                      .setUrl(url)
-                      .addAllRules(rules)
-                      .setFormat(format()))
-              .setSecretOverlapMillis(DurationText.parse("--overlap", overlap).toMillis())
-              .setNewSecret(newSecret)
               .setSecret(suppliedSecret())
               .build();
       String secret = callAdmin(stub -> stub.setWebhook(request)).getSecret();
@@ -137,7 +96,7 @@ public final class WebhookCommand {
             "the webhook was set, but the server ignored --secret-file. Upgrade every shard, then retry");
       }
       Listing listing = new Listing("webhooks", "name", "url", "secret");
-      listing.add(name, url, secret);
+      listing.add(name, request.getWebhook().getUrl(), secret);
       listing.print(output.format(), console.out());
     }
 
@@ -154,14 +113,6 @@ public final class WebhookCommand {
       } catch (IOException e) {
         throw CliException.usage("--secret-file", secretFile, "a readable text file");
       }
-    }
-
-    private WebhookFormat format() {
-      return switch (format) {
-        case "standard" -> WebhookFormat.WEBHOOK_FORMAT_UNSPECIFIED;
-        case "slack" -> WebhookFormat.WEBHOOK_FORMAT_SLACK;
-        default -> throw CliException.usage("--format", format, "standard or slack");
-      };
     }
   }
 

@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.Amounts;
 import org.tallyring.console.failure.CliException;
@@ -14,15 +15,17 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Spec;
 
 /** A mixin with one option for each of the given definition fields. */
-final class DefinitionOptions implements DefinitionInput {
+public final class DefinitionOptions implements DefinitionInput {
 
   private final Map<String, OptionSpec> options = new LinkedHashMap<>();
 
-  DefinitionOptions(List<DefinitionField> fields) {
+  public DefinitionOptions(List<DefinitionField> fields) {
     for (DefinitionField field : fields) {
+      boolean negatable = field.type() == Optional.class;
       OptionSpec.Builder option =
           OptionSpec.builder(optionName(field.name()))
-              .type(field.type())
+              .type(negatable ? Boolean.class : field.type())
+              .negatable(negatable)
               .paramLabel(field.placeholder())
               .description(field.help().lines().toArray(String[]::new));
       if (field.type() == List.class) {
@@ -36,6 +39,11 @@ final class DefinitionOptions implements DefinitionInput {
   @Spec
   void addTo(CommandSpec mixin) {
     options.values().forEach(mixin::addOption);
+  }
+
+  @Override
+  public boolean has(String field) {
+    return value(field) != null;
   }
 
   @Override

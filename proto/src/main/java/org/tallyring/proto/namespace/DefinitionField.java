@@ -6,7 +6,8 @@ import java.util.List;
  * A field of a definition that users set. The field {@code map_size} has that name in JSON, and is
  * {@code --map-size} on the command line.
  *
- * @param type String, Integer, Double, Boolean, or List for comma-separated strings
+ * @param type String, Integer, Double, Boolean, Optional for a flag that can be negated, or List
+ *     for comma-separated strings
  * @param placeholder names the value in the help
  * @param help one paragraph per line
  */

@@ -10,6 +10,9 @@ import org.tallyring.proto.time.DurationText;
  */
 public interface DefinitionInput {
 
+  /** Whether a field is present. */
+  boolean has(String field);
+
   /** Returns a string. */
   @Nullable String text(String field);
 
