@@ -237,10 +237,10 @@ public final class Queries {
                 return CompletableFuture.failedFuture(failure);
               }
               if (!firstPage) {
-                throw QueryRun.cursorExpired();
+                throw RankingPages.cursorExpired();
               }
               if (rounds == 1) {
-                throw QueryRun.incomplete(
+                throw QueryScans.incomplete(
                     "some ranges no longer retain the buckets of the requested time; retry");
               }
               retention.learn(plan, expired.kept());
@@ -250,7 +250,7 @@ public final class Queries {
 
   private static void requireComplete(AnswerLabel label) {
     if (label.getRangesIncluded() < label.getRangesTotal()) {
-      throw QueryRun.incomplete(
+      throw QueryScans.incomplete(
           "only "
               + label.getRangesIncluded()
               + " of "

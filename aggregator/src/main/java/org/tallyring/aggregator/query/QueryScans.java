@@ -1,0 +1,95 @@
+package org.tallyring.aggregator.query;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.aggregator.collect.ClusterScans;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.GroupId;
+import org.tallyring.proto.internal.v1.Probe;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.query.plan.Extent;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.TimedScan;
+import org.tallyring.query.result.PeriodResult;
+
+/** Runs the scans of one query, which its pages, ranks and comparisons are made of. */
+record QueryScans(
+    QueryPlan plan, CachedScans cache, long nowMillis, CompletableFuture<?> abandoned) {
+
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
+  /** Finds the first and the last bucket in some ranges, or in all if there are none. */
+  CompletableFuture<ClusterScans.Result> extent(Collection<Integer> ranges) {
+    ScanRequest.Builder request =
+        ScanRequest.newBuilder().setPlan(Extent.scan(plan)).addAllRanges(ranges);
+    return cache.run(plan, request, Long.MAX_VALUE, nowMillis, abandoned);
+  }
+
+  CompletableFuture<ClusterScans.Result> scan(TimedScan time, ScanRequest.Builder request) {
+    // New keys change the zeros of a final window too.
+    long endMillis = time.scan().getZeros() ? Long.MAX_VALUE : time.endMillis();
+    return cache.run(plan, request, endMillis, nowMillis, abandoned);
+  }
+
+  PeriodResult result(
+      TimedScan time, ClusterScans.Result found, Map<GroupId, List<QueryRow>> keyRows) {
+    requireAnyRange(found);
+    return new PeriodResult(time, found.response(), keyRows, found.rangesTotal());
+  }
+
+  /** A result without any range would look like that of an empty metric. */
+  void requireAnyRange(ClusterScans.Result found) {
+    if (found.response().getRangesCount() == 0) {
+      throw plan.request().getKeysCount() > 0
+          ? DirectLookups.noOwner()
+          : incomplete(
+              "%1$s of %1$s ranges are unavailable, so there is no result. Check that the shards are running."
+                  .formatted(found.rangesTotal()));
+    }
+  }
+
+  CompletableFuture<ScanResponse> lookUp(TimedScan time, List<ByteString> keys) {
+    ScanRequest.Builder request =
+        ScanRequest.newBuilder()
+            .setPlan(time.scan().toBuilder().clearKeys().addAllKeys(keys))
+            .setRowOnly(!plan.request().getRankOf().isEmpty())
+            .setRows(RowSelection.newBuilder().setK(keys.size()));
+    return scan(time, request)
+        .thenApply(
+            found -> {
+              if (!found.isComplete()) {
+                throw DirectLookups.noOwner();
+              }
+              return found.response();
+            });
+  }
+
+  CompletableFuture<ClusterScans.Result> positions(
+      TimedScan time, List<Probe> probes, int neighbors) {
+    return scan(
+        time,
+        ScanRequest.newBuilder()
+            .setPlan(time.scan())
+            .setRows(
+                RowSelection.newBuilder()
+                    .addAllProbes(probes)
+                    .setNeighbors(neighbors)
+                    .setEqualTies(plan.hasEqualTies())));
+  }
+
+  /** Returns the retryable error for a temporarily incomplete result. */
+  static RuntimeException incomplete(String message) {
+    return Errors.retryable(
+        Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_INCOMPLETE, message, RETRY_DELAY);
+  }
+}
