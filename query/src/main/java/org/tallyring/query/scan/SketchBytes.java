@@ -1,6 +1,12 @@
 package org.tallyring.query.scan;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.invoke.MethodHandles;
 import org.apache.datasketches.hll.HllSketch;
+import org.apache.datasketches.memory.internal.Util;
 
 /**
  * Serializes distinct-user sketches, also on Java 25.
@@ -8,29 +14,34 @@ import org.apache.datasketches.hll.HllSketch;
  * <p>DataSketches' memory library fails to initialize unless {@code java.version} is 8, 11, 17 or
  * 21, and its versions for Java 25 do not run on 17. Only its off-heap memory, which is not used
  * here, depends on the version (apache/datasketches-memory#272). So on any other version, this
- * class initializes the library while the property says 17. All serialization must go through it.
+ * class makes the library read a property of its own. All serialization must go through it.
  */
 public final class SketchBytes {
 
   private static final String JAVA_VERSION = "java.version";
 
+  /** As long as the name that it replaces, so that the class file keeps its layout. */
+  private static final String OWN_VERSION = "tally.sketch";
+
   static {
     String actual = System.getProperty(JAVA_VERSION);
     if (!actual.startsWith("17.") && !actual.startsWith("21.")) {
-      initializeAsJava17(actual);
+      redirectVersionCheck();
     }
   }
 
   private SketchBytes() {}
 
-  private static void initializeAsJava17(String actual) {
-    System.setProperty(JAVA_VERSION, "17.0");
-    try {
-      Class.forName("org.apache.datasketches.memory.internal.ResourceImpl");
-    } catch (ClassNotFoundException e) {
-      throw new LinkageError("datasketches-memory is missing, or is not version 3", e);
-    } finally {
-      System.setProperty(JAVA_VERSION, actual);
+  private static void redirectVersionCheck() {
+    System.setProperty(OWN_VERSION, "17.0");
+    try (InputStream original = Util.class.getResourceAsStream("ResourceImpl.class")) {
+      byte[] redirected =
+          new String(original.readAllBytes(), ISO_8859_1)
+              .replace(JAVA_VERSION, OWN_VERSION)
+              .getBytes(ISO_8859_1);
+      MethodHandles.privateLookupIn(Util.class, MethodHandles.lookup()).defineClass(redirected);
+    } catch (IOException | IllegalAccessException e) {
+      throw new LinkageError("cannot adapt datasketches-memory 3 to this Java version", e);
     }
   }
 

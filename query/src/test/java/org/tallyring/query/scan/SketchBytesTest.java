@@ -9,14 +9,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.datasketches.hll.HllSketch;
 import org.apache.datasketches.memory.Memory;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class SketchBytesTest {
 
   @ParameterizedTest
-  @CsvSource({"17.0.15, false", "21.0.8, false", "22, true", "25.0.3, true"})
-  void fakesOnlyAJavaVersionThatTheLibraryRejects(String version, boolean rejected)
-      throws Exception {
+  @ValueSource(strings = {"17.0.15", "21.0.8", "22", "25.0.3"})
+  void worksOnEveryJavaVersionWithoutFakingIt(String version) throws Exception {
     HllSketch sketch = new HllSketch(10);
     sketch.update("only user");
     byte[] bytes = SketchBytes.compact(sketch);
@@ -43,8 +42,7 @@ final class SketchBytesTest {
               .invoke(null, (Object) bytes);
 
       assertThat(read.getClass().getMethod("getEstimate").invoke(read)).isEqualTo(1.0);
-      assertThat(System.getProperty("java.version")).isEqualTo(version);
-      assertThat(faked.get()).isEqualTo(rejected);
+      assertThat(faked).isFalse();
     } finally {
       System.setProperties(actual);
     }
