@@ -172,7 +172,7 @@ final class SharedLedgers implements AutoCloseable {
       writers = List.copyOf(users.get(ledger));
     }
     return CompletableFuture.allOf(
-        writers.stream().map(SmallEntryWriter::join).toArray(CompletableFuture[]::new));
+        writers.stream().map(SmallEntryWriter::flushTail).toArray(CompletableFuture[]::new));
   }
 
   /** Fails the ledgers whose appends have stalled. */

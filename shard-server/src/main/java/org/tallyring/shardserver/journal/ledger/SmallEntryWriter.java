@@ -98,17 +98,17 @@ final class SmallEntryWriter {
   private final long maxTailBytes;
 
   /** The number of direct appends in flight. */
-  private final AtomicInteger alone = new AtomicInteger();
+  private final AtomicInteger directAppends = new AtomicInteger();
 
   private List<TailEntry> tail = new ArrayList<>();
   private int tailBytes;
   private CompletableFuture<Void> joined = CompletableFuture.completedFuture(null);
 
   /** Where small entries go; null while they go to the segment. */
-  private @Nullable SharedLedger used;
+  private @Nullable SharedLedger current;
 
   /** The shared ledger that the record references, or may reference. */
-  private @Nullable SharedLedger named;
+  private @Nullable SharedLedger referenced;
 
   /** Whether a record update is in flight. */
   private boolean changingRecord;
@@ -144,13 +144,13 @@ final class SmallEntryWriter {
     TailEntry shared = null;
     CompletableFuture<Position> written = null;
     synchronized (this) {
-      ledger = small && alone.get() == 0 ? used : null;
+      ledger = small && directAppends.get() == 0 ? current : null;
       Position next = ledger == null ? null : queue.next();
       if (next != null) {
         shared = addToTail(next, entry, size);
       } else {
-        join();
-        alone.incrementAndGet();
+        flushTail();
+        directAppends.incrementAndGet();
         written = queue.append(JoinedEntry.alone(entry, size));
       }
     }
@@ -160,7 +160,8 @@ final class SmallEntryWriter {
     if (small) {
       startSharing();
     }
-    return requireNonNull(written).whenComplete((position, failure) -> alone.decrementAndGet());
+    return requireNonNull(written)
+        .whenComplete((position, failure) -> directAppends.decrementAndGet());
   }
 
   private TailEntry addToTail(Position next, EntryBytes entry, int size) {
@@ -186,13 +187,13 @@ final class SmallEntryWriter {
                 .build())
         .whenComplete((done, failure) -> small.onWriteComplete(failure));
     if (isTailFull()) {
-      join();
+      flushTail();
     }
     return small.written;
   }
 
   /** Flushes the tail to the segment. Completes when all tails so far are durable there. */
-  synchronized CompletableFuture<Void> join() {
+  synchronized CompletableFuture<Void> flushTail() {
     if (!tail.isEmpty()) {
       List<TailEntry> parts = tail;
       tail = new ArrayList<>();
@@ -209,7 +210,7 @@ final class SmallEntryWriter {
 
   /** Flushes the tail and then changes the queue, with no append in between. */
   synchronized boolean afterTail(BooleanSupplier change) {
-    join();
+    flushTail();
     return change.getAsBoolean();
   }
 
@@ -228,12 +229,12 @@ final class SmallEntryWriter {
     synchronized (this) {
       if (changingRecord
           || ended
-          || used != null
+          || current != null
           || !Elapsed.atLeast(RETRY_MILLIS, triedAtMillis, clock.millis())) {
         return;
       }
       triedAtMillis = clock.millis();
-      unregistered = named == null;
+      unregistered = referenced == null;
       changingRecord = unregistered;
     }
     if (!unregistered) {
@@ -247,7 +248,7 @@ final class SmallEntryWriter {
             (ledger, failure) -> {
               synchronized (this) {
                 changingRecord = false;
-                used = failure == null && !ended ? ledger : null;
+                current = failure == null && !ended ? ledger : null;
               }
               if (failure != null) {
                 log.debug("Range {}: no shared ledger yet: {}", rangeId, failure.toString());
@@ -258,7 +259,7 @@ final class SmallEntryWriter {
 
   private CompletableFuture<SharedLedger> nameInRecord(SharedLedger ledger) {
     synchronized (this) {
-      named = ledger;
+      referenced = ledger;
     }
     SharedLedgerUse use =
         SharedLedgerUse.newBuilder().setLedgerId(ledger.id()).setEpoch(record.epoch()).build();
@@ -285,16 +286,16 @@ final class SmallEntryWriter {
   void leaveIfDue() {
     SharedLedger leaving;
     synchronized (this) {
-      leaving = named;
+      leaving = referenced;
       if (changingRecord
           || leaving == null
-          || (used != null && !ended && !ledgers.isRetired(leaving))) {
+          || (current != null && !ended && !ledgers.isRetired(leaving))) {
         return;
       }
       changingRecord = true;
-      used = null;
+      current = null;
     }
-    join()
+    flushTail()
         .thenCompose(done -> record.change(SmallEntryWriter::withoutLedger))
         .whenComplete(
             (updated, failure) -> {
@@ -306,7 +307,7 @@ final class SmallEntryWriter {
               }
               synchronized (this) {
                 changingRecord = false;
-                named = failure != null && !ended ? leaving : null;
+                referenced = failure != null && !ended ? leaving : null;
               }
             });
   }
@@ -318,8 +319,8 @@ final class SmallEntryWriter {
   /** Flushes the tail and stops sharing permanently. */
   synchronized void end() {
     ended = true;
-    used = null;
-    join();
+    current = null;
+    flushTail();
   }
 
   /** Removes the shared ledger from the record on a clean close. */
@@ -332,12 +333,12 @@ final class SmallEntryWriter {
     SharedLedger left;
     synchronized (this) {
       ended = true;
-      used = null;
-      left = named;
-      named = null;
+      current = null;
+      left = referenced;
+      referenced = null;
       // This flush fails. Without it, an entry that later fails in the shared ledger would wait
       // forever for its second result, and its range would never learn of the loss.
-      join();
+      flushTail();
     }
     if (left != null) {
       ledgers.lost(left, this);
