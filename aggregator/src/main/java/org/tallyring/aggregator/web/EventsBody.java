@@ -87,8 +87,8 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
       }
       case "gzip", "x-gzip" -> {
         try (GZIPInputStream gzip = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-          byte[] decompressed = gzip.readNBytes(RestServices.MAX_BODY_BYTES + 1);
-          if (decompressed.length > RestServices.MAX_BODY_BYTES) {
+          byte[] decompressed = gzip.readNBytes(RequestBody.MAX_BYTES + 1);
+          if (decompressed.length > RequestBody.MAX_BYTES) {
             throw HttpStatusException.of(HttpStatus.REQUEST_ENTITY_TOO_LARGE);
           }
           return decompressed;

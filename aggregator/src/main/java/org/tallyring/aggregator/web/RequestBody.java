@@ -16,6 +16,9 @@ import org.tallyring.proto.namespace.DefinitionInput;
  */
 final class RequestBody implements DefinitionInput {
 
+  /** The maximum size of a request body. 10,000 events with typical keys take about 10% of it. */
+  static final int MAX_BYTES = 8 << 20;
+
   private final JsonNode object;
 
   private RequestBody(JsonNode object) {

@@ -134,10 +134,7 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
               status,
               Status.Code.RESOURCE_EXHAUSTED,
               ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
-              request
-                  + ": body too large (expected: at most "
-                  + RestServices.MAX_BODY_BYTES
-                  + " bytes)",
+              request + ": body too large (expected: at most " + RequestBody.MAX_BYTES + " bytes)",
               null);
       case 503 ->
           document(

@@ -25,9 +25,6 @@ import org.tallyring.aggregator.web.RestAuthorizer.ReadOnly;
 /** Registers the HTTP services other than gRPC. */
 public final class RestServices {
 
-  /** The maximum size of a request body. 10,000 events with typical keys take about 10% of it. */
-  static final int MAX_BODY_BYTES = 8 << 20;
-
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private RestServices() {}
@@ -74,7 +71,7 @@ public final class RestServices {
       server
           .annotatedService()
           .requestTimeout(TIMEOUT)
-          .maxRequestLength(MAX_BODY_BYTES)
+          .maxRequestLength(RequestBody.MAX_BYTES)
           .exceptionHandlers(errors)
           .decorator(Compression::of)
           .build(resource);

@@ -277,7 +277,7 @@ class ForeignEventsTest {
 
   @Test
   void appliesTheBodyLimitAfterDecompression() throws IOException {
-    byte[] bomb = gzipped(" ".repeat(2 * RestServices.MAX_BODY_BYTES));
+    byte[] bomb = gzipped(" ".repeat(2 * RequestBody.MAX_BYTES));
     assertThatThrownBy(() -> sent("", bomb, "content-encoding", "gzip"))
         .isInstanceOf(HttpStatusException.class)
         .hasMessageContaining("413");

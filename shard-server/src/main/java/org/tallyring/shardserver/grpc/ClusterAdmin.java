@@ -80,7 +80,8 @@ public final class ClusterAdmin {
     admin.observed(AdminServiceGrpc.getVerifyRangesMethod(), verifications::begin);
     var repairs = new HistoryRepairs(shardId, watch, ranges.repair(), peers, blocking);
     admin.observed(AdminServiceGrpc.getRepairHistoryMethod(), repairs::begin);
-    admin.guarded(AdminServiceGrpc.getRepairTimeMethod(), new TimeRepairs(routing)::repair);
+    var times = new TimeRepairs(routing.watch, routing.peers, routing.ranges, routing.clock());
+    admin.guarded(AdminServiceGrpc.getRepairTimeMethod(), times::repair);
     var logs = new JournalLogs(routing.owners, watch, ranges, peers);
     admin.observed(AdminServiceGrpc.getReadLogMethod(), logs::begin);
     var counted =

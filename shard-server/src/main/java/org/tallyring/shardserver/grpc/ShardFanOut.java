@@ -132,14 +132,15 @@ final class ShardFanOut {
    *
    * @throws io.grpc.StatusRuntimeException INCOMPLETE if one is missing
    */
-  ScanResponse scan(ScanRequest request, ScanEndpoint local) {
+  ScanResponse scan(
+      ScanRequest request, Function<ScanRequest, CompletableFuture<ScanResponse>> local) {
     List<Integer> wanted = request.getRangesCount() > 0 ? request.getRangesList() : allRanges();
     ScanMerge merge = new ScanMerge(request);
     var read =
         new Read<ScanRequest, ScanResponse>(
             ids ->
                 local
-                    .run(request, () -> false)
+                    .apply(request)
                     .orTimeout(SCAN_SECONDS, TimeUnit.SECONDS)
                     .thenApply(response -> part(response, scanned(response))),
             ScanServiceGrpc.getScanMethod(),

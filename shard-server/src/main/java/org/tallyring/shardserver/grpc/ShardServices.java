@@ -117,7 +117,7 @@ public final class ShardServices implements AutoCloseable {
             routing.shard,
             ranges,
             watch,
-            request -> routing.fanOut.scan(request, scanEndpoint),
+            request -> routing.fanOut.scan(request, here -> scanEndpoint.run(here, () -> false)),
             routing.scheduler);
     rangeEndpoint =
         new RangeEndpoint(

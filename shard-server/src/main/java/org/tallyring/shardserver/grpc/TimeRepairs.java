@@ -7,20 +7,23 @@ import org.tallyring.proto.v1.RepairTimeRequest;
 import org.tallyring.proto.v1.RepairTimeResponse;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.RangeHandle;
 import org.tallyring.shardserver.ownership.RangeState;
+import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
 
 /**
  * Serves RepairTime. It calls every shard, because each has a clock that may ignore a step back.
  */
-record TimeRepairs(ShardRouting routing) {
+record TimeRepairs(ClusterWatch watch, PeerChannels peers, ShardRanges ranges, ShardClock clock) {
 
   private static final long TIMEOUT_SECONDS = 20;
 
   CompletableFuture<RepairTimeResponse> repair(RepairTimeRequest request) {
-    ClusterView view = routing.watch.view();
+    ClusterView view = watch.view();
     if (request.getLocalOnly()) {
       return here(request.getDryRun());
     }
@@ -30,8 +33,7 @@ record TimeRepairs(ShardRouting routing) {
                 .map(
                     shard ->
                         Calls.toFuture(
-                            routing
-                                .peers
+                            peers
                                 .admin(shard.getAddress())
                                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                                 .repairTime(local))))
@@ -47,13 +49,12 @@ record TimeRepairs(ShardRouting routing) {
   }
 
   private CompletableFuture<RepairTimeResponse> here(boolean dryRun) {
-    ShardClock clock = routing.shard.environment().clock();
     if (!dryRun) {
       clock.accept();
     }
     long now = clock.millis() - clock.ignoredMillis();
     return merged(
-        routing.ranges.all().stream()
+        ranges.all().stream()
             .filter(range -> range.state() == RangeState.SERVING)
             .map(range -> repair(range, dryRun, now)));
   }

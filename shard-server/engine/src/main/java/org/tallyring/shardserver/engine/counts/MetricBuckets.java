@@ -14,13 +14,9 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
-import org.tallyring.shardserver.engine.layer.Layer;
-import org.tallyring.shardserver.engine.layer.LayerFlush;
 import org.tallyring.shardserver.history.BlobTable;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -42,9 +38,9 @@ public final class MetricBuckets {
   private long finestFromMillis = RetentionCutoffs.NONE;
 
   private final UncompressedBuckets uncompressed;
-  private final List<NavigableMap<Long, BucketCounts>> byLevel = new ArrayList<>();
+  final List<NavigableMap<Long, BucketCounts>> byLevel = new ArrayList<>();
   private BucketPages.@Nullable Owner owner;
-  private @Nullable BucketPages pages;
+  @Nullable BucketPages pages;
 
   /**
    * The cutoffs and the compression queue are shared by the namespace.
@@ -182,18 +178,12 @@ public final class MetricBuckets {
     return any;
   }
 
-  /** The heap of the pages, and of the buckets that {@link #pageOut} would add to them. */
-  public long pageableBytes(ToLongFunction<WindowLevel> cutoffs, History history) {
-    long[] bytes = {pages == null ? 0 : pages.heapBytes()};
-    forEachUpTo(cutoffs, bucket -> bytes[0] += isPageable(bucket, history) ? bucket.bytes() : 0);
-    return bytes[0];
+  /** The view through which a flush moves these buckets off the heap. */
+  public BucketFlushing flushing() {
+    return new BucketFlushing(this);
   }
 
-  private boolean isPageable(BucketCounts bucket, History history) {
-    return history.isPaging() && hasPageRoom() && bucket.isSmall();
-  }
-
-  private boolean hasPageRoom() {
+  boolean hasPageRoom() {
     return pages == null || !pages.isFull();
   }
 
@@ -383,61 +373,6 @@ public final class MetricBuckets {
   }
 
   /**
-   * The heap that {@link #freeze} would move into layers.
-   *
-   * @param cutoffs for each level, the latest end of a bucket that may be frozen
-   */
-  public long freezableBytes(ToLongFunction<WindowLevel> cutoffs, History history) {
-    long[] bytes = {0};
-    forEachUpTo(
-        cutoffs,
-        bucket -> bytes[0] += isPageable(bucket, history) ? 0 : bucket.freezableBytes(history));
-    return bytes[0];
-  }
-
-  /** Whether {@link #freeze} would move a compressed head, which cannot be changed in place. */
-  public boolean hasCompressedHead(ToLongFunction<WindowLevel> cutoffs) {
-    boolean[] found = {false};
-    forEachUpTo(
-        cutoffs,
-        bucket -> found[0] |= bucket.isCompressed() && bucket.exact().freezableBytes() > 0);
-    return found[0];
-  }
-
-  /**
-   * Turns the heads of buckets into layers. The caller must drop its cursor.
-   *
-   * @param sets resolves label set slots; null if the slots are key slots
-   */
-  public void freeze(
-      ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
-    forEachUpTo(
-        cutoffs,
-        bucket -> {
-          // The label sets of exact counts are cleared, so none of their heads can stay.
-          if (!isPageable(bucket, history) || (sets != null && bucket.summary() == null)) {
-            bucket.freeze(history, sets);
-          }
-        });
-  }
-
-  private void forEachUpTo(ToLongFunction<WindowLevel> cutoffs, Consumer<BucketCounts> action) {
-    for (WindowLevel level : WindowLevel.values()) {
-      long cutoff = cutoffs.applyAsLong(level);
-      for (BucketCounts bucket : of(level).headMap(cutoff).values()) {
-        if (bucket.endMillis() <= cutoff) {
-          action.accept(bucket);
-        }
-      }
-    }
-  }
-
-  /** Replaces layers with the result of a flush. */
-  public void install(LayerFlush flush) {
-    byLevel.forEach(ofLevel -> ofLevel.values().forEach(bucket -> bucket.exact().install(flush)));
-  }
-
-  /**
    * Removes the counts of some slots from all heads. The caller must drop its cursor.
    *
    * @param keySlots the same slots, or the keys whose label sets they are
@@ -501,32 +436,6 @@ public final class MetricBuckets {
     pages = null;
     uncompressed.remove(Set.copyOf(unpaged()));
     byLevel.forEach(NavigableMap::clear);
-  }
-
-  /** The heap size of the layers that are not in history files yet. */
-  public long frozenBytes() {
-    return layers().stream()
-        .filter(layer -> layer.reference() == null)
-        .mapToLong(Layer::heapBytes)
-        .sum();
-  }
-
-  /** The layers of all buckets. */
-  public List<Layer> layers() {
-    List<Layer> layers = new ArrayList<>();
-    for (NavigableMap<Long, BucketCounts> ofLevel : byLevel) {
-      for (BucketCounts bucket : ofLevel.values()) {
-        if (!bucket.exact().layers().isEmpty()) {
-          layers.addAll(bucket.exact().layers());
-        }
-      }
-    }
-    return layers;
-  }
-
-  /** The references of the layers that are in history files. */
-  public Stream<LayerReference> storedLayers() {
-    return layers().stream().flatMap(layer -> Stream.ofNullable(layer.reference()));
   }
 
   /** The buckets outside pages, by level and start. */

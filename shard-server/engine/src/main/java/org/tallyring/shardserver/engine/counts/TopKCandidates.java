@@ -75,7 +75,7 @@ final class TopKCandidates {
    *
    * @param needed the lowest count that rankings will need
    */
-  static @Nullable TopKCandidates of(KeyTable keys, PagedCounts counts, int k, long needed) {
+  static @Nullable TopKCandidates of(KeyTable keys, SlotCounts counts, int k, long needed) {
     RankingHeap heap = new RankingHeap(keys, KEEP_FACTOR * k);
     counts.forEach(withSlack(needed), heap);
     TopKCandidates candidates = new TopKCandidates(keys, k);
@@ -111,7 +111,7 @@ final class TopKCandidates {
   }
 
   /** Adds a slot whose count has risen to or from the floor. */
-  void promote(int slot, PagedCounts counts) {
+  void promote(int slot, SlotCounts counts) {
     if (isMember.get(slot) || losesTieWithFloor(slot, counts)) {
       return;
     }
@@ -126,7 +126,7 @@ final class TopKCandidates {
   }
 
   /** While the floor is 1, every new key ties with it, and would otherwise be sorted. */
-  private boolean losesTieWithFloor(int slot, PagedCounts counts) {
+  private boolean losesTieWithFloor(int slot, SlotCounts counts) {
     return floorSlot != EVERY_SLOT
         && counts.get(slot) == floor
         && keys.compareKeys(slot, floorSlot) > 0;
@@ -136,7 +136,7 @@ final class TopKCandidates {
    * The top {@code wanted} among counts of at least {@code needed}, or null if that takes a full
    * scan.
    */
-  @Nullable Ranking best(PagedCounts counts, int wanted, long needed, long revision) {
+  @Nullable Ranking best(SlotCounts counts, int wanted, long needed, long revision) {
     if (wanted > k) {
       return null;
     }
@@ -165,7 +165,7 @@ final class TopKCandidates {
   }
 
   /** Sorts the members by their current counts. */
-  private void sort(PagedCounts counts) {
+  private void sort(SlotCounts counts) {
     for (int i = 0; i < size; i++) {
       countOf[i] = counts.get(members[i]);
     }

@@ -134,7 +134,7 @@ final class NamespaceFlush {
     if (!hasReferences) {
       return;
     }
-    namespace.buckets().forEach(each -> each.install(layers));
+    namespace.buckets().forEach(each -> each.flushing().install(layers));
     if (eventIds != null) {
       eventIds.install();
     }

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.state;
 
+import java.util.function.LongSupplier;
+
 /**
  * The writer's pause for evicting a namespace and loading it again, which decides when that is
  * done.
@@ -17,11 +19,12 @@ public enum EvictionCost {
 
   private static final long MAX_LOW_BYTES = 256 << 10;
 
-  static EvictionCost of(NamespaceCounts namespace, long bytes, long headBytes, Head head) {
+  static EvictionCost of(
+      NamespaceCounts namespace, long bytes, long headBytes, LongSupplier pageableBytes) {
     if (!namespace.history().isPaging()) {
       return isPackableInFormat5(namespace) ? LOW : PROHIBITIVE;
     }
-    long unpaged = bytes <= MAX_LOW_BYTES ? bytes : bytes - head.pageableBytes(namespace);
+    long unpaged = bytes <= MAX_LOW_BYTES ? bytes : bytes - pageableBytes.getAsLong();
     if (unpaged > MAX_BYTES || !namespace.files().isSettled()) {
       return PROHIBITIVE;
     }

@@ -87,7 +87,7 @@ public final class Head {
     for (MetricCounts metric :
         state.history.isPaging() ? namespace.metrics() : List.<MetricCounts>of()) {
       for (MetricBuckets buckets : namespace.metricTable().bucketsOf(metric)) {
-        bytes += buckets.pageableBytes(pageCutoffs(namespace, metric), state.history);
+        bytes += buckets.flushing().pageableBytes(pageCutoffs(namespace, metric), state.history);
       }
     }
     return bytes;
@@ -139,8 +139,8 @@ public final class Head {
     for (MetricCounts metric : namespace.metrics()) {
       LabelledCounts labelled = namespace.labelled(metric.name());
       bytes +=
-          metric.buckets().frozenBytes()
-              + (labelled == null ? 0 : labelled.counts().buckets().frozenBytes());
+          metric.buckets().flushing().frozenBytes()
+              + (labelled == null ? 0 : labelled.counts().buckets().flushing().frozenBytes());
     }
     return bytes;
   }
@@ -149,7 +149,8 @@ public final class Head {
     long bytes = 0;
     for (MetricCounts metric : namespace.metrics()) {
       ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
-      bytes += counted.applyAsLong(metric.buckets().freezableBytes(cutoffs, state.history));
+      bytes +=
+          counted.applyAsLong(metric.buckets().flushing().freezableBytes(cutoffs, state.history));
       LabelledCounts labelled = freezableLabels(namespace, metric);
       bytes += labelled == null ? 0 : counted.applyAsLong(labelled.freezableBytes(cutoffs));
     }
@@ -174,7 +175,7 @@ public final class Head {
     }
     for (MetricCounts metric : namespace.metrics()) {
       ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
-      if (isWorthLayers(metric.buckets().freezableBytes(cutoffs, state.history))) {
+      if (isWorthLayers(metric.buckets().flushing().freezableBytes(cutoffs, state.history))) {
         metric.freeze(cutoffs, state.history, null);
       }
       LabelledCounts labelled = freezableLabels(namespace, metric);
@@ -200,14 +201,14 @@ public final class Head {
     }
     for (MetricCounts metric : namespace.metrics()) {
       ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
-      if (metric.buckets().hasCompressedHead(cutoffs)
-          && isWorthLayers(metric.buckets().freezableBytes(cutoffs, state.history))) {
-        frozenEarlyBytes += metric.buckets().freezableBytes(cutoffs, state.history);
+      if (metric.buckets().flushing().hasCompressedHead(cutoffs)
+          && isWorthLayers(metric.buckets().flushing().freezableBytes(cutoffs, state.history))) {
+        frozenEarlyBytes += metric.buckets().flushing().freezableBytes(cutoffs, state.history);
         metric.freeze(cutoffs, state.history, null);
       }
       LabelledCounts labelled = freezableLabels(namespace, metric);
       if (labelled != null
-          && labelled.counts().buckets().hasCompressedHead(level -> Long.MAX_VALUE)
+          && labelled.counts().buckets().flushing().hasCompressedHead(level -> Long.MAX_VALUE)
           && isWorthLayers(labelled.freezableBytes(cutoffs))) {
         frozenEarlyBytes += labelled.freezableBytes(cutoffs);
         labelled.freeze(cutoffs);

@@ -109,8 +109,9 @@ public final class LabelledCounts {
   /** The heap that {@link #freeze} would move into layers or free. */
   long freezableBytes(ToLongFunction<WindowLevel> closed) {
     return counts.cellStrategy() != null
-        ? counts.buckets().freezableBytes(closed, history)
-        : sets.clearableBytes() + counts.buckets().freezableBytes(level -> Long.MAX_VALUE, history);
+        ? counts.buckets().flushing().freezableBytes(closed, history)
+        : sets.clearableBytes()
+            + counts.buckets().flushing().freezableBytes(level -> Long.MAX_VALUE, history);
   }
 
   /**

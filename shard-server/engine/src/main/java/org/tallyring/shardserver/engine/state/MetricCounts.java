@@ -208,7 +208,7 @@ public final class MetricCounts {
 
   /** See {@link MetricBuckets#freeze}. */
   void freeze(ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
-    buckets.freeze(cutoffs, history, sets);
+    buckets.flushing().freeze(cutoffs, history, sets);
     if (sets == null) {
       writer.dropCursor();
     } else {

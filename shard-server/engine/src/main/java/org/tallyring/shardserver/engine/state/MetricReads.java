@@ -232,7 +232,7 @@ public final class MetricReads {
   /** The size of its layers and archived pages in history files. */
   public long diskBytes() {
     BucketPages pages = buckets.pages();
-    return buckets.storedLayers().mapToLong(LayerReference::getLength).sum()
+    return buckets.flushing().storedLayers().mapToLong(LayerReference::getLength).sum()
         + (pages == null ? 0 : pages.diskBytes());
   }
 

@@ -52,7 +52,7 @@ public final class NamespaceFiles {
 
   public List<Layer> layers() {
     List<Layer> layers = new ArrayList<>();
-    namespace.buckets().forEach(buckets -> layers.addAll(buckets.layers()));
+    namespace.buckets().forEach(buckets -> layers.addAll(buckets.flushing().layers()));
     return layers;
   }
 

@@ -158,7 +158,8 @@ public final class NamespaceSizes {
       NamespaceCounts counts = Objects.requireNonNull(held.counts);
       StateSize size = counts.size();
       long headBytes = state.head.bytes(counts);
-      EvictionCost cost = EvictionCost.of(counts, size.bytes(), headBytes, state.head);
+      EvictionCost cost =
+          EvictionCost.of(counts, size.bytes(), headBytes, () -> state.head.pageableBytes(counts));
       account(held, Measurement.of(counts, size, cost == EvictionCost.LOW ? 0 : headBytes), cost);
       if (held.entry == null) {
         held.quotaBytes =
