@@ -432,7 +432,7 @@ final class UsageTest {
                 .run(
                     words(
                         "standalone --data d --shards 2 --ranges 8 --port 8080 --journal-retention"
-                            + " 7d --sites http://localhost:3000 --demo"))
+                            + " 7d --reserve-bytes 1000000000 --sites http://localhost:3000 --demo"))
                 .exitCode())
         .isEqualTo(ExitCode.DONE);
     assertThat(
@@ -453,6 +453,7 @@ final class UsageTest {
                 8,
                 8080,
                 Duration.ofDays(7),
+                1_000_000_000,
                 Set.of("http://localhost:3000"),
                 0,
                 false,

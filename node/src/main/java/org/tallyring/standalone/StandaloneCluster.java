@@ -101,7 +101,9 @@ public final class StandaloneCluster implements AutoCloseable {
     }
     JournalBookie bookie;
     try {
-      bookie = servers.startBookie(BookieSettings.embedded(data.bookie(), connect));
+      bookie =
+          servers.startBookie(
+              BookieSettings.embedded(data.bookie(), connect, settings.reserveBytes()));
     } finally {
       // The sessions must also be closed if the bookie rejects ZooKeeper's data.
       coordinations.forEach(coordination -> servers.closeOnStop(coordination.join()));

@@ -16,6 +16,7 @@ import org.tallyring.access.ServerSecurity;
  *     + 20}
  * @param journalRetention the minimum time for which journal data is retained after a snapshot
  *     covers it
+ * @param reserveBytes the free disk space that increments cannot use; 0 for automatic
  * @param sites the allowed CORS origins, such as {@code https://shop.example}
  * @param maxExportedMetrics the cap on metrics with their own Prometheus series; 0 for none
  * @param security the TLS and authentication settings of all servers
@@ -26,6 +27,7 @@ public record StandaloneSettings(
     int ranges,
     int port,
     Duration journalRetention,
+    long reserveBytes,
     Set<String> sites,
     int maxExportedMetrics,
     ServerSecurity security) {
@@ -60,7 +62,7 @@ public record StandaloneSettings(
   /** Creates settings without TLS or authentication. */
   public StandaloneSettings(
       Path data, int shards, int ranges, int port, Duration journalRetention, Set<String> sites) {
-    this(data, shards, ranges, port, journalRetention, sites, 0, ServerSecurity.NONE);
+    this(data, shards, ranges, port, journalRetention, 0, sites, 0, ServerSecurity.NONE);
   }
 
   /** Creates settings without TLS, authentication or CORS origins. */

@@ -31,7 +31,9 @@ final class FullDiskIT extends FullDiskScenario {
       load(api, 8, 6_000);
       disk.leaveFree(15_000_000);
       awaitRejections(api);
-      assertThat(cluster.tally().run("record", "lamp").stderr()).contains("bookie local is full");
+      assertThat(cluster.tally().run("record", "lamp").stderr())
+          .containsPattern(
+              "bookie local is full .*data/bookie has \\d+ MiB free; increments need 20 MiB");
 
       cluster.process().kill9();
       disk.leaveFree(FIVE_MB);

@@ -144,7 +144,8 @@ final class OperatedClusterIT {
     Prerequisites.require(disk.isPresent(), "mounting a file system needs Linux and its superuser");
     SmallDisk small = disk.orElseThrow();
     small.leaveFree(148 << 20);
-    awaitProblem("node-3: the disk is 9\\d% full", "DISK_LOW", "Free space");
+    awaitProblem(
+        "node-3: .* has 1\\d\\d MiB free; increments need 128 MiB", "DISK_LOW", "Free space");
     small.leaveFree(23 << 20);
     awaitProblem(
         "node-3: .*read-only", "DISK_FULL", "Free space", "node-1 .*no: writes need its bookie");

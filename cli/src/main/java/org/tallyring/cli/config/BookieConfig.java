@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param listen the address that it listens on, if that is not the host
  * @param zone its failure zone; may be empty
  * @param dataDir the directory of its journal and ledgers
+ * @param reserveBytes the free disk space that increments cannot use; 0 for automatic
  * @param sessionTimeout the ZooKeeper session timeout
  * @param metricsPort 0 disables the metrics endpoint
  * @param tls null for plaintext
@@ -25,6 +26,7 @@ public record BookieConfig(
     int port,
     String zone,
     Path dataDir,
+    long reserveBytes,
     ConnectString zookeeper,
     Duration sessionTimeout,
     String metricsHost,
@@ -38,6 +40,7 @@ public record BookieConfig(
   private static final Setting<String> ZONE = Setting.text("bookie.zone", "");
   private static final Setting<Path> DATA_DIR =
       Setting.directory("bookie.data-dir", "data/bookie-1");
+  private static final Setting<Long> RESERVE = Setting.bytes("bookie.reserve-bytes", 0, 0);
   private static final Setting<Duration> SESSION_TIMEOUT =
       Setting.duration("zookeeper.session-timeout", Duration.ofSeconds(10), Duration.ofSeconds(1));
 
@@ -54,6 +57,7 @@ public record BookieConfig(
               PORT,
               ZONE,
               DATA_DIR,
+              RESERVE,
               ConnectString.SETTING,
               SESSION_TIMEOUT,
               METRICS_HOST,
@@ -76,6 +80,7 @@ public record BookieConfig(
         settings.get(PORT),
         settings.get(ZONE),
         settings.get(DATA_DIR),
+        settings.get(RESERVE),
         settings.get(ConnectString.SETTING),
         settings.get(SESSION_TIMEOUT),
         settings.get(METRICS_HOST),

@@ -56,7 +56,8 @@ final class RoleSettings {
         config.host(),
         true,
         true,
-        config.zone());
+        config.zone(),
+        config.reserveBytes());
   }
 
   static ShardSettings of(

@@ -85,6 +85,7 @@ public final class ServerRoles implements Roles {
                   ClusterSize.ranges(options.ranges()),
                   options.port(),
                   options.journalRetention(),
+                  options.reserveBytes(),
                   options.sites(),
                   options.maxExportedMetrics(),
                   security));

@@ -78,6 +78,14 @@ public final class StandaloneCommand implements Callable<Integer> {
   private String journalRetention = "0s";
 
   @Option(
+      names = "--reserve-bytes",
+      paramLabel = "N",
+      description =
+          "The free disk space at which increments stop, so that data can still be deleted."
+              + " Default: 0, which derives it from the size of the stored data.")
+  private long reserveBytes;
+
+  @Option(
       names = "--sites",
       paramLabel = "ORIGINS",
       defaultValue = "",
@@ -119,6 +127,9 @@ public final class StandaloneCommand implements Callable<Integer> {
     if (maxExportedMetrics < 0) {
       throw CliException.usage("--metrics-max-metrics", maxExportedMetrics, "0 or more");
     }
+    if (reserveBytes < 0) {
+      throw CliException.usage("--reserve-bytes", reserveBytes, "0 or more");
+    }
     roles.standalone(
         new StandaloneOptions(
             usableData(),
@@ -126,6 +137,7 @@ public final class StandaloneCommand implements Callable<Integer> {
             ranges == null ? null : ClusterSize.ranges(ranges),
             port,
             DurationText.parse("--journal-retention", journalRetention),
+            reserveBytes,
             OriginText.parse("--sites", sites),
             maxExportedMetrics,
             secure,

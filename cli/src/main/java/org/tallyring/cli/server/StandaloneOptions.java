@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param port the aggregator's port; shard i listens on {@code port + i}, ZooKeeper on {@code port
  *     + 20}
  * @param journalRetention the minimum time to retain journal entries that snapshots cover
+ * @param reserveBytes the free disk space that increments cannot use; 0 for automatic
  * @param sites the allowed CORS origins
  * @param maxExportedMetrics the cap on metrics with their own Prometheus series; 0 for none
  * @param secure whether to use TLS and require authentication
@@ -24,6 +25,7 @@ public record StandaloneOptions(
     @Nullable Integer ranges,
     int port,
     Duration journalRetention,
+    long reserveBytes,
     Set<String> sites,
     int maxExportedMetrics,
     boolean secure,

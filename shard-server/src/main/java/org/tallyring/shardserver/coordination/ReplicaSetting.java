@@ -36,6 +36,14 @@ public final class ReplicaSetting {
     return replicas / 2 + 1;
   }
 
+  /** The replica count when all registered bookies are writable. */
+  public static int targetReplicas(int registered, int setting) {
+    if (setting > DEFAULT) {
+      return setting;
+    }
+    return registered >= 4 ? 3 : Math.min(2, Math.max(1, registered));
+  }
+
   /** Changes the setting of a running cluster, which must be able to write all replicas. */
   public static Maintenance raised(Maintenance stored, int replicas, List<Bookie> bookies) {
     Maintenance raised = raised(stored, replicas);

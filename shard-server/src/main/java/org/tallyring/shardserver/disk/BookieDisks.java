@@ -18,7 +18,7 @@ import java.util.TreeSet;
 public final class BookieDisks {
 
   private static final DiskSpace NO_ROOM = new DiskSpace(0, 0);
-  private static final DiskSpace UNKNOWN = new DiskSpace(Long.MAX_VALUE, Long.MAX_VALUE);
+  private static final DiskSpace UNKNOWN = new DiskSpace("", Long.MAX_VALUE, Long.MAX_VALUE, 0, 0);
 
   private final Map<String, DiskSpace> writable = new HashMap<>();
   private final Set<String> full = new TreeSet<>();
@@ -49,6 +49,10 @@ public final class BookieDisks {
     return writable.values().stream().anyMatch(DiskSpace::isAlmostFull);
   }
 
+  public long largestReserve() {
+    return writable.values().stream().mapToLong(DiskSpace::reserveBytes).max().orElse(0);
+  }
+
   /**
    * Empty if enough bookies have room, or if they lack for another reason than a full disk.
    *
@@ -63,7 +67,7 @@ public final class BookieDisks {
     }
     DiskSpace limiting =
         writable.values().stream()
-            .sorted(Comparator.comparingLong(DiskSpace::freeBytes).reversed())
+            .sorted(Comparator.comparingLong(disk -> disk.reserveBytes() - disk.freeBytes()))
             .skip(required - 1L)
             .findFirst()
             .orElse(NO_ROOM);

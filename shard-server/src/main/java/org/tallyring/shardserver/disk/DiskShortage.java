@@ -22,9 +22,10 @@ public record DiskShortage(List<String> bookies, DiskSpace space, SnapshotRoom r
 
   public String cause() {
     return (bookies.size() == 1
-            ? "the disk of bookie %s is full"
-            : "the disks of bookies %s are full")
-        .formatted(String.join(", ", bookies));
+                ? "the disk of bookie %s is full"
+                : "the disks of bookies %s are full")
+            .formatted(String.join(", ", bookies))
+        + (space.totalBytes() == 0 ? "" : " (" + space.describe(/* full= */ true) + ")");
   }
 
   /** Describes the shortage for the status, and whether deletions can end it. */
@@ -45,6 +46,6 @@ public record DiskShortage(List<String> bookies, DiskSpace space, SnapshotRoom r
         ErrorReason.ERROR_REASON_DISK_FULL,
         "cannot store more data: "
             + cause()
-            + ". Delete data, shorten a retention or free space; see `tally usage`");
+            + ". Free space on the disk, delete data or shorten a retention; see `tally usage`");
   }
 }

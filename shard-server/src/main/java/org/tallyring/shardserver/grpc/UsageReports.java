@@ -1,8 +1,10 @@
 package org.tallyring.shardserver.grpc;
 
+import com.google.common.collect.Lists;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -13,6 +15,7 @@ import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetUsageRequest;
 import org.tallyring.proto.v1.GetUsageResponse;
@@ -23,6 +26,7 @@ import org.tallyring.proto.v1.ShardUsage;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
+import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.Calls;
@@ -168,9 +172,22 @@ final class UsageReports {
     }
     return bookies
         .list()
-        .thenCompose(bookies::disks)
+        .thenCompose(
+            all ->
+                bookies
+                    .disks(all)
+                    .thenApply(
+                        disks -> Lists.transform(all, bookie -> usage(bookie.getId(), disks))))
         .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .handle(
             (disks, failure) -> storage.addAllDisks(failure == null ? disks : List.of()).build());
+  }
+
+  private static DiskUsage usage(String bookie, Map<String, DiskSpace> disks) {
+    DiskUsage.Builder usage = DiskUsage.newBuilder().setBookie(bookie);
+    DiskSpace disk = disks.get(bookie);
+    return disk == null
+        ? usage.build()
+        : usage.setFreeBytes(disk.freeBytes()).setTotalBytes(disk.totalBytes()).build();
   }
 }

@@ -3,13 +3,14 @@ package org.tallyring.shardserver.journal;
 import io.grpc.Status.Code;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
-import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.shardserver.disk.DiskSpace;
 
 /**
  * The cluster's bookies, live or not. A bookie stays registered from its first start until it is
@@ -47,9 +48,9 @@ public interface RegisteredBookies {
   /** Lists them by id. */
   CompletableFuture<List<Bookie>> list();
 
-  /** Queries the disk space of listed bookies. Never fails. */
-  default CompletableFuture<List<DiskUsage>> disks(List<Bookie> bookies) {
-    return CompletableFuture.completedFuture(List.of());
+  /** Queries the disk space of listed bookies. Never fails, and omits those that do not respond. */
+  default CompletableFuture<Map<String, DiskSpace>> disks(List<Bookie> bookies) {
+    return CompletableFuture.completedFuture(Map.of());
   }
 
   /**

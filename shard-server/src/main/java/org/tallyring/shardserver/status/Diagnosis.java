@@ -21,7 +21,6 @@ import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.Decision;
-import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.JournalTimes;
 import org.tallyring.proto.v1.NodeStatus;
@@ -30,7 +29,9 @@ import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.controller.PlanningInput;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.FormatSwitch;
+import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.disk.DiskSpace;
+import org.tallyring.shardserver.disk.Takeover;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.topology.planning.Reason;
 
@@ -237,17 +238,23 @@ final class Diagnosis {
               "%s of %s bookies are writable, and a write needs %s"
                   .formatted(writable, seen.bookies().size(), seen.requiredBookies())));
     }
+    int replicas =
+        ReplicaSetting.targetReplicas(seen.bookies().size(), ReplicaSetting.of(view.maintenance()));
     for (Bookie bookie : seen.bookies()) {
-      DiskUsage disk = seen.disks().getOrDefault(bookie.getId(), DiskUsage.getDefaultInstance());
-      DiskSpace space = new DiskSpace(disk.getFreeBytes(), disk.getTotalBytes());
+      DiskSpace space = seen.disks().get(bookie.getId());
       if (bookie.getState() == BookieState.BOOKIE_STATE_READ_ONLY) {
+        String detail = space == null ? "" : ": " + space.describe(/* full= */ true);
         add(
             Problem.DISK_FULL.of(
-                "the disk has run full, so the bookie is read-only", seen.nodeOf(bookie)));
-      } else if (space.isLow()) {
+                "the disk has run full, so the bookie is read-only" + detail, seen.nodeOf(bookie)));
+      } else if (space != null && space.isLow()) {
+        add(Problem.DISK_LOW.of(space.describe(space.isFull(false)), seen.nodeOf(bookie)));
+      }
+      if (!Takeover.fits(bookie.getId(), seen.disks(), replicas)) {
         add(
-            Problem.DISK_LOW.of(
-                "the disk is " + space.usedPercent() + "% full", seen.nodeOf(bookie)));
+            Problem.NO_ROOM_FOR_REPAIR.of(
+                "if its disk is lost, the others cannot take over all its data",
+                seen.nodeOf(bookie)));
       }
       if (!bookie.getProblem().isEmpty()) {
         add(Problem.DISK_DAMAGED.of(bookie.getProblem(), seen.nodeOf(bookie)));

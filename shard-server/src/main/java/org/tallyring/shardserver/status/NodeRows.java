@@ -6,10 +6,10 @@ import java.util.TreeMap;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
-import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.NodeStatus;
+import org.tallyring.shardserver.disk.DiskSpace;
 
 /** Groups the shards, bookies and ZooKeeper servers by process. */
 final class NodeRows {
@@ -95,14 +95,14 @@ final class NodeRows {
 
   private void addBookie(Bookie bookie) {
     NodeStatus.Builder row = row(seen.nodeOf(bookie), BOOKIE);
-    DiskUsage disk = seen.disks().get(bookie.getId());
+    DiskSpace disk = seen.disks().get(bookie.getId());
     if (!row.getRolesList().contains(SHARD)) {
       row.setAddress(bookie.getAddress())
           .setZone(bookie.getZone())
           .setState(bookie.getState() == BookieState.BOOKIE_STATE_GONE ? DOWN : UP);
     }
     if (disk != null) {
-      row.setDiskFreeBytes(disk.getFreeBytes()).setDiskTotalBytes(disk.getTotalBytes());
+      row.setDiskFreeBytes(disk.freeBytes()).setDiskTotalBytes(disk.totalBytes());
     } else if (!row.getState().equals(DOWN)) {
       row.setState(UNREACHABLE);
     }

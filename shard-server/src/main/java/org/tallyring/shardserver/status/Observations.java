@@ -8,10 +8,10 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
-import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
+import org.tallyring.shardserver.disk.DiskSpace;
 
 /**
  * The facts from which a status is derived.
@@ -31,7 +31,7 @@ record Observations(
     boolean connected,
     Map<String, GetStatusResponse> reports,
     List<Bookie> bookies,
-    Map<String, DiskUsage> disks,
+    Map<String, DiskSpace> disks,
     Map<String, Boolean> zooKeeper,
     Map<String, Integer> probation) {
 

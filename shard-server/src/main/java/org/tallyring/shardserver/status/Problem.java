@@ -39,6 +39,8 @@ public enum Problem {
       "Free space, enlarge the disk, or delete data; see `tally usage`. It resumes without a restart"),
   DISK_LOW(
       Severity.WARNING, "Free space, enlarge the disk, or shorten a retention; see `tally usage`"),
+  NO_ROOM_FOR_REPAIR(
+      Severity.WARNING, "Add a node, enlarge the other disks, or delete data; see `tally usage`"),
   DISK_SLOW(
       Severity.WARNING, "Check the disk and its other users, or replace the node. Stop no other"),
   DISK_DAMAGED(

@@ -10,15 +10,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.Bookie;
-import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.SessionState;
+import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
@@ -69,7 +68,7 @@ public final class StatusReports {
     CompletableFuture<Map<String, GetStatusResponse>> reports = reports(view);
     CompletableFuture<Map<String, Boolean>> zooKeeper = coordination.probeServers();
     CompletableFuture<List<Bookie>> listed = listBookies();
-    CompletableFuture<List<DiskUsage>> disks = listed.thenCompose(bookies::disks);
+    CompletableFuture<Map<String, DiskSpace>> disks = listed.thenCompose(bookies::disks);
     return CompletableFuture.allOf(reports, zooKeeper, disks)
         .thenApply(
             done ->
@@ -81,9 +80,7 @@ public final class StatusReports {
                     isConnected(),
                     reports.join(),
                     listed.join(),
-                    disks.join().stream()
-                        .filter(DiskUsage::hasTotalBytes)
-                        .collect(Collectors.toMap(DiskUsage::getBookie, disk -> disk)),
+                    disks.join(),
                     zooKeeper.join(),
                     observer.probation.get()))
         .thenApply(seen -> SurvivalCheck.addTo(Diagnosis.of(observer.cluster, seen), seen));

@@ -26,12 +26,43 @@ final class BookieDisksTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"300, 75", "1000, 128", "102400, 5120", "10485760, 16384"})
-  void theReserveFollowsTheSizeAndTheWarningComesFirst(long totalMib, long reserveMib) {
-    DiskSpace atReserve = new DiskSpace(reserveMib << 20, totalMib << 20);
-    assertThat(atReserve.reserveBytes()).isEqualTo(reserveMib << 20);
-    assertThat(atReserve.isFull(false)).isFalse();
-    assertThat(atReserve.isLow()).isTrue();
+  @CsvSource({
+    "300, 200, 75",
+    "1000, 0, 128",
+    "512000, 0, 256",
+    "512000, 1500, 500",
+    "512000, 10240, 1024",
+    "102400, 97000, 4850",
+    "10485760, 0, 256",
+    "10485760, 9000000, 16384"
+  })
+  void theReserveFollowsTheStoredData(long totalMib, long storedMib, long reserveMib) {
+    assertThat(DiskSpace.reserveFor(storedMib << 20, totalMib << 20)).isEqualTo(reserveMib << 20);
+  }
+
+  @Test
+  void twoFreeGigabytesOfALargeDiskAreNoProblem() {
+    long total = 100L << 40;
+    DiskSpace own = new DiskSpace("/data", 2_000_000_000, total, 0, DiskSpace.reserveFor(0, total));
+    DiskSpace seen = PublishedDisk.decode(PublishedDisk.encode(own), own.freeBytes(), total);
+
+    assertThat(seen).isEqualTo(own);
+    assertThat(seen.isLow()).isFalse();
+  }
+
+  @Test
+  void aBookieOfAnEarlierReleaseIsJudgedByItsOwnReserve() {
+    assertThat(PublishedDisk.decode(Map.of(), 0, 100L << 30).reserveBytes()).isEqualTo(5L << 30);
+  }
+
+  @Test
+  void theErrorDescribesAFullDiskAlthoughAnotherHasLessFree() {
+    DiskSpace full = new DiskSpace("/data", 500L << 20, 1L << 40, 0, 800L << 20);
+    disks.update(Set.of("a", "b"), Map.of("a", free(200), "b", full));
+
+    assertThat(disks.shortage(2, Set.of()).orElseThrow().error())
+        .hasMessageContaining(
+            "the disk of bookie b is full (/data has 500 MiB free; increments need 1000 MiB)");
   }
 
   @Test

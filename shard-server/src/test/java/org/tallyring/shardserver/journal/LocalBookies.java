@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.curator.test.TestingServer;
 import org.tallyring.shardserver.coordination.LocalZooKeeper;
+import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.placement.BookieZone;
@@ -34,6 +35,17 @@ public final class LocalBookies implements AutoCloseable {
 
   /** Starts a bookie; {@code copying} enables re-replication. */
   JournalBookie startBookie(String id, String zone, boolean copying) {
+    return startBookie(id, zone, copying, DiskSpace.AUTOMATIC_RESERVE);
+  }
+
+  /**
+   * Starts a bookie whose reserve is so large that it has room for appends, but not for repairs.
+   */
+  JournalBookie startAlmostFullBookie(String id) {
+    return startBookie(id, BookieZone.NONE, false, directory.toFile().getUsableSpace() * 2 / 3);
+  }
+
+  private JournalBookie startBookie(String id, String zone, boolean copying, long reserveBytes) {
     JournalBookie bookie =
         JournalBookie.start(
             new BookieSettings(
@@ -42,9 +54,11 @@ public final class LocalBookies implements AutoCloseable {
                 zooKeeper.getConnectString(),
                 Duration.ofSeconds(4),
                 Optional.of(new InetSocketAddress("127.0.0.1", 0)),
+                "127.0.0.1",
                 copying,
                 true,
-                zone));
+                zone,
+                reserveBytes));
     bookies.add(bookie);
     return bookie;
   }

@@ -22,13 +22,13 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
-import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.NodeStatus;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.disk.DiskSpace;
 
 /** Starts from four healthy nodes, of which the first three vote. */
 final class DiagnosisTest {
@@ -39,7 +39,7 @@ final class DiagnosisTest {
   private final List<Member.Builder> members = new ArrayList<>();
   private final List<Bookie.Builder> bookies = new ArrayList<>();
   private final Map<String, GetStatusResponse> reports = new HashMap<>();
-  private final Map<String, DiskUsage> disks = new HashMap<>();
+  private final Map<String, DiskSpace> disks = new HashMap<>();
   private final Map<String, Boolean> zooKeeper =
       new HashMap<>(Map.of("a:7090", true, "b:7090", true, "c:7090", true));
   private final AssignmentTarget.Builder assignment =
@@ -63,9 +63,7 @@ final class DiagnosisTest {
               .setStoredReplicas(StoredReplicas.newBuilder().putByRange(0, 3)));
       bookies.add(
           Bookie.newBuilder().setId("disk-" + id).setState(BookieState.BOOKIE_STATE_WRITABLE));
-      disks.put(
-          "disk-" + id,
-          DiskUsage.newBuilder().setTotalBytes(100L << 30).setFreeBytes(11L << 30).build());
+      disks.put("disk-" + id, new DiskSpace(11L << 30, 100L << 30));
       useHeap(id, 10);
     }
   }
@@ -129,6 +127,25 @@ final class DiagnosisTest {
     assertStatus("healthy", "abcd");
     zooKeeper.put("b:7090", false);
     assertStatus("degraded", "bd", "ZOOKEEPER_DOWN[b:7090]");
+  }
+
+  private void store(String id, long storedGib, long freeGib) {
+    disks.put(
+        "disk-" + id, new DiskSpace("/data", freeGib << 30, 1L << 40, storedGib << 30, 1L << 30));
+  }
+
+  @Test
+  void eachOtherDiskNeedsRoomForTheEntriesThatItLacks() {
+    // Three replicas on four bookies: each lacks 10 GiB, and repairs leave 2 GiB free.
+    IDS.forEach(id -> store(id, 30, 12));
+    assertStatus("healthy", "abcd");
+
+    store("a", 30, 11);
+    store("b", 30, 900);
+    assertStatus("degraded", "abcd", "NO_ROOM_FOR_REPAIR[b, c, d]");
+
+    maintenance.setReplicas(5);
+    assertThat(status().getProblemsList()).isEmpty();
   }
 
   @Test

@@ -27,13 +27,13 @@ import org.tallyring.proto.internal.v1.ReplicaMargin;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
-import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.NodeStatus;
 import org.tallyring.proto.v1.Survival;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.disk.DiskSpace;
 
 /** Compares the status with an oracle that tries every failure on a model of the cluster. */
 final class SurvivalCheckTest {
@@ -205,8 +205,7 @@ final class SurvivalCheckTest {
               2 * Sets.intersection(voters, running).size() > voters.size(),
               Maps.toMap(running, id -> report),
               zones.keySet().stream().map(this::bookie).toList(),
-              Maps.toMap(
-                  running, id -> DiskUsage.newBuilder().setTotalBytes(9).setFreeBytes(9).build()),
+              Maps.toMap(running, id -> new DiskSpace(9, 9)),
               zooKeeper,
               Map.of());
       return SurvivalCheck.addTo(Diagnosis.of("main", seen), seen);

@@ -135,18 +135,9 @@ public final class GeneratedCluster {
         .until(
             () -> tally(node).run("status"),
             status ->
-                (status.exitCode() == 0 || blamesThisMachine(status.stdout()))
+                status.exitCode() == 0
                     && Stream.of("REBALANCING", "joining", "not counted")
                         .noneMatch(status.stdout()::contains))
         .stdout();
-  }
-
-  /** Whether the only problem is that the disk of the checkout is really low on space. */
-  private boolean blamesThisMachine(String status) {
-    List<String> problems =
-        status.lines().filter(line -> line.matches("(warning|critical) .*")).toList();
-    return directory.toFile().getUsableSpace() <= directory.toFile().getTotalSpace() / 10
-        && !problems.isEmpty()
-        && problems.stream().allMatch(line -> line.endsWith("(DISK_LOW)"));
   }
 }

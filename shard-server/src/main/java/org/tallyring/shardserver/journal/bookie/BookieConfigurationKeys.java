@@ -22,7 +22,7 @@ final class BookieConfigurationKeys {
     identity(conf, settings);
     transport(conf, settings);
     durability(conf);
-    disk(conf, DiskSpace.of(settings.directory()));
+    disk(conf, DiskSpace.of(settings.directory(), Long.MAX_VALUE, settings.reserveBytes()));
     threads(conf, settings);
     conf.setHttpServerEnabled(false);
     conf.setStatisticsEnabled(false);
@@ -75,7 +75,7 @@ final class BookieConfigurationKeys {
 
   private static void disk(ServerConfiguration conf, DiskSpace disk) {
     // Space is freed by whole files, and compacting one needs room, so they must be small compared
-    // with the reserve.
+    // with the reserve. The automatic one grows with the data, so this is its largest value.
     long fileMib = Math.max(4, disk.reserveBytes() / 8 / MIB);
     conf.setMaxJournalSizeMB(Math.min(128, fileMib));
     conf.setProperty("journalPreAllocSizeMB", 8);

@@ -4,6 +4,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 
 /**
@@ -23,6 +24,8 @@ import org.tallyring.shardserver.journal.placement.BookieZone;
  *     same directory instead of waiting for it to expire. The directory lock proves that process
  *     dead, provided that all users of the directory are on one machine
  * @param zone its failure zone, such as a rack; replicas are spread over zones. May be empty
+ * @param reserveBytes the free space that increments cannot use, or {@link
+ *     DiskSpace#AUTOMATIC_RESERVE}
  */
 public record BookieSettings(
     String id,
@@ -33,7 +36,8 @@ public record BookieSettings(
     String host,
     boolean autoRecovery,
     boolean replaceStaleRegistration,
-    String zone) {
+    String zone,
+    long reserveBytes) {
 
   /** The id of a standalone's bookie. */
   public static final String EMBEDDED_ID = "local";
@@ -52,7 +56,7 @@ public record BookieSettings(
     }
   }
 
-  /** Settings for a bookie that advertises its bind address. */
+  /** Settings for a bookie that advertises its bind address, and has the automatic reserve. */
   public BookieSettings(
       String id,
       Path directory,
@@ -71,7 +75,8 @@ public record BookieSettings(
         listen.map(InetSocketAddress::getHostString).orElse("127.0.0.1"),
         autoRecovery,
         replaceStaleRegistration,
-        zone);
+        zone,
+        DiskSpace.AUTOMATIC_RESERVE);
   }
 
   /**
@@ -79,14 +84,21 @@ public record BookieSettings(
    * replaced.
    */
   public static BookieSettings embedded(Path directory, String zooKeeper) {
+    return embedded(directory, zooKeeper, DiskSpace.AUTOMATIC_RESERVE);
+  }
+
+  /** The same with a reserve. */
+  public static BookieSettings embedded(Path directory, String zooKeeper, long reserveBytes) {
     return new BookieSettings(
         EMBEDDED_ID,
         directory,
         zooKeeper,
         Duration.ofSeconds(4),
         Optional.empty(),
+        "127.0.0.1",
         false,
         true,
-        BookieZone.NONE);
+        BookieZone.NONE,
+        reserveBytes);
   }
 }

@@ -21,23 +21,13 @@ public record BookieStatus(boolean writable, Optional<String> problem) {
   }
 
   static BookieStatus running(boolean readOnly, boolean connected, DiskSpace disk, boolean full) {
-    if (readOnly) {
+    if (readOnly || full || disk.isLow()) {
+      String state =
+          readOnly
+              ? "the bookie is read-only"
+              : "the bookie's disk is " + (full ? "full" : "almost full");
       return new BookieStatus(
-          false,
-          Optional.of(
-              "the bookie is read-only and its disk is %d%% full; free some space"
-                  .formatted(disk.usedPercent())));
-    }
-    if (full || disk.isLow()) {
-      String consequence =
-          full
-              ? "increments have stopped"
-              : "increments stop at " + (disk.reserveBytes() >> 20) + " MiB free";
-      return new BookieStatus(
-          true,
-          Optional.of(
-              "the bookie's disk is %d%% full; free some space, because %s"
-                  .formatted(disk.usedPercent(), consequence)));
+          !readOnly, Optional.of("%s (%s); free some space".formatted(state, disk.describe(full))));
     }
     return new BookieStatus(
         true,

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.journal.bookie;
 
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -26,9 +25,10 @@ final class DiskGuard implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DiskGuard.class);
   private static final long TICK_MILLIS = 500;
   private static final int TICKS_PER_RECLAIM = 6;
+  private static final int TICKS_PER_REFRESH = 20;
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
-  private final Path directory;
+  private final DiskMeter meter;
   private final Bookie bookie;
   private final GuardedLedgerStorage storage;
   private final Optional<PeerReplicas> peers;
@@ -40,8 +40,8 @@ final class DiskGuard implements AutoCloseable {
   private int requiredPeers = ReplicaSetting.acks(ReplicaSetting.DEFAULT);
   private long ticks;
 
-  private DiskGuard(Path directory, Bookie bookie, Optional<PeerReplicas> peers) {
-    this.directory = directory;
+  private DiskGuard(DiskMeter meter, Bookie bookie, Optional<PeerReplicas> peers) {
+    this.meter = meter;
     this.bookie = bookie;
     this.storage = (GuardedLedgerStorage) bookie.getLedgerStorage();
     this.peers = peers;
@@ -52,8 +52,8 @@ final class DiskGuard implements AutoCloseable {
    *
    * @param peers empty in a standalone
    */
-  static DiskGuard start(Path directory, Bookie bookie, Optional<PeerReplicas> peers) {
-    DiskGuard guard = new DiskGuard(directory, bookie, peers);
+  static DiskGuard start(DiskMeter meter, Bookie bookie, Optional<PeerReplicas> peers) {
+    DiskGuard guard = new DiskGuard(meter, bookie, peers);
     var unused =
         guard.thread.scheduleWithFixedDelay(guard::check, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
     return guard;
@@ -61,19 +61,19 @@ final class DiskGuard implements AutoCloseable {
 
   /** Does not block. */
   BookieStatus status(boolean connected) {
-    return BookieStatus.running(bookie.isReadOnly(), connected, DiskSpace.of(directory), full);
+    return BookieStatus.running(bookie.isReadOnly(), connected, meter.space(), full);
   }
 
   private void check() {
     if (!bookie.isRunning()) {
       return;
     }
-    DiskSpace disk = DiskSpace.of(directory);
+    DiskSpace disk = ++ticks % TICKS_PER_REFRESH == 0 ? meter.refresh() : meter.space();
     full = disk.isFull(full);
-    storage.followDisk(disk, full && ticks++ % TICKS_PER_RECLAIM == 0);
+    storage.followDisk(disk, full && ticks % TICKS_PER_RECLAIM == 0);
     boolean readOnly = disk.freeBytes() <= DiskSpace.FLOOR_BYTES || (full && havePeersRoom());
     if (readOnly && !bookie.isReadOnly()) {
-      log.warn("The bookie is read-only: {} has {} bytes free", directory, disk.freeBytes());
+      log.warn("The bookie is read-only: {}", disk.describe(full));
       var unused = bookie.getStateManager().transitionToReadOnlyMode();
     } else if (!readOnly && bookie.isReadOnly()) {
       var unused = bookie.getStateManager().transitionToWritableMode();

@@ -28,4 +28,13 @@ final class EntryFrame {
   static long lastAcknowledged(ByteBuf frame) {
     return frame.getLong(frame.readerIndex() + 2 * Long.BYTES);
   }
+
+  /**
+   * Whether a repair has framed the entry. Only then was it acknowledged before it was written: an
+   * append and a ledger's recovery both name an earlier entry.
+   */
+  static boolean isCopy(ByteBuf frame) {
+    return frame.readableBytes() >= PAYLOAD_OFFSET
+        && lastAcknowledged(frame) >= frame.getLong(frame.readerIndex() + Long.BYTES);
+  }
 }

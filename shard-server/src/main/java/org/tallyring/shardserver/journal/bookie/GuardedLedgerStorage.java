@@ -40,7 +40,8 @@ import org.tallyring.shardserver.disk.DiskSpace;
  * <p>Its disk may be stale, so it reports an entry as missing only if {@link Limbo} allows it.
  *
  * <p>Its disk may be full, so it accepts an entry only within its {@link WriteAllowance}, and takes
- * the further checkpoints of {@link #followDisk}.
+ * the further checkpoints of {@link #followDisk}. It rejects the copies of a repair much earlier,
+ * whichever release sends them.
  */
 public final class GuardedLedgerStorage extends SortedLedgerStorage {
 
@@ -64,6 +65,7 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
 
   private volatile boolean replaying = true;
   private volatile boolean closed;
+  private volatile long repairLimitBytes;
   private volatile @Nullable Sync requested;
 
   // Set before the start.
@@ -132,6 +134,14 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
     return requireNonNull(conf).getLedgerDirs()[0].getUsableSpace();
   }
 
+  /** Throws if a repair would take the space that increments need. */
+  void requireRoomForRepair() throws IOException {
+    if (freeBytes() < repairLimitBytes) {
+      throw new IOException(
+          "repairs are paused until the disk has %d MiB free".formatted(repairLimitBytes >> 20));
+    }
+  }
+
   /**
    * Starts a checkpoint if one is due. BookKeeper takes one only when an entry log is full. A start
    * after a crash would then need room for that many entries, and the last log and the journal
@@ -141,6 +151,7 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
    */
   synchronized void followDisk(DiskSpace disk, boolean reclaim) {
     allowance.measured(disk.freeBytes());
+    repairLimitBytes = disk.repairLimitBytes();
     boolean idle = allowance.added() == addedAtLastCheck;
     addedAtLastCheck = allowance.added();
     boolean due =
@@ -230,9 +241,14 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
         withheld = Unpooled.copiedBuffer(entry);
         return withheld.getLong(Long.BYTES);
       }
-    } else if (!allowance.take(entry.readableBytes())) {
-      // The bookie becomes read-only, until DiskGuard finds room again.
-      throw new NoWritableLedgerDirException("the disk has no room for the entry");
+    } else {
+      if (EntryFrame.isCopy(entry)) {
+        requireRoomForRepair();
+      }
+      if (!allowance.take(entry.readableBytes())) {
+        // The bookie becomes read-only, until DiskGuard finds room again.
+        throw new NoWritableLedgerDirException("the disk has no room for the entry");
+      }
     }
     return super.addEntry(entry);
   }

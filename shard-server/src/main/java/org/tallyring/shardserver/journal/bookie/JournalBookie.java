@@ -38,6 +38,8 @@ import org.apache.zookeeper.KeeperException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.tallyring.shardserver.disk.DiskSpace;
 
 /**
  * Runs a BookKeeper bookie, which stores journal replicas, in this process with a small-footprint
@@ -158,10 +160,14 @@ public final class JournalBookie implements AutoCloseable {
     FileChannel lockFile = lock(settings.directory().resolve(LOCK_FILE));
     ServerConfiguration conf = BookieConfigurationKeys.of(settings);
     MetadataBookieDriver metadata = closeOnStop(connect(conf));
-    RegistrationManager registration =
+    BookieRegistration registration =
         closeOnStop(
             new BookieRegistration(
                 conf, ((ZKMetadataDriverBase) metadata).getZk(), settings.host()));
+    DiskMeter meter = new DiskMeter(settings, registration);
+    DiskSpace space = meter.refresh();
+    log.atLevel(space.isLow() ? Level.WARN : Level.INFO)
+        .log("The disk of bookie {}: {}", id(), space.describe(space.isFull(false)));
     setUpMetadata(metadata.getLayoutManager(), registration);
     BookieDirectory directory = BookieDirectory.check(conf, registration);
     MetadataGuard checks = closeOnStop(new MetadataGuard(settings));
@@ -211,7 +217,7 @@ public final class JournalBookie implements AutoCloseable {
     retryWhileDisconnected(() -> checkLedgerIds(checks, built));
     Optional<PeerReplicas> peers =
         settings.listen().map(any -> new PeerReplicas(conf, registration));
-    disk = closeOnStop(DiskGuard.start(settings.directory(), built, peers));
+    disk = closeOnStop(DiskGuard.start(meter, built, peers));
     bookie = built;
     probe = closeOnStop(DiskProbe.start(lockFile));
     closeOnStop(GenerationUpdater.start(checks, built.getJournals().get(0), this::onFailure));

@@ -65,6 +65,10 @@ final class LocalReplicas {
     return storage.ledgerExists(ledgerId) && storage.isFenced(ledgerId);
   }
 
+  void requireRoomForRepair() throws IOException {
+    storage.requireRoomForRepair();
+  }
+
   /** Stores entries durably, also in a fenced ledger. */
   void store(List<ByteBuf> frames, boolean replacing) throws Exception {
     if (bookie.isReadOnly()) {

@@ -139,7 +139,7 @@ final class PeerReplicas {
                 .get(CONNECT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .getValue());
     writable.remove(self);
-    DiskQueries.update(disks, client().getClientCtx().getBookieClient(), writable);
+    DiskQueries.update(disks, client(), writable);
   }
 
   /** Counts the registered bookies, running or not. */

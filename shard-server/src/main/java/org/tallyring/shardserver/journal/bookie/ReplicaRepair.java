@@ -168,6 +168,10 @@ final class ReplicaRepair {
           "entry %d of ledger %d is missing or corrupt".formatted(firstLost, ledgerId));
     }
     if (!frames.isEmpty()) {
+      // A tail cannot wait for space, because its range cannot open without it.
+      if (first <= knownAcknowledged) {
+        local.requireRoomForRepair();
+      }
       local.store(frames, replacing);
       repaired.addAndGet(frames.size());
     }

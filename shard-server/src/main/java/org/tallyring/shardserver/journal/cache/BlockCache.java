@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,8 +62,12 @@ public final class BlockCache implements AutoCloseable {
       return new DiskSpace(Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
-    /** Temporary files in a directory, which is created if it is missing. */
-    static Disk in(Path directory) {
+    /**
+     * Temporary files in a directory, which is created if it is missing.
+     *
+     * @param bookieReserve the reserve of a bookie that may share the disk
+     */
+    static Disk in(Path directory, LongSupplier bookieReserve) {
       return new Disk() {
         @Override
         public FileChannel open() throws IOException {
@@ -75,7 +80,8 @@ public final class BlockCache implements AutoCloseable {
 
         @Override
         public DiskSpace space() {
-          return DiskSpace.of(directory);
+          long max = DiskSpace.maxReserve(directory.toFile().getTotalSpace());
+          return DiskSpace.of(directory, 0, Math.min(max, bookieReserve.getAsLong()));
         }
       };
     }

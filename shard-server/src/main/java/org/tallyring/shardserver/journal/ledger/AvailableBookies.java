@@ -103,7 +103,7 @@ final class AvailableBookies implements AutoCloseable {
 
   /** Whether a quorum has the replica count expected for the registered bookies. */
   boolean suffices(Quorum quorum) {
-    return quorum.replicas() >= Quorum.targetReplicas(counts.registered(), setting);
+    return quorum.replicas() >= ReplicaSetting.targetReplicas(counts.registered(), setting);
   }
 
   void register(MeterRegistry registry) {
@@ -178,7 +178,7 @@ final class AvailableBookies implements AutoCloseable {
           "{}: new segments get {} replicas instead of {}. Start the missing bookies",
           describe(),
           quorum.get().replicas(),
-          Quorum.targetReplicas(counts.registered(), setting));
+          ReplicaSetting.targetReplicas(counts.registered(), setting));
     } else if (quorum.get().replicas() == 1) {
       log.info(
           "One replica: data survives a process or system crash, but not the loss of the disk");

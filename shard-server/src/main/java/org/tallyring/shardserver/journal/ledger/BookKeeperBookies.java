@@ -16,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
-import org.apache.bookkeeper.common.concurrent.FutureUtils;
 import org.apache.bookkeeper.discover.BookieServiceInfo;
 import org.apache.bookkeeper.discover.RegistrationClient;
 import org.apache.bookkeeper.meta.zk.ZKMetadataDriverBase;
@@ -30,9 +29,9 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
-import org.tallyring.proto.v1.DiskUsage;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.CoordinationException;
+import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.journal.bookie.ReplicaFindings;
@@ -168,27 +167,13 @@ final class BookKeeperBookies implements RegisteredBookies {
   }
 
   @Override
-  public CompletableFuture<List<DiskUsage>> disks(List<Bookie> bookies) {
-    return FutureUtils.collect(bookies.stream().map(this::disk).toList());
-  }
-
-  private CompletableFuture<DiskUsage> disk(Bookie bookie) {
-    DiskUsage unknown = DiskUsage.newBuilder().setBookie(bookie.getId()).build();
-    if (bookie.getState() == BookieState.BOOKIE_STATE_GONE) {
-      return CompletableFuture.completedFuture(unknown);
-    }
+  public CompletableFuture<Map<String, DiskSpace>> disks(List<Bookie> bookies) {
     return DiskQueries.query(
-            client.getClientCtx().getBookieClient(), BookieId.parse(bookie.getId()))
-        .thenApply(
-            found ->
-                found
-                    .map(
-                        disk ->
-                            unknown.toBuilder()
-                                .setFreeBytes(disk.freeBytes())
-                                .setTotalBytes(disk.totalBytes())
-                                .build())
-                    .orElse(unknown));
+        client,
+        bookies.stream()
+            .filter(bookie -> bookie.getState() != BookieState.BOOKIE_STATE_GONE)
+            .map(bookie -> BookieId.parse(bookie.getId()))
+            .toList());
   }
 
   @Override

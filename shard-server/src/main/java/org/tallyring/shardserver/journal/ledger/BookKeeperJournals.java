@@ -85,7 +85,6 @@ public final class BookKeeperJournals implements RangeJournals {
     this.store = store;
     this.clock = clock;
     this.client = client;
-    this.history = new LedgerHistory(settings, (ZonePlacement) client.placement());
     this.ledgers = new Ledgers(client, settings.cluster());
     this.bookies =
         new AvailableBookies(
@@ -93,6 +92,8 @@ public final class BookKeeperJournals implements RangeJournals {
             settings.singleMachine(),
             this::bookiesChanged);
     this.disks = new DiskMonitor(client, bookies, this::closeLedgers);
+    this.history =
+        new LedgerHistory(settings, (ZonePlacement) client.placement(), disks::largestReserve);
     this.sharedLedgers = new SharedLedgers(ledgers, bookies, store, settings.rollBytes());
     this.sharedLedgerReader = new SharedLedgerReader(ledgers, settings.replayChunkBytes());
   }

@@ -32,6 +32,7 @@ final class DiskMonitor implements AutoCloseable {
   private final Runnable onShortage;
   private final ScheduledExecutorService thread = LoggingScheduler.daemon("disk-monitor");
   private volatile Optional<DiskShortage> shortage = Optional.empty();
+  private volatile long largestReserve;
 
   // Confined to the thread.
   private final BookieDisks disks = new BookieDisks();
@@ -52,14 +53,17 @@ final class DiskMonitor implements AutoCloseable {
     return shortage;
   }
 
+  /** The largest reserve of a writable bookie; 0 before the first poll. */
+  long largestReserve() {
+    return largestReserve;
+  }
+
   private void poll() {
     if (ticks++ % TICKS_PER_POLL_WITH_ROOM != 0 && !disks.isAnyAlmostFull()) {
       return;
     }
-    DiskQueries.update(
-        disks,
-        client.getClientCtx().getBookieClient(),
-        ((ZonePlacement) client.placement()).writable());
+    DiskQueries.update(disks, client, ((ZonePlacement) client.placement()).writable());
+    largestReserve = disks.largestReserve();
     int required = bookies.quorum().map(Quorum::acks).orElse(Integer.MAX_VALUE);
     Optional<DiskShortage> found =
         disks.shortage(required, disks.withRoom() < required ? readOnly() : Set.of());

@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.client.api.ReadHandle;
@@ -117,11 +118,13 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
   private final AtomicReference<@Nullable ReroutedBookKeeper> client = new AtomicReference<>();
   private volatile boolean closed;
 
-  LedgerHistory(JournalSettings settings, ZonePlacement journalPlacement) {
+  LedgerHistory(
+      JournalSettings settings, ZonePlacement journalPlacement, LongSupplier bookieReserve) {
     this.settings = settings;
     this.journalPlacement = journalPlacement;
     HistoryCacheSettings local = settings.historyCache();
-    this.cache = new BlockCache(BlockCache.Disk.in(local.directory()), local.maxBytes());
+    this.cache =
+        new BlockCache(BlockCache.Disk.in(local.directory(), bookieReserve), local.maxBytes());
   }
 
   private static ExecutorService pool(String name) {

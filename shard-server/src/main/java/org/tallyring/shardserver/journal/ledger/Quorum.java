@@ -48,12 +48,4 @@ record Quorum(int ensemble, int replicas, int acks) {
     boolean onlyOne = registered <= 1 && writable == 1;
     return singleMachine && onlyOne ? Optional.of(ONE) : Optional.empty();
   }
-
-  /** The replica count when all registered bookies are writable. */
-  static int targetReplicas(int registered, int setting) {
-    if (setting > ReplicaSetting.DEFAULT) {
-      return setting;
-    }
-    return registered >= 4 ? 3 : Math.min(2, Math.max(1, registered));
-  }
 }

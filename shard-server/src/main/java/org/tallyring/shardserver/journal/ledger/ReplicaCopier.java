@@ -15,6 +15,7 @@ import org.apache.bookkeeper.meta.LedgerUnderreplicationManager;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.replication.ReplicationException;
 import org.apache.bookkeeper.versioning.Versioned;
+import org.tallyring.shardserver.journal.transport.DiskQueries;
 
 /**
  * Adds replicas to closed ledgers in place. Blocks; not thread-safe.
@@ -92,7 +93,7 @@ final class ReplicaCopier implements AutoCloseable {
         List<BookieId> targets = ReplicaPlan.added(before, after, fragment);
         long last = ReplicaPlan.lastEntry(after, fragment);
         for (long first = fragment; first <= last && !targets.isEmpty(); first += step) {
-          if (!proceed.getAsBoolean()) {
+          if (!proceed.getAsBoolean() || !targets.stream().allMatch(this::hasRoom)) {
             return false;
           }
           copy(source, first, Math.min(last, first + step - 1), targets);
@@ -102,6 +103,14 @@ final class ReplicaCopier implements AutoCloseable {
     } finally {
       var unused = source.closeAsync();
     }
+  }
+
+  /** A bookie of 0.7.0 would accept copies until its disk is full. */
+  private boolean hasRoom(BookieId target) {
+    return DiskQueries.query(client, target)
+        .join()
+        .filter(disk -> !disk.isAlmostFull())
+        .isPresent();
   }
 
   private void copy(ReadHandle source, long first, long last, List<BookieId> targets) {

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.journal.placement;
 
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.bookkeeper.common.component.ComponentInfoPublisher;
 import org.apache.bookkeeper.conf.ServerConfiguration;
@@ -40,13 +42,20 @@ public final class BookieZone extends ServerLifecycleComponent {
   }
 
   /**
-   * A bookie's zone from the client's cache, which holds all eligible bookies. Never blocks,
+   * A bookie's properties from the client's cache, which holds all eligible bookies. Never blocks,
    * because the caller cannot wait.
    */
-  static String of(RegistrationClient registration, BookieId bookie) {
+  public static Optional<Map<String, String>> properties(
+      RegistrationClient registration, BookieId bookie) {
     CompletableFuture<Versioned<BookieServiceInfo>> known =
         registration.getBookieServiceInfo(bookie);
-    return known.isDone() && !known.isCompletedExceptionally() ? of(known.join().getValue()) : NONE;
+    return known.isDone() && !known.isCompletedExceptionally()
+        ? Optional.of(known.join().getValue().getProperties())
+        : Optional.empty();
+  }
+
+  static String of(RegistrationClient registration, BookieId bookie) {
+    return properties(registration, bookie).map(found -> found.get(PROPERTY)).orElse(NONE);
   }
 
   public static String of(BookieServiceInfo registration) {

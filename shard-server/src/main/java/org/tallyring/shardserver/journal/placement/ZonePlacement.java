@@ -22,6 +22,7 @@ import org.apache.bookkeeper.net.DNSToSwitchMapping;
 import org.apache.bookkeeper.proto.BookieAddressResolver;
 import org.apache.bookkeeper.stats.StatsLogger;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.disk.PublishedDisk;
 
 /**
  * Adapts {@link ZoneSpread} to BookKeeper's placement policy interface. BookKeeper creates one per
@@ -68,7 +69,16 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
       StatsLogger stats,
       BookieAddressResolver addresses) {
     if (addresses instanceof DefaultBookieAddressResolver registered) {
-      registration = registered.getRegistrationClient();
+      RegistrationClient client = registered.getRegistrationClient();
+      registration = client;
+      if (configuration.getClientRole().equals(ClientConfiguration.CLIENT_ROLE_SYSTEM)) {
+        // This is auto-recovery, whose copies such a bookie rejects.
+        avoid(
+            bookie ->
+                BookieZone.properties(client, bookie)
+                    .filter(PublishedDisk::isAlmostFull)
+                    .isPresent());
+      }
     }
     return this;
   }

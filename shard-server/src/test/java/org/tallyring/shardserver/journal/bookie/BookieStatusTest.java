@@ -13,15 +13,15 @@ final class BookieStatusTest {
 
   @ParameterizedTest
   @CsvSource({
-    "false, true,  89, true,  ''",
-    "false, true,  90, true,  'the bookie''s disk is 90% full; free some space, because increments stop at 5120 MiB free'",
-    "false, true,  96, true,  'the bookie''s disk is 96% full; free some space, because increments have stopped'",
-    "true,  true,  96, false, the bookie is read-only and its disk is 96% full; free some space",
+    "false, true,  90, true,  ''",
+    "false, true,  91, true,  'the bookie''s disk is almost full (/data has 9216 MiB free; increments need 5120 MiB, and repairs 10240 MiB); free some space'",
+    "false, true,  96, true,  'the bookie''s disk is full (/data has 4096 MiB free; increments need 6400 MiB); free some space'",
+    "true,  true,  96, false, the bookie is read-only (/data has 4096 MiB free; increments need 6400 MiB); free some space",
     "false, false, 10, true,  the bookie is disconnected from ZooKeeper"
   })
   void theStatusNamesTheProblem(
       boolean readOnly, boolean connected, int used, boolean writable, String problem) {
-    DiskSpace disk = new DiskSpace((100L - used) << 30, 100L << 30);
+    DiskSpace disk = new DiskSpace("/data", (100L - used) << 30, 100L << 30, 0, 5L << 30);
     BookieStatus status = BookieStatus.running(readOnly, connected, disk, disk.isFull(false));
 
     assertThat(status.writable()).isEqualTo(writable);

@@ -35,7 +35,7 @@ final class BlockCacheTest {
     if (full || (fullOfBlocks && channels.get(0).isOpen())) {
       throw new IOException("No space left on device");
     }
-    channels.add(BlockCache.Disk.in(directory).open());
+    channels.add(BlockCache.Disk.in(directory, () -> 0).open());
     return channels.get(channels.size() - 1);
   }
 

@@ -22,7 +22,8 @@ final class LedgerHistoryCloseTest {
       LedgerHistory history =
           new LedgerHistory(
               JournalSettings.defaults("test", "127.0.0.1:" + zooKeeper.getLocalPort()),
-              new ZonePlacement());
+              new ZonePlacement(),
+              () -> 0);
       var read = CompletableFuture.runAsync(() -> history.check(1), history.queries());
       // A server without a quorum closes its connections.
       zooKeeper.accept().close();

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.journal.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.tallyring.shardserver.coordination.ReplicaSetting;
 
 final class QuorumTest {
 
@@ -39,7 +40,7 @@ final class QuorumTest {
   void targetReplicaCountDependsOnRegisteredBookies() {
     for (int bookies = 1; bookies < 8; bookies++) {
       assertThat(Quorum.writable(bookies, bookies, true, 3).orElseThrow().replicas())
-          .isEqualTo(Quorum.targetReplicas(bookies, 3));
+          .isEqualTo(ReplicaSetting.targetReplicas(bookies, 3));
     }
   }
 

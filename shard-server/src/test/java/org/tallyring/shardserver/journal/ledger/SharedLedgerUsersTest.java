@@ -204,7 +204,8 @@ final class SharedLedgerUsersTest {
             new Segment(1, fake(WriteHandle.class), new Quorum(1, 1, 1)),
             0,
             ledgers,
-            new LedgerHistory(JournalSettings.defaults("test", "127.0.0.1:1"), new ZonePlacement()),
+            new LedgerHistory(
+                JournalSettings.defaults("test", "127.0.0.1:1"), new ZonePlacement(), () -> 0),
             ShardClock.system(),
             new LongAdder(),
             ended::add);
