@@ -110,6 +110,10 @@ public final class Tally {
   /** The servers that include an aggregator. */
   private static final Set<String> AGGREGATORS = Set.of("standalone", "node", "aggregator");
 
+  /** The commands that may use native compression. */
+  private static final Set<String> COMPRESSORS =
+      Set.of("backup", "backups", "restore", "export", "replay", "kafka");
+
   /** The commands that need the model of all other commands. */
   private static final Set<String> NEEDS_ALL_COMMANDS = Set.of("help", "completion");
 
@@ -130,6 +134,7 @@ public final class Tally {
    * outlive a server that has stopped cleanly.
    */
   public static void main(String[] args) {
+    boolean nativeCode = NativeLibraries.chooseDirectory();
     // Set before the first logger is created, because the Logback configuration reads it.
     boolean server = args.length > 0 && SERVERS.contains(args[0]) && !isRemove(args);
     // A standalone on a terminal logs only warnings, so that its output stays readable.
@@ -145,7 +150,12 @@ public final class Tally {
       // Netty creates its logger eagerly, and initializing Logback takes longer than most queries.
       InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     }
-    System.exit(run(Console.ofProcess(), args));
+    Console console = Console.ofProcess();
+    // A server continues on Java's transport, and most commands need no native code.
+    if (!nativeCode && (server || (args.length > 0 && COMPRESSORS.contains(args[0])))) {
+      console.note(NativeLibraries.problem());
+    }
+    System.exit(run(console, args));
   }
 
   /** Runs a command on the given streams, and returns its exit code. */
