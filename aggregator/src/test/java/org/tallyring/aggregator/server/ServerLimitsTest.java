@@ -29,6 +29,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +62,10 @@ final class ServerLimitsTest {
 
   @BeforeEach
   void start() {
+    start(new ServerLimits(CALLS, CONNECTIONS, HEADER_BYTES));
+  }
+
+  private void start(ServerLimits limits) {
     server =
         AggregatorServer.start(
             new AggregatorConfig(
@@ -71,7 +76,7 @@ final class ServerLimitsTest {
                 metrics,
                 Set.of(),
                 ServerSecurity.NONE,
-                new ServerLimits(CALLS, CONNECTIONS, HEADER_BYTES)));
+                limits));
     channel =
         Grpc.newChannelBuilder("127.0.0.1:" + server.port(), InsecureChannelCredentials.create())
             .build();
@@ -137,6 +142,47 @@ final class ServerLimitsTest {
         catchThrowable(
             () ->
                 HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance()));
+  }
+
+  @Test
+  void largeBodiesInFlightAreLimitedToAShareOfTheHeap() throws Exception {
+    stop();
+    metrics.clear();
+    start(new ServerLimits(1_000, 1_000, HEADER_BYTES));
+    int bytes = 4 << 20;
+    long fitting = Runtime.getRuntime().maxMemory() / 32 / bytes;
+    List<Socket> uploads = new ArrayList<>();
+    try {
+      for (int i = 0; i < fitting; i++) {
+        Socket upload = new Socket(InetAddress.getLoopbackAddress(), server.port());
+        uploads.add(upload);
+        String head =
+            "POST /v1/namespaces HTTP/1.1\r\nhost: localhost\r\ncontent-length: "
+                + bytes
+                + "\r\n\r\n";
+        upload.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+      }
+      await().until(() -> gauge("tallyring.calls") == fitting);
+
+      await()
+          .untilAsserted(
+              () -> assertThat(postInvalid(bytes).body()).contains("OVERLOADED", "TALLY_HEAP"));
+      assertThat(postInvalid(1_000).statusCode()).isEqualTo(400);
+    } finally {
+      for (Socket upload : uploads) {
+        upload.close();
+      }
+    }
+    await().until(() -> postInvalid(bytes).statusCode() == 400);
+  }
+
+  private HttpResponse<String> postInvalid(int bytes) throws Exception {
+    return http.send(
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + "/v1/namespaces"))
+            .header("content-type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofString("]".repeat(bytes)))
+            .build(),
+        HttpResponse.BodyHandlers.ofString());
   }
 
   @Test
