@@ -135,6 +135,7 @@ public final class StateMemory {
   private volatile long standbyBytes;
   private StateSize sum = StateSize.NONE;
   private long largest;
+  private int begunSnapshots;
   private String loggedShortage = "";
   private volatile int ranges = 1;
   private volatile double reserveLeft = 1;
@@ -163,9 +164,21 @@ public final class StateMemory {
     return OF_PROCESS;
   }
 
-  /** Whether there is memory for another serialized snapshot. */
-  public boolean takesSnapshots() {
-    return snapshots.get() < heap.bytes() / SNAPSHOTS_DIVISOR;
+  /**
+   * Acquires memory for a snapshot until {@link #endSnapshot}; false if there is none. The usage
+   * has headroom for one. Those of the process's other shards must fit in the unused budget.
+   */
+  public synchronized boolean beginSnapshot() {
+    if (snapshots.get() >= heap.bytes() / SNAPSHOTS_DIVISOR
+        || begunSnapshots * largest > Math.max(0, limitBytes - usedBytes - standbyBytes)) {
+      return false;
+    }
+    begunSnapshots++;
+    return true;
+  }
+
+  public synchronized void endSnapshot() {
+    begunSnapshots--;
   }
 
   /** Adds to the bytes of snapshots that await storage; negative to release them. */

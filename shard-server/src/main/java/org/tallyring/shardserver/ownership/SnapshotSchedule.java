@@ -325,6 +325,7 @@ final class SnapshotSchedule {
                   .thenApply(stored -> bytes(chunks));
             },
             loop)
+        .whenComplete((bytes, failure) -> throttle.finish())
         .whenCompleteAsync(
             (bytes, failure) -> {
               inProgress = false;

@@ -19,8 +19,8 @@ import org.tallyring.shardserver.memory.StateMemory;
  * seconds with serialization, storage and copy-on-write, delaying all writes and reads. Pauses
  * spread that over about 10 s, and a range is captured only in its turn. The pause is capped so
  * that large ranges do not fall behind: the last of 20 waits 20 s plus the others' serialization
- * time. No turn is granted while too many serialized bytes await storage. A free turn goes to the
- * first due range that applies an entry.
+ * time. No turn is granted while the process has no memory for another snapshot. A free turn goes
+ * to the first due range that applies an entry.
  *
  * <p>Flushes queue instead, have priority and skip the pause. They free heap, and a range whose
  * head is full applies no entries, so it would lose every race for a turn. The snapshots of an
@@ -56,7 +56,10 @@ final class SnapshotThrottle {
 
   /** Takes the turn, which {@link #write} ends; false if it is unavailable or during a pause. */
   synchronized boolean take() {
-    if (!isFree() || hasFlushes() || nanoTime.getAsLong() - freeAtNanos < 0) {
+    if (taken
+        || hasFlushes()
+        || nanoTime.getAsLong() - freeAtNanos < 0
+        || !memory.beginSnapshot()) {
       return false;
     }
     taken = true;
@@ -90,7 +93,7 @@ final class SnapshotThrottle {
   void advance() {
     Runnable next;
     synchronized (this) {
-      if (!isFree() || !hasFlushes()) {
+      if (taken || !hasFlushes() || !memory.beginSnapshot()) {
         return;
       }
       taken = true;
@@ -101,6 +104,7 @@ final class SnapshotThrottle {
 
   /** Ends the turn without writing. */
   void pass() {
+    memory.endSnapshot();
     end(nanoTime.getAsLong(), 0);
   }
 
@@ -108,14 +112,11 @@ final class SnapshotThrottle {
     return !flushes.isEmpty() || !urgentFlushes.isEmpty();
   }
 
-  private boolean isFree() {
-    return !taken && memory.takesSnapshots();
-  }
-
   /**
    * Captures the state on the calling thread, and serializes it on the writer.
    *
-   * @return the chunks for {@link #store}, which is not part of the turn
+   * @return the chunks for {@link #store}, which is not part of the turn. The caller must then call
+   *     {@link #finish}, also after a failure
    */
   CompletableFuture<List<byte[]>> write(Supplier<CapturedSnapshot> capture) {
     CapturedSnapshot captured;
@@ -135,11 +136,13 @@ final class SnapshotThrottle {
     memory.holdSnapshot(bytes);
     return CompletableFuture.completedFuture(chunks)
         .thenCompose(storing)
-        .whenComplete(
-            (stored, failure) -> {
-              memory.holdSnapshot(-bytes);
-              advance();
-            });
+        .whenComplete((stored, failure) -> memory.holdSnapshot(-bytes));
+  }
+
+  /** Releases the memory of a snapshot that was stored or has failed. */
+  void finish() {
+    memory.endSnapshot();
+    advance();
   }
 
   private List<byte[]> written(CapturedSnapshot captured) {

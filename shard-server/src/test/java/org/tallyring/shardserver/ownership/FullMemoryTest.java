@@ -537,6 +537,24 @@ final class FullMemoryTest {
   }
 
   @Test
+  void shardsOfAProcessTakeConcurrentSnapshotsOnlyIfTheyFitInTheUnusedBudget() {
+    SnapshotThrottle one = new SnapshotThrottle(Runnable::run, () -> 0, memory);
+    SnapshotThrottle another = new SnapshotThrottle(Runnable::run, () -> 0, memory);
+    memory.hold(other, new StateSize(memory.limitBytes() / 4, 0));
+    assertThat(one.take()).isTrue();
+    assertThat(another.take()).isTrue();
+    another.pass();
+
+    memory.hold(other, new StateSize(memory.limitBytes() * 2 / 5, 0));
+    assertThat(another.take()).isFalse();
+    one.write(() -> new RangeEngine(0).snapshots().capture(1 << 20)).join();
+    assertThat(another.take()).as("serialized, but not stored").isFalse();
+    assertThat(one.take()).as("serialized, but not stored").isFalse();
+    one.finish();
+    assertThat(another.take()).isTrue();
+  }
+
+  @Test
   void aRangeThatDoesNotFitStaysClosedAndReportsTheRequiredHeap() {
     assertThat(memory.warning()).isEmpty();
     assertThat(harness.newRange().term().reserve(HEAP)).isFalse();
