@@ -64,6 +64,11 @@ final class KeyRanking {
   void forEachPart(ObjLongConsumer<Object> parts) {
     parts.accept(base, base.bytes() + (long) Long.BYTES * outputs.size() * base.keys.size());
     parts.accept(this, 1_024 + outdated.bytes() + changed.bytes());
+    changed.keys.forEachPart(parts);
+  }
+
+  boolean hasAbandonedKeys() {
+    return changed.keys.isAbandoned();
   }
 
   boolean isIndexed() {

@@ -1,10 +1,13 @@
 package org.tallyring.query.scan;
 
+import com.google.common.base.Suppliers;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
 
 /** Keys, numbered by slot from 0. Immutable. */
 public interface RangeKeys {
@@ -15,7 +18,15 @@ public interface RangeKeys {
    * @param existing see {@link #exists}
    */
   static RangeKeys of(List<ByteString> keys, IntPredicate existing) {
+    // Each key has a string object and an array.
+    Supplier<Long> bytes =
+        Suppliers.memoize(() -> keys.stream().mapToLong(key -> 48L + key.size()).sum());
     return new RangeKeys() {
+      @Override
+      public void forEachPart(ObjLongConsumer<Object> parts) {
+        parts.accept(this, bytes.get());
+      }
+
       @Override
       public boolean exists(int slot) {
         return existing.test(slot);
@@ -42,6 +53,14 @@ public interface RangeKeys {
             .compare(keys.get(slot), keys.get(other));
       }
     };
+  }
+
+  /** Reports the heap that a view of these keys may retain beyond the state of their range. */
+  void forEachPart(ObjLongConsumer<Object> parts);
+
+  /** Whether the range has dropped these keys, as it does when it evicts their namespace. */
+  default boolean isAbandoned() {
+    return false;
   }
 
   /** The number of keys. */

@@ -61,6 +61,11 @@ public final class RankedView {
     return summary.getUnknownBound() == 0;
   }
 
+  /** See {@link RangeKeys#isAbandoned}. */
+  public boolean hasAbandonedKeys() {
+    return ranking.hasAbandonedKeys();
+  }
+
   /** Visits the objects that take heap, with their sizes. Successive views share some of them. */
   public void forEachPart(ObjLongConsumer<Object> parts) {
     ranking.forEachPart(parts);

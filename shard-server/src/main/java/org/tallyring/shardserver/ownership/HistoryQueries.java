@@ -14,6 +14,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.journal.ledger.ConcurrencyLimiter;
 
 /**
  * Runs queries on a range's loop and their file reads on other threads, so that the writer never
@@ -29,6 +30,13 @@ final class HistoryQueries {
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
+  /**
+   * Bounds the blobs that a range's queries, and separately its writes, read ahead. No budget
+   * covers them until the writer has loaded them. A larger read runs alone.
+   */
+  static final long MAX_BLOB_BYTES = 1 << 20;
+
+  private final ConcurrencyLimiter blobReads = new ConcurrencyLimiter(MAX_BLOB_BYTES);
   private final RangeEngine engine;
   private final Executor loop;
   private final Executor reader;
@@ -49,6 +57,8 @@ final class HistoryQueries {
     return attempt(query, new DeferredReads(), 1);
   }
 
+  @SuppressWarnings(
+      "FutureReturnValueIgnored") // Nested, so that the limit covers only one attempt.
   private <T> CompletableFuture<@Nullable T> attempt(
       Supplier<T> query, DeferredReads reads, int number) {
     try {
@@ -66,6 +76,16 @@ final class HistoryQueries {
       return CompletableFuture.failedFuture(
           unavailable("the history files changed during every attempt to read them"));
     }
+    Supplier<CompletableFuture<CompletableFuture<@Nullable T>>> next =
+        () -> readAndAttempt(query, reads, number);
+    return (reads.blobBytes() == 0 ? next.get() : blobReads.run(reads.blobBytes(), next))
+        .thenCompose(Function.identity());
+  }
+
+  /** Completes once the next attempt has run, with the result of that and any later ones. */
+  @SuppressWarnings("FutureReturnValueIgnored") // The caller unwraps the result.
+  private <T> CompletableFuture<CompletableFuture<@Nullable T>> readAndAttempt(
+      Supplier<T> query, DeferredReads reads, int number) {
     return CompletableFuture.runAsync(reads::runMissing, reader)
         .<CompletableFuture<@Nullable T>>handleAsync(
             (done, failure) -> {
@@ -81,8 +101,7 @@ final class HistoryQueries {
                       ? unavailable(String.valueOf(cause.getMessage()))
                       : cause);
             },
-            loop)
-        .thenCompose(Function.identity());
+            loop);
   }
 
   /** The error of a request that needs a history file which cannot be read. */

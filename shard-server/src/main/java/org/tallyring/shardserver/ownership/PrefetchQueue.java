@@ -126,9 +126,10 @@ final class PrefetchQueue {
     if (waiting.size() < 2) {
       return;
     }
+    long blobBytes = 0;
     for (Write write : ImmutableList.copyOf(Iterables.limit(waiting, WINDOW))) {
       if (!write.reading && !write.prepared && write.prefetch.failure() == null) {
-        if (write.prefetch.shouldWait()) {
+        if (write.prefetch.shouldWait() || blobBytes >= HistoryQueries.MAX_BLOB_BYTES) {
           return;
         }
         write.prepared = write.prepare();
@@ -136,6 +137,7 @@ final class PrefetchQueue {
           read(write);
         }
       }
+      blobBytes += write.prefetch.blobBytes();
     }
   }
 

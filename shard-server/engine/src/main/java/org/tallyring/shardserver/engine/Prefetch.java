@@ -186,6 +186,11 @@ public final class Prefetch {
     }
   }
 
+  /** See {@link DeferredReads#blobBytes}. */
+  public long blobBytes() {
+    return reads == null ? 0 : reads.blobBytes();
+  }
+
   /** Why a read failed; null if none has. */
   public @Nullable Throwable failure() {
     return failure;

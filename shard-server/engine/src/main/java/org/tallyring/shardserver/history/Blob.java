@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.history;
 
+import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -21,17 +22,30 @@ public final class Blob implements HistoryFiles {
 
   private static final int OBJECT_BYTES = 80;
 
+  /** G1 rounds an array of 512 KiB or more up to whole regions, which can double its heap. */
+  private static final int MAX_ARRAY_BYTES = 256 << 10;
+
+  private static final int PIECE_BYTES = 64 << 10;
+
   private final long id;
   private final int length;
 
-  /** A byte array or a {@link Location}. */
+  /** A byte array, a {@link ByteString} of smaller arrays, or a {@link Location}. */
   private volatile Object content;
 
   /** Takes ownership of an array. */
   public Blob(long id, byte[] bytes) {
     this.id = id;
     this.length = bytes.length;
-    this.content = bytes;
+    this.content = length <= MAX_ARRAY_BYTES ? bytes : inPieces(bytes);
+  }
+
+  private static ByteString inPieces(byte[] bytes) {
+    ByteString all = ByteString.EMPTY;
+    for (int at = 0; at < bytes.length; at += PIECE_BYTES) {
+      all = all.concat(ByteString.copyFrom(bytes, at, Math.min(PIECE_BYTES, bytes.length - at)));
+    }
+    return all;
   }
 
   public Blob(long id, int length, Location location) {
@@ -88,6 +102,8 @@ public final class Blob implements HistoryFiles {
         throw e.inBlob(id);
       }
     }
-    return Arrays.copyOfRange((byte[]) current, (int) offset, (int) offset + count);
+    return current instanceof ByteString pieces
+        ? pieces.substring((int) offset, (int) offset + count).toByteArray()
+        : Arrays.copyOfRange((byte[]) current, (int) offset, (int) offset + count);
   }
 }

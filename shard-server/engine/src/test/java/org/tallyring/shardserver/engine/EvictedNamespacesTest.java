@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -17,6 +18,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.layer.DeferredReads;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
+import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
 import org.tallyring.shardserver.engine.state.HistoryDiscards;
@@ -100,6 +104,60 @@ final class EvictedNamespacesTest {
     range.flush();
     range.engine.evictAll();
     range.flush();
+  }
+
+  @Test
+  void publishesUnchangedTenantsWithoutLoadingThemAgain() {
+    define();
+    age(2);
+    long time = now - HOUR;
+    PublishedRankings first = range.deferred(engine -> engine.reads().publish(time, 10));
+    range.engine.evictAll();
+
+    range.files.setUnavailable(true);
+    assertThat(range.engine.reads().publish(time, 10)).isSameAs(first);
+    range.files.setUnavailable(false);
+
+    write(tenant(3).row("m", "new", 5, time));
+    store();
+    assertPublishesAsWithoutEviction(time);
+    assertPublishesAsWithoutEviction(time - HOUR);
+    assertPublishesAsWithoutEviction(time + HOUR);
+    assertPublishesAsWithoutEviction(time);
+  }
+
+  private void assertPublishesAsWithoutEviction(long time) {
+    RangeEngine onHeap = new RangeEngine(FlushingEngine.RANGE);
+    journal.forEach(onHeap::apply);
+    Function<RangeEngine, List<?>> published =
+        engine ->
+            engine.reads().publish(time, 10).rankings().stream()
+                .map(each -> List.of(each.window(), each.ranking(), each.total()))
+                .toList();
+    range.engine.evictAll();
+    assertThat(range.deferred(published)).isEqualTo(published.apply(onHeap));
+  }
+
+  @Test
+  void aPublicationFetchesOnlyTheRecordsThatFitInTheHeap() {
+    for (int uid = 1; uid <= TENANTS; uid++) {
+      Batches batch = tenant(uid);
+      for (int i = 0; i < 200; i++) {
+        batch.row(i + "x".repeat(2_000), 1);
+      }
+      apply(batch.entry());
+    }
+    store();
+    range.engine.evict(0, 0, now);
+    DeferredReads reads = new DeferredReads();
+    Supplier<PublishedRankings> publish =
+        () -> range.engine.reads().publish(now, 10, RankingFloors.NO_FLOORS, 1 << 20);
+
+    assertThatThrownBy(() -> range.engine.history().attempt(reads, publish));
+    assertThat(reads.blobBytes() / 400_000).as("records of 400 KB").isEqualTo(3);
+
+    reads.runMissing();
+    assertThat(range.engine.history().attempt(reads, publish).rankings()).hasSize(4 * TENANTS);
   }
 
   private static String key(int uid) {

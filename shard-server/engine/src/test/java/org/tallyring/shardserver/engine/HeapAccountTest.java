@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.tallyring.shardserver.engine.Batches.METRIC;
 import static org.tallyring.shardserver.engine.Batches.NOON;
@@ -10,22 +11,39 @@ import com.google.protobuf.ByteString;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.BatchRejected;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.query.scan.Scan;
+import org.tallyring.shardserver.engine.query.RangeView;
+import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
+import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.state.RangeNamespaces;
 import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.BucketWidth;
+import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -266,6 +284,112 @@ final class HeapAccountTest {
 
     assertThat(range.engine.stats().size().bytes() / 5_000).isLessThan(2_400);
     assertAccounted(StateKind.KEYS);
+  }
+
+  /** The ways to read a namespace. Each returns what a shard retains afterwards. */
+  enum Use {
+    COUNT,
+    SCAN,
+    PUBLISHED_RANKING,
+    VIEW,
+    REFRESHED_VIEW,
+    VIEW_OF_TWO_METRICS,
+    VIEW_OF_HEAVY_HITTERS,
+    CHECKPOINT,
+    NAMED_SNAPSHOT
+  }
+
+  /** The ways in which keys leave a range's heap. */
+  enum Removal {
+    EVICTION,
+    NAMESPACE_DELETION,
+    KEY_DELETION
+  }
+
+  static Stream<Arguments> usesAndRemovals() {
+    return Stream.of(Use.values())
+        .flatMap(use -> Stream.of(Removal.values()).map(removal -> Arguments.of(use, removal)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("usesAndRemovals")
+  void noUseRetainsKeysThatAreNotAccounted(Use use, Removal removal) {
+    int keys = 4_000;
+    int keyLength = 800;
+    namespace.addMetricsBuilder().setName("top").getHeavyHittersBuilder();
+    namespace.addMetricsBuilder().setName("other");
+    send(keys, (batch, i) -> batch.row("gone" + i + "x".repeat(keyLength), 1));
+    // The deletion of keys leaves the top of the ranking as it is.
+    Batches leaders = Batches.batch();
+    IntStream.range(0, 10).forEach(i -> leaders.row("kept" + i, 9).row("top", "page" + i, 9, NOON));
+    apply(leaders.entry());
+    List<Object> retained = new ArrayList<>(List.of(use(use)));
+
+    switch (removal) {
+      case EVICTION -> {
+        for (int i = 1; i <= RangeNamespaces.FEW; i++) {
+          apply(Batches.batch().namespace(UID + i, "n" + i).row("k", 1).entry());
+        }
+        range.engine.evictAll();
+      }
+      case NAMESPACE_DELETION -> apply(Batches.deletion(UID));
+      case KEY_DELETION -> apply(Rows.deleted(NOON, "gone", true));
+    }
+    range.flush();
+
+    long accounted = range.engine.stats().size().bytes() + viewBytes(retained.get(0));
+    long with = liveHeap();
+    retained.clear();
+    range.engine = new RangeEngine(0);
+    assertThat(with - liveHeap()).isCloseTo(accounted, within((long) keys * keyLength / 8));
+  }
+
+  private Object use(Use use) {
+    EngineReads reads = range.engine.reads();
+    Interval all = Interval.window(WindowLevel.ALL, 0);
+    ScanPlan.Builder plan = Scans.plan(METRIC, all, Map.of()).setRankKeys(true);
+    return switch (use) {
+      case COUNT -> reads.count(UID, METRIC, all, Batches.bytes("kept0"));
+      case SCAN -> Scans.of(range.engine).best(UID, METRIC, all, 10);
+      case PUBLISHED_RANKING -> reads.publish(NOON, 10, RankingFloors.NO_FLOORS, 1 << 20);
+      case VIEW -> refresh(plan, null);
+      case REFRESHED_VIEW -> {
+        RangeView first = refresh(plan, null);
+        apply(Batches.batch().row("new", 1).entry());
+        yield refresh(plan, first);
+      }
+      case VIEW_OF_TWO_METRICS -> {
+        plan.setOutputs(2).addColumnsBuilder().setMetric("other");
+        yield refresh(plan, null);
+      }
+      case VIEW_OF_HEAVY_HITTERS ->
+          refresh(Scans.plan("top", all, Map.of()).setRankKeys(true), null);
+      case CHECKPOINT -> {
+        Checkpoint checkpoint =
+            range.engine.history().checkpoint(1 << 20, () -> range.files.create(1_000));
+        checkpoint.cut().write(chunk -> {});
+        yield checkpoint;
+      }
+      case NAMED_SNAPSHOT -> {
+        CapturedSnapshot captured =
+            Objects.requireNonNull(range.engine.snapshots().captureNamespace(UID, 1 << 20));
+        captured.write(chunk -> {});
+        yield captured;
+      }
+    };
+  }
+
+  private RangeView refresh(ScanPlan.Builder plan, @Nullable RangeView previous) {
+    Scan scan = new Scan(plan.build(), Calendar.UTC);
+    return range.engine.reads().scans().view(UID, scan, () -> {}).refresh(previous).get();
+  }
+
+  private static long viewBytes(Object retained) {
+    IdentityHashMap<Object, Long> parts = new IdentityHashMap<>();
+    if (retained instanceof RangeView view) {
+      view.forEachPart(parts::put);
+    }
+    return parts.values().stream().mapToLong(Long::longValue).sum();
   }
 
   private void send(int rows, ObjIntConsumer<Batches> row) {

@@ -13,9 +13,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.RangeVersion;
@@ -31,7 +33,8 @@ import org.tallyring.shardserver.engine.query.RangeView;
  *
  * <p>Superseded views are dropped first, and then the least recently used. The view of the latest
  * rank or page, and the latest pins, stay regardless of their size, so that any one ranking can be
- * paged through.
+ * paged through. Any other view that alone exceeds the budget is not maintained, because building
+ * it would only displace the others.
  */
 final class Views {
 
@@ -99,6 +102,9 @@ final class Views {
     private final ViewKey key;
     private final Scan scan;
 
+    /** Its size when it last exceeded the budget alone; 0 if it never has. */
+    private long neededBytes;
+
     private View(ViewKey key, Scan scan) {
       this.key = key;
       this.scan = scan;
@@ -163,7 +169,7 @@ final class Views {
     ViewKey key = keyOf(namespace, scan.plan());
     latestView = atOnce ? key : latestView;
     if (use(key, nowMillis) instanceof View known) {
-      return known;
+      return fits(known) ? known : null;
     }
     View view = new View(key, scan);
     Optional<View> previous =
@@ -173,6 +179,7 @@ final class Views {
     previous.ifPresent(
         other -> {
           view.parts.putAll(other.parts);
+          view.neededBytes = other.neededBytes;
           other.idleMillis = SUPERSEDED_MILLIS;
         });
     byShape.put(key.shape, view);
@@ -180,7 +187,11 @@ final class Views {
     use(key, nowMillis);
     view.forEachPart(this::retain);
     trim();
-    return atOnce || previous.isPresent() ? view : null;
+    return (atOnce || previous.isPresent()) && fits(view) ? view : null;
+  }
+
+  private boolean fits(View view) {
+    return view.key.equals(latestView) || view.neededBytes <= maxBytes.getAsLong();
   }
 
   synchronized @Nullable View find(NamespaceDefinition namespace, ScanPlan plan) {
@@ -189,11 +200,20 @@ final class Views {
 
   /** Replaces a range's part, unless the view has been dropped meanwhile. */
   synchronized void put(View view, Part part) {
-    if (holders.get(view.key) == view) {
+    if (holders.get(view.key) == view && fits(view)) {
       part.view.forEachPart(this::retain);
       Part replaced = view.parts.put(part.moment.range.getRangeId(), part);
       if (replaced != null) {
         replaced.view.forEachPart(this::release);
+      }
+      long budget = maxBytes.getAsLong();
+      if (bytes > budget) {
+        LongAdder own = new LongAdder();
+        view.forEachPart((each, size) -> own.add(size));
+        view.neededBytes = own.sum() > budget ? own.sum() : 0;
+        if (!fits(view)) {
+          dropParts(view, any -> true);
+        }
       }
       trim();
     }
@@ -234,7 +254,10 @@ final class Views {
     return Math.abs(nowMillis - holder.usedAtMillis) >= holder.idleMillis;
   }
 
-  /** Drops what is idle or over the budget, and the parts of ranges that have left the shard. */
+  /**
+   * Drops what is idle or over the budget, and the parts that cannot be refreshed: their range has
+   * left the shard, or has dropped their keys. Pins keep such keys, and are charged for them.
+   */
   synchronized void expire(IntPredicate owned, long nowMillis) {
     for (Iterator<Holder> all = holders.values().iterator(); all.hasNext(); ) {
       Holder holder = all.next();
@@ -242,16 +265,25 @@ final class Views {
         all.remove();
         drop(holder);
       } else if (holder instanceof View view) {
-        view.parts.forEach(
-            (range, part) -> {
-              if (!owned.test(range)) {
-                view.parts.remove(range);
-                part.view.forEachPart(this::release);
-              }
-            });
+        dropParts(
+            view,
+            moment -> !owned.test(moment.range.getRangeId()) || moment.ranking.hasAbandonedKeys());
+      } else {
+        holder.forEachPart(this::retain);
+        holder.forEachPart(this::release);
       }
     }
     trim();
+  }
+
+  private void dropParts(View view, Predicate<Moment> dropped) {
+    view.parts.forEach(
+        (range, part) -> {
+          if (dropped.test(part.moment)) {
+            view.parts.remove(range);
+            part.view.forEachPart(this::release);
+          }
+        });
   }
 
   private void trim() {

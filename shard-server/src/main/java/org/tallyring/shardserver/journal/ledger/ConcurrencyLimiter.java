@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * queue hundreds of thousands of small reads on one bookie. On a slow machine most would time out
  * and be retried, so startup would never finish.
  */
-final class ConcurrencyLimiter {
+public final class ConcurrencyLimiter {
 
   private record Waiter(long weight, CompletableFuture<Void> start) {}
 
@@ -23,18 +23,18 @@ final class ConcurrencyLimiter {
   private final long maxPermits;
   private long permits;
 
-  ConcurrencyLimiter(long maxPermits) {
+  public ConcurrencyLimiter(long maxPermits) {
     this.maxPermits = maxPermits;
     permits = maxPermits;
   }
 
   /** Runs a task once a permit is free, and holds the permit until its future completes. */
-  <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> task) {
+  public <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> task) {
     return run(1, task);
   }
 
   /** Runs a task that takes several permits. One that needs more than there are runs alone. */
-  <T> CompletableFuture<T> run(long weight, Supplier<CompletableFuture<T>> task) {
+  public <T> CompletableFuture<T> run(long weight, Supplier<CompletableFuture<T>> task) {
     Waiter waiter = new Waiter(Math.min(weight, maxPermits), new CompletableFuture<>());
     synchronized (this) {
       waiting.add(waiter);

@@ -10,9 +10,12 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.query.scan.Scan;
+import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.Scans;
 import org.tallyring.shardserver.engine.query.RangeView;
+import org.tallyring.shardserver.history.InMemoryHistory;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -39,13 +42,22 @@ final class ViewsTest {
   }
 
   private static Views.Part part(int range, long frozenAt, long builtAt) {
-    RangeView view =
-        new RangeEngine(range)
-            .reads()
-            .scans()
-            .view(UID, span("a", 0), () -> {})
-            .refresh(null)
-            .get();
+    return part(new RangeEngine(range), range, frozenAt, builtAt);
+  }
+
+  /** A range with 1,000 keys in the first hour. */
+  private static RangeEngine rangeWithKeys(int keyLength) {
+    RangeEngine engine = new RangeEngine(0, new InMemoryHistory(), StorageFormat.LATEST);
+    Batches batch = Batches.batch().namespace(UID, "shop").acceptedAt(HOUR);
+    for (int i = 0; i < 1_000; i++) {
+      batch.row("a", i + "x".repeat(keyLength), 1, 1);
+    }
+    engine.apply(batch.entry());
+    return engine;
+  }
+
+  private static Views.Part part(RangeEngine engine, int range, long frozenAt, long builtAt) {
+    RangeView view = engine.reads().scans().view(UID, span("a", 0), () -> {}).refresh(null).get();
     return Views.Part.after(
         view, RangeVersion.newBuilder().setRangeId(range).setEpoch(1).build(), frozenAt, builtAt);
   }
@@ -111,6 +123,58 @@ final class ViewsTest {
     assertThat(first.part(0, 1)).isNotNull();
     assertThat(second.part(0, 1)).isNull();
     assertThat(views.bytes()).isEqualTo(budget);
+  }
+
+  @Test
+  void aTopKViewOverTheBudgetIsNotBuiltAgainAndDisplacesNoOther() {
+    Views.View small = filled("b");
+    filled("c");
+    budget = views.bytes() + 10_000;
+    Views.Part large = part(rangeWithKeys(1), 0, 0, 0);
+    int built = 0;
+    for (int query = 0; query < 10; query++) {
+      // The span slides once.
+      Views.View view = views.demand(SHOP, span("a", query / 5), false, 0);
+      if (view != null) {
+        built++;
+        views.put(view, large);
+      }
+    }
+
+    assertThat(built).isEqualTo(1);
+    assertThat(small.part(0, 1)).isNotNull();
+    budget = Long.MAX_VALUE;
+    assertThat(views.demand(SHOP, span("a", 1), false, 0)).isNotNull();
+  }
+
+  @Test
+  void theKeysOfANamespaceThatCanBeEvictedAreChargedByTheirLength() {
+    RangeEngine engine = rangeWithKeys(800);
+    Views.View view = filled("a");
+    views.put(view, part(engine, 0, 0, 0));
+    assertThat(views.bytes()).isLessThan(100_000);
+
+    engine.evictAll();
+    views.put(view, part(engine, 0, 0, 0));
+    assertThat(views.bytes()).isBetween(800_000L, 1_000_000L);
+  }
+
+  @Test
+  void anEvictionDropsTheViewAndChargesThePinsForTheKeys() {
+    RangeEngine engine = rangeWithKeys(800);
+    Views.View view = filled("a");
+    Views.Part part = part(engine, 0, 0, 0);
+    views.put(view, part);
+    views.pin(UID, 42, part.moment(), 0);
+
+    engine.evictAll();
+    views.expire(range -> true, 1);
+
+    assertThat(view.part(0, 1)).isNull();
+    assertThat(views.pinned(UID, 42, 1)).containsExactly(part.moment());
+    assertThat(views.bytes()).isBetween(800_000L, 1_000_000L);
+    views.expire(range -> true, 1 + Views.IDLE_MILLIS);
+    assertThat(views.bytes()).isZero();
   }
 
   @Test

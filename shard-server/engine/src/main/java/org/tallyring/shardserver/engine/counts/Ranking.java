@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
 /**
@@ -16,7 +17,7 @@ public final class Ranking {
   /** The size of a count and a key length. */
   private static final int ENTRY_OVERHEAD_BYTES = 16;
 
-  private final RankedKeys keys;
+  private volatile RankedKeys keys;
   private final long[] counts;
   private final long revision;
   private final CountQuality quality;
@@ -68,7 +69,20 @@ public final class Ranking {
     while (size > 0 && counts[size - 1] < lowest) {
       size--;
     }
-    return new Ranking(keys, Arrays.copyOf(counts, size), revision, quality);
+    RankedKeys leading = keys instanceof RankedKeys.Inline ? copyOfKeys(size) : keys;
+    return new Ranking(leading, Arrays.copyOf(counts, size), revision, quality);
+  }
+
+  /** Copies the ranked keys of an abandoned table, which would otherwise stay on the heap whole. */
+  public void releaseAbandonedKeys() {
+    if (keys instanceof RankedKeys.OfTable table && table.store().isAbandoned()) {
+      keys = copyOfKeys(size());
+    }
+  }
+
+  private RankedKeys copyOfKeys(int size) {
+    return new RankedKeys.Inline(
+        IntStream.range(0, size).mapToObj(this::key).toArray(byte[][]::new));
   }
 
   public CountQuality quality() {

@@ -25,16 +25,17 @@ final class KeySlab {
   private int used;
 
   KeySlab() {
-    this(new byte[][] {new byte[FIRST_CHUNK_BYTES]});
+    this(new byte[][] {new byte[FIRST_CHUNK_BYTES]}, 0);
   }
 
-  private KeySlab(byte[][] chunks) {
+  private KeySlab(byte[][] chunks, int last) {
     this.chunks = chunks;
+    this.last = last;
   }
 
   /** A view of the current keys, which any thread may read while more are appended. */
   KeySlab frozen() {
-    return new KeySlab(chunks.clone());
+    return new KeySlab(chunks.clone(), last);
   }
 
   /** Stores a key and returns its address. */

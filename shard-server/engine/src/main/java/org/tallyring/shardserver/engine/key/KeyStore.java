@@ -5,6 +5,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Stores key bytes by slot, in primitive arrays, because object headers would outweigh the keys.
@@ -37,6 +38,12 @@ public final class KeyStore {
   /** Stands in for every page whose slots are all free. Never written. */
   private static final long[] FREE_PAGE = new long[PAGE_SLOTS * WORDS];
 
+  /** Common to a store and its frozen views, which also share most of their memory. */
+  private static final class Origin {
+    volatile boolean abandoned;
+  }
+
+  private final Origin origin;
   private final KeySlab longKeys;
   private long[][] pages;
 
@@ -51,10 +58,11 @@ public final class KeyStore {
   private long prefetchSink;
 
   KeyStore() {
-    this(new KeySlab(), new long[][] {new long[FIRST_PAGE_SLOTS * WORDS]});
+    this(new KeySlab(), new long[][] {new long[FIRST_PAGE_SLOTS * WORDS]}, new Origin());
   }
 
-  private KeyStore(KeySlab longKeys, long[][] pages) {
+  private KeyStore(KeySlab longKeys, long[][] pages, Origin origin) {
+    this.origin = origin;
     this.longKeys = longKeys;
     this.pages = pages;
   }
@@ -62,7 +70,23 @@ public final class KeyStore {
   /** A view of the current keys, which any thread may read while more are added. */
   KeyStore frozen() {
     owned.clear();
-    return new KeyStore(longKeys.frozen(), pages.clone());
+    return new KeyStore(longKeys.frozen(), pages.clone(), origin);
+  }
+
+  void abandon() {
+    origin.abandoned = true;
+  }
+
+  /**
+   * Whether only frozen views keep these keys on the heap, so that no namespace accounts for them.
+   */
+  public boolean isAbandoned() {
+    return origin.abandoned;
+  }
+
+  /** Reports the heap of the keys as one part for all views; as 0 while a namespace covers it. */
+  public void forEachPart(boolean evictable, ObjLongConsumer<Object> parts) {
+    parts.accept(origin, evictable || isAbandoned() ? bytes() : 0);
   }
 
   /**

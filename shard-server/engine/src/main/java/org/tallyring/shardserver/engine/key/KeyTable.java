@@ -41,6 +41,7 @@ public final class KeyTable {
 
   private long version;
   private IntConsumer onAdded = slot -> {};
+  private Runnable onAbandoned = () -> {};
 
   /** The cached result of {@link #frozenKeys()}, which the rankings of all open windows share. */
   private @Nullable KeyStore frozen;
@@ -149,6 +150,21 @@ public final class KeyTable {
     return view;
   }
 
+  /**
+   * Sets the listener that learns when frozen keys become {@linkplain KeyStore#isAbandoned
+   * abandoned}.
+   */
+  public void onAbandoned(Runnable listener) {
+    onAbandoned = listener;
+  }
+
+  /** Reports that the range no longer accounts for the current store. */
+  public void abandon() {
+    store.abandon();
+    frozen = null;
+    onAbandoned.run();
+  }
+
   /** A copy of the key in a slot. */
   public byte[] key(int slot) {
     return store.get(slot);
@@ -238,7 +254,11 @@ public final class KeyTable {
         free(slot);
       }
     }
-    store = store.compacted(size);
+    KeyStore compacted = store.compacted(size);
+    if (compacted != store) {
+      abandon();
+      store = compacted;
+    }
     if (!reserve && slots.cardinality() > size - freeCount) {
       // The index does not shrink, and rebuilding it costs less than this removal did.
       index = new SlotIndex();

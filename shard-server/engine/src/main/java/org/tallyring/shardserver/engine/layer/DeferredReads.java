@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.tallyring.shardserver.history.Blob;
 
 /**
  * Collects the file reads of one query, so that another thread can run them.
@@ -26,6 +27,7 @@ public final class DeferredReads implements HistoryReads {
   private final Map<Object, Supplier<?>> missing = new LinkedHashMap<>();
   private final Map<Object, Integer> lookups = new HashMap<>();
   private final Map<List<Layer>, SketchLookups> sketches = new HashMap<>();
+  private long blobBytes;
 
   /**
    * The keys that a query needs of one bucket. Many are read in one scan, which retains no others.
@@ -54,7 +56,9 @@ public final class DeferredReads implements HistoryReads {
     if (result != null) {
       return (T) result;
     }
-    missing.putIfAbsent(key, task);
+    if (missing.putIfAbsent(key, task) == null && key instanceof Blob blob) {
+      blobBytes += blob.length();
+    }
     return placeholder;
   }
 
@@ -78,6 +82,11 @@ public final class DeferredReads implements HistoryReads {
   public boolean isComplete() {
     return missing.isEmpty()
         && sketches.values().stream().allMatch(bucket -> bucket.wanted.isEmpty());
+  }
+
+  /** The size of the blobs that were requested. The writer may call it while they are read. */
+  public long blobBytes() {
+    return blobBytes;
   }
 
   boolean has(Object key) {

@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.query.scan.MetricCells;
@@ -18,6 +19,7 @@ import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.key.Tombstone;
+import org.tallyring.shardserver.engine.state.EvictionCost;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 
@@ -36,7 +38,7 @@ final class FrozenRange implements RangeCounts {
   FrozenRange(NamespaceCounts namespace, Scan scan) {
     this.scan = scan;
     KeyTable table = namespace.keys();
-    stored = keysOf(table);
+    stored = keysOf(namespace);
     List<ByteString> named = scan.plan().getKeysList();
     for (int index = 0; index < named.size(); index++) {
       indexes.put(table.slotOf(named.get(index).toByteArray()), index);
@@ -56,8 +58,10 @@ final class FrozenRange implements RangeCounts {
     }
   }
 
-  static RangeKeys keysOf(KeyTable table) {
-    return new StoredKeys(table.frozenKeys(), table.size());
+  static RangeKeys keysOf(NamespaceCounts namespace) {
+    KeyTable table = namespace.keys();
+    boolean evictable = namespace.history().isCrowded() && table.bytes() <= EvictionCost.MAX_BYTES;
+    return new StoredKeys(table.frozenKeys(), table.size(), evictable);
   }
 
   @Override
@@ -85,6 +89,10 @@ final class FrozenRange implements RangeCounts {
     int slots = scan.intervals().stream().anyMatch(ranked::hasExactCounts) ? stored.size() : 0;
     IntStream.range(0, slots).forEach(slot -> sketched.remove(storedKey(slot)));
     List<ByteString> others = List.copyOf(sketched);
+    if (slots == 0) {
+      // The list below would keep the namespace's key table on the heap for as long as a view.
+      return RangeKeys.of(others, slot -> true);
+    }
     return RangeKeys.of(
         new AbstractList<>() {
           @Override
@@ -109,7 +117,17 @@ final class FrozenRange implements RangeCounts {
     return metrics.get(name);
   }
 
-  private record StoredKeys(KeyStore store, int size) implements RangeKeys {
+  private record StoredKeys(KeyStore store, int size, boolean evictable) implements RangeKeys {
+
+    @Override
+    public void forEachPart(ObjLongConsumer<Object> parts) {
+      store.forEachPart(evictable, parts);
+    }
+
+    @Override
+    public boolean isAbandoned() {
+      return store.isAbandoned();
+    }
 
     @Override
     public boolean exists(int slot) {

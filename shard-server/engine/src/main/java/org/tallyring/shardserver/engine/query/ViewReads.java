@@ -203,7 +203,7 @@ public final class ViewReads {
 
   /** Applies the increments that fall into a view's own time and pass its filters. */
   private Supplier<ViewUpdate> replay(RangeView view, ChangeLog.Changes changes, int onlySlot) {
-    RangeKeys keys = FrozenRange.keysOf(Objects.requireNonNull(namespace).keys());
+    RangeKeys keys = FrozenRange.keysOf(Objects.requireNonNull(namespace));
     ScanColumn column = scan.plan().getColumns(0);
     boolean filtered = column.getFiltersCount() > 0;
     LabelledCounts labelled = filtered ? namespace.labelled(column.getMetric()) : null;

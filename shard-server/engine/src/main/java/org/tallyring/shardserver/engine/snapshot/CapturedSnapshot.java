@@ -1,7 +1,9 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -16,7 +18,7 @@ public final class CapturedSnapshot {
   /** The contents of a snapshot, in order. */
   static final class Parts {
 
-    private final List<Consumer<Consumer<SnapshotPiece>>> writers = new ArrayList<>();
+    private final Queue<Consumer<Consumer<SnapshotPiece>>> writers = new ArrayDeque<>();
 
     /** Filled while the snapshot is written. */
     final Set<Long> files = new TreeSet<>();
@@ -59,7 +61,8 @@ public final class CapturedSnapshot {
   /** Like {@link #write()}, but holds only one chunk in memory at a time. */
   public void write(Consumer<byte[]> consumer) {
     ChunkWriter chunks = new ChunkWriter(maxChunkBytes, consumer);
-    for (Consumer<Consumer<SnapshotPiece>> writer : parts.writers) {
+    // A writer is dropped once it has run: its namespace may have been evicted since the capture.
+    for (var writer = parts.writers.poll(); writer != null; writer = parts.writers.poll()) {
       if (writer instanceof PackedPieces packed) {
         packed.copyTo(chunks);
       } else {

@@ -104,6 +104,7 @@ public final class Checkpoint {
       others.addAll(entry.get().blobs());
     }
     shared.write(records, others, purge);
+    namespaces.removeIf(each -> !each.needsInstall());
   }
 
   /** See {@link LayerFlush#purge}. To be called before the snapshot is written. */

@@ -130,6 +130,11 @@ final class NamespaceFlush {
     }
   }
 
+  /** If not, the namespace can be evicted meanwhile, and must not be kept on the heap. */
+  boolean needsInstall() {
+    return hasReferences;
+  }
+
   void install(RangeNamespaces namespaces) {
     if (!hasReferences) {
       return;

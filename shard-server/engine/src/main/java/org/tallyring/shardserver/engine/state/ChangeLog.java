@@ -55,7 +55,7 @@ public final class ChangeLog {
   public final class Position {
     private final Chunk chunk;
     private final long row = end;
-    private final long maxBytes = ROW_BYTES * maxRows();
+    private final long maxBytes = ROW_BYTES * maxRows;
 
     private Position(Chunk chunk) {
       this.chunk = chunk;
@@ -115,26 +115,21 @@ public final class ChangeLog {
     }
   }
 
-  private final KeyTable keys;
   private final Deque<WeakReference<Chunk>> chunks = new ArrayDeque<>();
 
   /** The number of rows that were ever appended. */
   private volatile long end;
 
-  ChangeLog(KeyTable keys) {
-    this.keys = keys;
-  }
-
   /** With more changes than keys, a scan is about as cheap. */
-  private long maxRows() {
-    return Math.max(2 * RowBlock.CAPACITY, keys.size());
-  }
+  private long maxRows;
 
   private @Nullable Chunk tail() {
     return chunks.isEmpty() ? null : chunks.getLast().get();
   }
 
-  Position position() {
+  /** Takes the number of keys, because the log must not keep an evicted key table on the heap. */
+  Position position(int keys) {
+    maxRows = Math.max(2 * RowBlock.CAPACITY, keys);
     Chunk tail = tail();
     return new Position(tail == null ? addChunk(MIN_CHUNK_ROWS) : tail);
   }
@@ -153,7 +148,7 @@ public final class ChangeLog {
     }
     int count = to - from;
     if (tail.size + count > tail.slots.length) {
-      long capacity = Math.min(2L * tail.slots.length, Math.min(MAX_CHUNK_ROWS, maxRows() / 4));
+      long capacity = Math.min(2L * tail.slots.length, Math.min(MAX_CHUNK_ROWS, maxRows / 4));
       Chunk added = addChunk(Math.max(count, (int) capacity));
       tail.next = added;
       tail = added;
@@ -178,7 +173,7 @@ public final class ChangeLog {
   private void truncate() {
     while (chunks.size() > 1) {
       Chunk oldest = chunks.getFirst().get();
-      if (oldest != null && end - oldest.start <= maxRows()) {
+      if (oldest != null && end - oldest.start <= maxRows) {
         return;
       }
       if (oldest != null) {

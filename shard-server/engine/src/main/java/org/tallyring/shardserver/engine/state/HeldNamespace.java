@@ -134,10 +134,18 @@ public final class HeldNamespace {
     for (MetricCounts metric : Objects.requireNonNull(counts).metrics()) {
       invalidations = Math.max(invalidations, metric.revisions().invalidations() + 1);
     }
+    abandonKeys();
     counts = null;
   }
 
+  void abandonKeys() {
+    if (counts != null) {
+      counts.keys().abandon();
+    }
+  }
+
   void load(NamespaceCounts loaded) {
+    abandonKeys();
     counts = loaded;
     loaded.metrics().forEach(metric -> metric.revisions().restoreInvalidations(invalidations));
   }

@@ -31,9 +31,9 @@ public final class MetricRevisions {
 
   ChangeLog.Position follow(KeyTable keys) {
     if (changes == null) {
-      changes = new ChangeLog(keys);
+      changes = new ChangeLog();
     }
-    return changes.position();
+    return changes.position(keys.size());
   }
 
   @Nullable ChangeLog changes() {

@@ -70,6 +70,11 @@ public final class NamespaceEvictor {
     return nowMillis;
   }
 
+  /** How many bytes of records a reader may fetch at once. Loading them takes as much again. */
+  public long fetchableBytes() {
+    return Math.max(MIN_LIMIT_BYTES, (limitBytes - sizes.measuredBytes()) / 2);
+  }
+
   void noteLoad(HeldNamespace held) {
     probation.loaded(
         held,

@@ -213,6 +213,7 @@ public final class RangeNamespaces {
   public @Nullable HeldNamespace remove(long uid) {
     HeldNamespace held = byUid.remove(uid);
     if (held != null) {
+      held.abandonKeys();
       byName.remove(held.name(), held);
       evictor.remove(held);
       sizes.remove(held);
