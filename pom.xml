@@ -52,7 +52,6 @@
     <!-- BOMs -->
     <netty.version>4.2.21.Final</netty.version>
     <grpc.version>1.85.1</grpc.version>
-    <!-- protoc and runtime together: protoc must never be newer than the runtime. -->
     <protobuf.version>4.36.2</protobuf.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <armeria.version>1.35.0</armeria.version>
@@ -61,6 +60,15 @@
     <slf4j.version>2.0.20</slf4j.version>
     <micrometer.version>1.17.2</micrometer.version>
     <jackson.version>2.23.0</jackson.version>
+
+    <!--
+      The oldest Protobuf that an application may have. The manual, RequiredLibraries and the tests' Platform state it too.
+      Generated code needs a runtime that is at least as new as its protoc, and 3.25 is the series that both 3 and 4 support.
+    -->
+    <protobuf.minimum>3.25.5</protobuf.minimum>
+    <common-protos.minimum>2.48.0</common-protos.minimum>
+    <!-- The oldest generator whose BlockingV2 stubs declare StatusException, as the released ones do. -->
+    <grpc-generator.version>1.74.0</grpc-generator.version>
 
     <!-- Engines and libraries -->
     <avro.version>1.12.2</avro.version>

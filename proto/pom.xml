@@ -24,10 +24,7 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.google.api.grpc</groupId>
-      <artifactId>proto-google-common-protos</artifactId>
-    </dependency>
+    <!-- It brings google.rpc, in a version that runs on the same Protobuf runtimes as the application's gRPC. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-protobuf</artifactId>
@@ -44,12 +41,13 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-
+    <!-- Only for JdkTls. An application that uses the stubs chooses its own transport. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
+
     <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-testkit</artifactId>
@@ -61,13 +59,24 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Automatic-Module-Name>tallyring.proto</Automatic-Module-Name>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
       </plugin>
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protocVersion>${protobuf.minimum}</protocVersion>
         </configuration>
         <executions>
           <!-- Two executions: one that writes descriptors cannot be incremental, and every build would recompile all Java. -->
@@ -81,7 +90,7 @@
                 <binaryMavenPlugin>
                   <groupId>io.grpc</groupId>
                   <artifactId>protoc-gen-grpc-java</artifactId>
-                  <version>${grpc.version}</version>
+                  <version>${grpc-generator.version}</version>
                 </binaryMavenPlugin>
               </binaryMavenPlugins>
             </configuration>
@@ -103,4 +112,25 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!--
+        Compiles against the oldest Protobuf: classes that were compiled against 4 do not load on 3, whichever protoc
+        generated them. The profile is active only in the source tree, so other modules and users get the current versions.
+      -->
+      <id>oldest-protobuf</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/main/protobuf</exists>
+        </file>
+      </activation>
+      <properties>
+        <protobuf.version>${protobuf.minimum}</protobuf.version>
+        <common-protos.version>${common-protos.minimum}</common-protos.version>
+        <!-- The client's module checks the same dependencies. -->
+        <enforcer.skipRules>requireUpperBoundDeps</enforcer.skipRules>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -118,6 +118,11 @@
               </relocations>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
+                  <manifestEntries>
+                    <Automatic-Module-Name>tallyring.client.shaded</Automatic-Module-Name>
+                  </manifestEntries>
+                </transformer>
               </transformers>
             </configuration>
           </execution>

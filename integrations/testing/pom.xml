@@ -115,6 +115,9 @@
           <archive>
             <!-- The jar in it is compressed already. -->
             <recompressAddedZips>false</recompressAddedZips>
+            <manifestEntries>
+              <Automatic-Module-Name>tallyring.test</Automatic-Module-Name>
+            </manifestEntries>
           </archive>
           <excludes>
             <!-- They are in that jar. -->
