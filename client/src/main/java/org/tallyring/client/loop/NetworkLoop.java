@@ -1,12 +1,7 @@
 package org.tallyring.client.loop;
 
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.util.concurrent.FastThreadLocalThread;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
@@ -27,7 +22,7 @@ public final class NetworkLoop implements EventLoop {
   private static final Logger logger = LoggerFactory.getLogger(EventLoop.class);
 
   private final String name;
-  private final MultiThreadIoEventLoopGroup thread;
+  private final EventLoopGroup thread;
   private volatile boolean closed;
 
   private NetworkLoop(String name) {
@@ -38,11 +33,7 @@ public final class NetworkLoop implements EventLoop {
           created.setDaemon(true);
           return created;
         };
-    thread =
-        new MultiThreadIoEventLoopGroup(
-            1,
-            daemon,
-            Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    thread = Transport.singleThread(daemon);
   }
 
   /** Starts a loop on a new daemon thread, with the system clock. */
@@ -52,9 +43,7 @@ public final class NetworkLoop implements EventLoop {
 
   /** Runs the channel's I/O on this loop. Close the channel before the loop. */
   public NettyChannelBuilder connect(NettyChannelBuilder channel) {
-    return channel
-        .eventLoopGroup(thread)
-        .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class);
+    return channel.eventLoopGroup(thread).channelType(Transport.channelType());
   }
 
   @Override
