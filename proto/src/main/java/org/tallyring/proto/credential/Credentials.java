@@ -47,6 +47,9 @@ public final class Credentials {
   }
 
   private static ChannelCredentials tls(CertificateFiles certificates) {
+    if (JdkTls.IS_REQUIRED) {
+      return JdkTls.credentials(certificates);
+    }
     TlsChannelCredentials.Builder channel = TlsChannelCredentials.newBuilder();
     KeyManager keyManager = certificates.keyManager();
     if (keyManager != null) {
