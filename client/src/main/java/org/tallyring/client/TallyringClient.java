@@ -545,8 +545,10 @@ public final class TallyringClient implements AutoCloseable {
      * Builds the client, which connects in the background.
      *
      * @throws TallyringException if no servers are set, or a file is unreadable or invalid
+     * @throws IllegalStateException if a library is missing or incompatible; it names the remedy
      */
     public TallyringClient build() {
+      RequiredLibraries.check();
       settings.requireServers();
       Credentials credentials = settings.credentials();
       NetworkLoop loop = NetworkLoop.start("tallyring-client");

@@ -40,10 +40,13 @@ public final class ChannelCache {
 
   /**
    * Connects to all addresses of a host name, and uses those that respond. By default, gRPC would
-   * wait for the silent one again.
+   * wait for the silent one again. The second policy applies if the first is not registered, as in
+   * a jar that was packed without merging gRPC's service files.
    */
   private static final Map<String, ?> ALL_ADDRESSES =
-      Map.of("loadBalancingConfig", List.of(Map.of("round_robin", Map.of())));
+      Map.of(
+          "loadBalancingConfig",
+          List.of(Map.of("round_robin", Map.of()), Map.of("pick_first", Map.of())));
 
   private record Cached(ManagedChannel channel, ConnectTimeout timeout) {
     boolean hasFailed() {
