@@ -135,7 +135,7 @@
             <tally.maven>${maven.home}</tally.maven>
             <tally.maven.repository>${settings.localRepository}</tally.maven.repository>
             <!-- So that a project elsewhere is built with plug-ins that are here already. -->
-            <tally.maven.plugins>-Dresources.version=${maven-resources-plugin.version} -Dcompiler.version=${maven-compiler-plugin.version} -Dsurefire.version=${maven-surefire.version}</tally.maven.plugins>
+            <tally.maven.plugins>-Dresources.version=${maven-resources-plugin.version} -Dcompiler.version=${maven-compiler-plugin.version} -Dsurefire.version=${maven-surefire.version} -Djar.version=${maven-jar-plugin.version} -Ddependency.version=${maven-dependency-plugin.version} -Dshade.version=${maven-shade-plugin.version} -Dassembly.version=${maven-assembly-plugin.version}</tally.maven.plugins>
             <tally.work>${project.build.directory}/system-tests/${tally.tier}</tally.work>
           </systemPropertyVariables>
         </configuration>

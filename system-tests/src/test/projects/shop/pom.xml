@@ -13,6 +13,11 @@
   <modules>
     <module>plain</module>
     <module>spring-boot</module>
+    <module>service</module>
+    <module>packed</module>
+    <!-- The test adds these two: the example of the gRPC guide, and one module per platform and artifact. -->
+    <module>example</module>
+    <module>platforms</module>
   </modules>
 
   <properties>
@@ -49,6 +54,26 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire.version}</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-jar-plugin</artifactId>
+          <version>${jar.version}</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>${shade.version}</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-assembly-plugin</artifactId>
+          <version>${assembly.version}</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-dependency-plugin</artifactId>
+          <version>${dependency.version}</version>
         </plugin>
       </plugins>
     </pluginManagement>

@@ -1,0 +1,5 @@
+/** Tests the published Java libraries inside users' Maven projects. */
+@NullMarked
+package org.tallyring.systemtests.packaging;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,23 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- The service that every combination runs. It is compiled once, and brings no dependency of its own. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>shop</groupId>
+    <artifactId>shop</artifactId>
+    <version>1</version>
+  </parent>
+
+  <artifactId>service</artifactId>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-client</artifactId>
+      <scope>provided</scope>
+    </dependency>
+  </dependencies>
+</project>
