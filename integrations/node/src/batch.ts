@@ -145,7 +145,7 @@ export class Batch {
     const { applied, duplicate = 0, in_doubt = 0 } = document;
     const rows = new Map(Array.isArray(document.rows) ? document.rows.map((row) => [row.index, row]) : []);
     if (error && rows.size === 0) {
-      const unknown = status === 0 ? sent : status >= 500 && status !== 507;
+      const unknown = status === 0 ? sent : status >= 500 && (status !== 507 || retryable);
       const mayHaveCounted = applied === undefined ? unknown : applied + duplicate + in_doubt > 0;
       for (const entry of this.sent) {
         entry.inDoubt ||= mayHaveCounted;

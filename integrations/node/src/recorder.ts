@@ -1,5 +1,5 @@
 import { Batch, type Entry, MAX_SPAN } from "./batch.js";
-import { TallyringError } from "./error.js";
+import { describe, TallyringError } from "./error.js";
 import { type ExitHook, hasExited, listenForExit, setExitHook } from "./exit.js";
 import type { FailureReporter } from "./failure-reporter.js";
 import type { Increment } from "./increment.js";
@@ -196,7 +196,12 @@ export class Recorder implements ExitHook {
       const delay = Math.max(0, Math.ceil(time - performance.now()));
       const dispatch = (): void => {
         this.#wakeAt = Infinity;
-        this.#dispatch();
+        try {
+          this.#dispatch();
+        } catch (bug) {
+          // No timer is left that would send or expire them.
+          this.#failUnexpectedly([...this.#batches], bug);
+        }
       };
       // A timer waits for at least 1 ms.
       if (delay === 0 && this.#settings.decides) {
@@ -233,7 +238,10 @@ export class Recorder implements ExitHook {
       const filled = batch.created + Math.min(MAX_SPAN, batch.timeout / 10);
       const due = Math.max(this.#pausedUntil, filling ? filled : batch.notBefore);
       if (due <= now) {
-        void this.#send(batch, now);
+        this.#send(batch, now).catch((bug: unknown) => {
+          this.#inFlight.delete(batch);
+          this.#failUnexpectedly([batch], bug);
+        });
       } else {
         next = Math.min(next, due);
       }
@@ -308,6 +316,19 @@ export class Recorder implements ExitHook {
       // Concurrent attempts that fail together count as one failure.
       this.#failures += now >= this.#pausedUntil ? 1 : 0;
       this.#pausedUntil = Math.max(this.#pausedUntil, now + Math.max(retryAfter, backoff(this.#failures)));
+    }
+  }
+
+  #failUnexpectedly(batches: Batch[], bug: unknown): void {
+    const cause = bug instanceof Error ? String(bug) : describe(bug);
+    for (const batch of batches) {
+      for (const entry of batch.sent) {
+        entry.inDoubt = true;
+      }
+      this.#fail(batch, "INTERNAL", `the client failed unexpectedly (${cause})`);
+    }
+    if (this.#batches.size > 0) {
+      this.#wake(0);
     }
   }
 

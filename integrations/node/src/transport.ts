@@ -228,13 +228,29 @@ export class Transport {
         response.on("error", fail);
         response.on("end", () => {
           clearTimeout(timer);
-          const id = response.headers["tallyring-cluster-id"];
-          this.#cluster = id ? String(id) : this.#cluster;
-          resolve({ ...interpret(server, response, text), cluster: this.#cluster });
+          try {
+            this.#noteCluster(server, response.headers["tallyring-cluster-id"]?.toString());
+            resolve({ ...interpret(server, response, text, requestId !== undefined), cluster: this.#cluster });
+          } catch (unreadable) {
+            // It would be an uncaught exception, which ends the application.
+            fail(unreadable as Error);
+          }
         });
       });
       request.end(body);
     });
+  }
+
+  #noteCluster(server: URL, reported: string | undefined): void {
+    const known = this.#cluster;
+    if (reported && reported !== known) {
+      this.#cluster = reported;
+      if (known) {
+        console.error(
+          `tallyring: the server ${server.host} belongs to a new cluster with the id ${reported}, which replaces ${known}; if it was not rebuilt, correct the list of servers`,
+        );
+      }
+    }
   }
 
   #agent(protocol: string): http.Agent {
@@ -300,7 +316,7 @@ function unavailable(message: string, sent: boolean, cause?: unknown): Attempt {
   return { status: 0, document: {}, error, retryable: true, retryAfter: 0, sent };
 }
 
-function interpret(server: URL, response: http.IncomingMessage, text: string): Attempt {
+function interpret(server: URL, response: http.IncomingMessage, text: string, isWrite: boolean): Attempt {
   const status = response.statusCode ?? 0;
   const document = parse(status === 200 ? text : quoteCounts(text));
   if (document?.applied !== undefined) {
@@ -309,17 +325,21 @@ function interpret(server: URL, response: http.IncomingMessage, text: string): A
   }
   const gauges = response.headers["tallyring-gauges"]?.toString();
   const minimums = response.headers["tallyring-minimums"]?.toString();
-  if (status === 200) {
-    return document === undefined
-      ? unavailable(`the response from ${server.host} is not a JSON object`, true)
-      : { status, document, retryable: false, retryAfter: 0, sent: true, gauges, minimums };
+  if (status >= 200 && status < 300) {
+    // Anything else comes from a proxy, such as a maintenance page.
+    return status === 200 && document !== undefined && (!isWrite || (document.applied ?? document.rows) !== undefined)
+      ? { status, document, retryable: false, retryAfter: 0, sent: true, gauges, minimums }
+      : unavailable(`HTTP ${status} from ${server.host} is not a response of Tallyring`, true);
   }
-  const { code, reason = `HTTP_${status}`, message = `${server.host} returned HTTP ${status}` } = document ?? {};
+  // A proxy may send JSON too, but not with such a reason.
+  const own = document?.applied !== undefined || /^[A-Z][A-Z_]*$/.test(String(document?.reason)) ? document : undefined;
+  const { code, reason = `HTTP_${status}`, message = `${server.host} returned HTTP ${status}` } = own ?? {};
   return {
     status,
-    document: document ?? {},
+    document: own ?? {},
     error: new TallyringError(reason, message),
-    retryable: [408, 429, 500, 502, 503, 504].includes(status) || code === "ABORTED",
+    // Any server error of a proxy is transient, such as a CDN's 522.
+    retryable: [408, 429, 500, 502, 503, 504].includes(status) || (own ? code === "ABORTED" : status >= 500),
     retryAfter: Math.min(Number(response.headers["retry-after"]) * 1_000 || 0, 3_600_000),
     sent: true,
     gauges,

@@ -126,7 +126,8 @@ test("at the deadline, an increment is in doubt only if an attempt can have coun
     ],
     [await fakeServer(t, [respond(503, { applied: 0 }, { "retry-after": "60" })]), [["a", "DEADLINE", false]]],
     [await fakeServer(t, [respond(502, "<html>")]), [["a", "DEADLINE", true]]],
-    [await fakeServer(t, [respond(200, {})]), [["a", "INTERNAL", true]]],
+    [await fakeServer(t, [respond(200, {})]), [["a", "DEADLINE", true]]],
+    [await fakeServer(t, [respond(200, { applied: 0 })]), [["a", "INTERNAL", true]]],
     [await fakeServer(t, [hang]), [["a", "DEADLINE", true]]],
     [
       await fakeServer(t, [respond(503, { applied: 1, rows }, { "retry-after": "60" })]),
@@ -283,4 +284,59 @@ test("the constructor rejects invalid options", () => {
   ]) {
     assert.throws(() => new Client(options), { reason: "BAD_PARAMETER" });
   }
+});
+
+for (const [status, body] of [
+  [522, "error code: 522"],
+  [501, "<html>"],
+  [507, "<html>"],
+  [530, { reason: "Origin unreachable", message: "try again" }],
+  [202, "<html>"],
+  [200, { maintenance: true }],
+  [200, { applied: { valueOf: 1, toString: 1 } }],
+]) {
+  test(`a proxy's ${status} with ${JSON.stringify(body)} is retried`, async (t) => {
+    const server = await fakeServer(t, [respond(status, body), accept]);
+    assert.equal(await connect(t, server).client.recordAsync("clicks", "a"), "applied");
+    assert.deepEqual(server.requests[1].identity, server.requests[0].identity);
+  });
+}
+
+test("a permanent server error of Tallyring is not retried", async (t) => {
+  const server = await fakeServer(t, [respond(507, { reason: "NAMESPACE_FULL", message: "full" }), accept]);
+  const { client } = connect(t, server);
+  await assert.rejects(client.recordAsync("clicks", "a"), { reason: "NAMESPACE_FULL", inDoubt: false });
+});
+
+test("an unexpected exception after an attempt fails its batch, and no other", async (t) => {
+  const server = await fakeServer(t, [respond(200, { applied: 1, rows: [null] }), accept]);
+  const { client } = connect(t, server);
+  await assert.rejects(client.recordAsync("clicks", "a"), { reason: "INTERNAL", inDoubt: true });
+  assert.equal(await client.recordAsync("clicks", "b"), "applied");
+});
+
+test("an unexpected exception in the timer fails the buffered increments", async (t) => {
+  const { client } = connect(t, await fakeServer(t));
+  const first = client.recordAsync("clicks", "a");
+  const { min } = Math;
+  t.mock.method(Math, "min", (...values) => {
+    if (new Error().stack.includes("#dispatch")) {
+      throw new RangeError("injected");
+    }
+    return min(...values);
+  });
+  await assert.rejects(first, { reason: "INTERNAL", inDoubt: false, message: /injected/ });
+  t.mock.restoreAll();
+  assert.equal(await client.recordAsync("clicks", "b"), "applied");
+});
+
+test("a new cluster is logged", async (t) => {
+  const log = t.mock.method(console, "error", () => undefined);
+  const from = (cluster) => respond(200, { applied: 1 }, { "tallyring-cluster-id": cluster });
+  const { client } = connect(t, await fakeServer(t, [from("first"), from("first"), from("second")]));
+  for (const key of ["a", "b", "c"]) {
+    await client.recordAsync("clicks", key);
+  }
+  assert.equal(log.mock.callCount(), 1);
+  assert.match(log.mock.calls[0].arguments[0], /the id second, which replaces first/);
 });

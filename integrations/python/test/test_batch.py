@@ -61,7 +61,8 @@ class BatchTest(unittest.TestCase):
         for response, expected in [
             ((429, {"applied": 0, "duplicate": 0}), FAILED),
             ((404, {}), FAILED),
-            ((507, {}), FAILED),
+            ((507, {"reason": "NAMESPACE_FULL"}), FAILED),
+            ((507, {}), IN_DOUBT),
             ((503, {"applied": 1, "duplicate": 0}), IN_DOUBT),
             ((503, {"applied": 0, "duplicate": 0, "in_doubt": 2}), IN_DOUBT),
             ((429, {}), IN_DOUBT),

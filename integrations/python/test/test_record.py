@@ -6,6 +6,7 @@ import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
+from unittest import mock
 from uuid import UUID
 
 from fake_server import LOSE_RESPONSE, TIMEOUT, ClientTestCase, outcomes
@@ -62,6 +63,66 @@ class RecordTest(ClientTestCase):
             list(pool.map(lambda key: client.record("clicks", key), keys))
         self.flush(client)
         self.assertEqual((self.server.keys(), self.failures), (keys, []))
+
+    def test_any_server_error_or_other_success_of_a_proxy_is_retried(self):
+        client = self.client()
+        for response in [
+            (522, "error code: 522"),
+            (501, "<html>"),
+            (507, "<html>"),
+            (530, {"reason": "Origin unreachable", "message": "try again"}),
+            (202, "<html>"),
+            (200, {"maintenance": True}),
+        ]:
+            with self.subTest(response):
+                self.server.script.append(response)
+                self.assertEqual(client.record_async("clicks", "lamp").result(TIMEOUT), "applied")
+                self.assertEqual(*[request.identity for request in self.server.requests[-2:]])
+
+    def test_a_query_is_retried_after_a_server_error_of_a_proxy(self):
+        self.server.script += [(522, "error code: 522"), (200, {"count": 3})]
+        self.assertEqual(self.client().count("clicks", "lamp")["count"], 3)
+
+    def test_a_permanent_server_error_of_tallyring_is_not_retried(self):
+        self.server.script.append((501, {"reason": "UPGRADE_REQUIRED", "message": "too old"}))
+        error = self.client().record_async("clicks", "lamp").exception(TIMEOUT)
+        self.assertEqual((error.reason, len(self.server.requests)), ("UPGRADE_REQUIRED", 1))
+
+    def test_an_unexpected_exception_fails_its_batch_and_no_sender(self):
+        for step, in_doubt in [
+            ("_recorder.Recorder._due", False),
+            ("_transport.Transport.connect", False),
+            ("_transport.Transport.exchange", True),
+            ("_batch.Batch._rows", True),
+        ]:
+            with self.subTest(step), self.assertLogs("tallyring", "ERROR") as logs:
+                client = self.client()
+                with mock.patch("tallyring." + step, side_effect=MemoryError("injected")):
+                    # More than there are senders.
+                    for _ in range(6):
+                        error = client.record_async("clicks", "lamp").exception(TIMEOUT)
+                        self.assertEqual((error.reason, error.in_doubt), ("INTERNAL", in_doubt))
+                self.assertEqual(client.record_async("clicks", "lamp").result(TIMEOUT), "applied")
+                self.assertIn("injected", logs.output[0])
+
+    def test_a_log_handler_that_raises_ends_no_thread(self):
+        client = self.client(on_failure=None)
+        with mock.patch("logging.Logger.handle", side_effect=OSError("injected")):
+            for _ in range(2):
+                client.record("clicks", "")
+                self.flush(client)
+
+    def test_a_new_cluster_is_logged(self):
+        for cluster in "first", "first", "second":
+            self.server.script.append(
+                (200, {"applied": 1, "duplicate": 0}, ("tallyring-cluster-id", cluster))
+            )
+        client = self.client()
+        with self.assertLogs("tallyring", "WARNING") as logs:
+            for _ in range(3):
+                client.record_async("clicks", "lamp").result(TIMEOUT)
+        self.assertEqual(len(logs.output), 1)
+        self.assertIn("the id second, which replaces first", logs.output[0])
 
     def test_a_retry_has_the_same_id_and_body_and_a_greater_age(self):
         self.server.script += [LOSE_RESPONSE, (502, "<html>"), outcomes(200, "duplicate")]

@@ -25,6 +25,12 @@ _in_handler = ContextVar("tallyring_in_handler", default=False)
 _thread = threading.local()
 
 
+def log_bug(message: str) -> None:
+    """Logs the current exception. A handler of the log that raises must not end the thread."""
+    with contextlib.suppress(Exception):
+        log.exception(message)
+
+
 class _Wakeups:
     """Sets events of one loop from any thread. Those that arrive together share a system call."""
 
@@ -94,7 +100,8 @@ class CallbackQueue:
 
     def _run(self) -> None:
         while True:
-            self._tick()
+            with contextlib.suppress(Exception):  # It only logs.
+                self._tick()
             with self._changed:
                 if not self._queue:
                     if self._closed:
@@ -105,7 +112,7 @@ class CallbackQueue:
             try:
                 callback()
             except BaseException:  # Includes SystemExit, which would end this thread.
-                log.exception("a callback of the Tallyring client failed")
+                log_bug("a callback of the Tallyring client failed")
             with self._changed:
                 self._finished += 1
                 self._changed.notify_all()

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from . import _uwsgi
 from ._batch import MAX_SPAN, Batch, RequestIds
-from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter, log
+from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter, log, log_bug
 from ._model import Increment, TallyringError, encode_increment, subtracted_metrics
 from ._transport import Response, Transport, backoff
 
@@ -256,8 +256,22 @@ class Recorder:
         return self.reporter.queue.drain(deadline) and self.callbacks.drain(deadline)
 
     def _run(self) -> None:
-        while batch := self._claim():
-            self._send(batch)
+        while True:
+            batch = None
+            try:
+                if not (batch := self._claim()):
+                    return
+                self._send(batch)
+            except Exception as bug:
+                self._fail_unexpectedly(batch, bug)
+
+    def _fail_unexpectedly(self, batch: Batch | None, bug: Exception) -> None:
+        """Fails the sender's batch, or else those that it chose from. Nothing else would."""
+        with self._lock:
+            for each in [batch] if batch else [b for b in self._batches if not b.claimed]:
+                each.in_flight = True  # Whatever it has sent may have counted.
+                self._abandon(each, "INTERNAL", f"the client failed unexpectedly: {bug!r}")
+        log_bug("a sender of the Tallyring client failed; please report this bug")
 
     def _claim(self) -> Batch | None:
         """Waits for the batch that has been due longest. Returns None to end the sender."""

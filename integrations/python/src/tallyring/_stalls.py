@@ -9,6 +9,8 @@ import time
 from collections.abc import Callable, Iterator
 from time import monotonic
 
+from ._callbacks import log_bug
+
 _PROBE_AFTER = 0.5
 
 
@@ -35,6 +37,13 @@ class StallDetector:
             with self._lock:
                 del self._started[sock]
 
+    def _has_left(self) -> bool:
+        try:
+            return self._should_leave()
+        except Exception:
+            log_bug("a probe of the Tallyring client failed; please report this bug")
+            return False
+
     def _run(self) -> None:
         while True:
             time.sleep(_PROBE_AFTER / 2)  # Looked up late, because gevent replaces it.
@@ -43,7 +52,7 @@ class StallDetector:
                     self._running = False
                     return
                 waited = monotonic() - min(self._started.values())
-            if waited >= _PROBE_AFTER and self._should_leave():
+            if waited >= _PROBE_AFTER and self._has_left():
                 with self._lock:
                     for sock in self._started:
                         # SSLSocket.shutdown would turn TLS off while another thread writes.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import random
+import re
 import selectors
 import socket
 import ssl
@@ -21,6 +22,7 @@ from time import monotonic
 from typing import Any, NamedTuple, Union
 from urllib.parse import quote, urlsplit
 
+from ._callbacks import log
 from ._model import TallyringError
 from ._stalls import StallDetector
 
@@ -36,6 +38,7 @@ _IDLE_TIMEOUT = 5.0
 # The results of a probe, worst first.
 _SILENT, _INCOMPLETE, _COMPLETE = range(3)
 _MAX_RETRY_AFTER = 60.0
+_REASON = re.compile("[A-Z][A-Z_]*")
 # Does not consume numbers from a generator that the application has seeded.
 _random = random.SystemRandom()
 
@@ -88,22 +91,29 @@ class Response(NamedTuple):
     minimums: str = ""
 
     @property
-    def retryable(self) -> bool:
-        if self.status == 200:
-            return not self.document  # Such as the maintenance page of a proxy.
+    def own(self) -> bool:
+        """Whether Tallyring wrote it. A proxy may send JSON too, but not with such a reason."""
+        if 200 <= self.status < 300:
+            return bool(self.document)
         reason = self.document.get("reason")
-        if self.status == 500:
-            return reason is None  # Only an error of Tallyring has a reason.
-        return self.status in (0, 408, 429, 502, 503, 504) or reason == "NOT_OWNER"
+        return "applied" in self.document or bool(_REASON.fullmatch(str(reason)))
+
+    @property
+    def retryable(self) -> bool:
+        if self.status in (0, 408, 429, 502, 503, 504):
+            return True
+        if self.own:
+            return self.document.get("reason") == "NOT_OWNER"
+        # A proxy's maintenance page, or any of its server errors, such as a CDN's 522.
+        return self.status // 100 in (2, 5)
 
     def error(self) -> TallyringError:
         fallback = "UNAVAILABLE" if self.retryable else "BAD_RESPONSE"
         message = f"HTTP {self.status} is not a response of Tallyring; check the server's address"
         if self.status == 413:
             message = "a proxy rejected the request with HTTP 413; raise its limit on bodies"
-        return TallyringError(
-            self.document.get("reason", fallback), self.document.get("message", message)
-        )
+        document = self.document if self.own else {}
+        return TallyringError(document.get("reason", fallback), document.get("message", message))
 
 
 class Connection(NamedTuple):
@@ -219,8 +229,11 @@ class Transport:
         retry_after = min(float(delay), _MAX_RETRY_AFTER) if delay.isdecimal() else 0
         gauges = reply.getheader("tallyring-gauges", "")
         minimums = reply.getheader("tallyring-minimums", "")
-        self._cluster = cluster = reply.getheader("tallyring-cluster-id") or self._cluster
-        response = Response(reply.status, _parse(content), retry_after, gauges, cluster, minimums)
+        cluster = self._note_cluster(server, reply.getheader("tallyring-cluster-id", ""))
+        document = _parse(content)
+        if reply.status < 300 and "tallyring-request-id" in headers and "applied" not in document:
+            document = {}  # It is not the response to a write, so it comes from a proxy.
+        response = Response(reply.status, document, retry_after, gauges, cluster, minimums)
         if response.retryable or _lacks_ranges(response.document):
             self._rotate(server)
             self._rotate(self._stalled())
@@ -238,6 +251,19 @@ class Transport:
             # HTTPConnection.close would wait for a buffer lock that a parent's thread held.
             if sock.fileno() >= 0:
                 os.close(sock.detach())
+
+    def _note_cluster(self, server: Server, reported: str) -> str:
+        known, self._cluster = self._cluster, reported or self._cluster
+        if known and reported and reported != known:
+            log.warning(
+                "the server %s:%d belongs to a new cluster with the id %s, which replaces %s;"
+                " if it was not rebuilt, correct the list of servers",
+                server.host,
+                server.port,
+                reported,
+                known,
+            )
+        return reported or known
 
     def _stalled(self) -> Server | None:
         """The server that has just been left. No other is, so a retry gets its full timeout."""
@@ -367,6 +393,6 @@ def _remaining(deadline: float) -> float:
 def _parse(content: bytearray) -> dict[str, Any]:
     try:
         document = json.loads(content, parse_float=Decimal)
-    except ValueError:
+    except (ValueError, RecursionError):
         return {}
     return document if isinstance(document, dict) else {}
